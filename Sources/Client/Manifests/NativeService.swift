@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// A document that is one service. Its keys are the fields of `ServiceField.all`; what it leaves out has its default.
+/// Reads a document that is one service. Its keys are the fields of `ServiceField.all`, and omitted ones have defaults.
 enum NativeService {
-  /// The keys of all levels: `image`, `update.parallelism`.
+  /// The full keys of all nesting levels, such as `image` and `update.parallelism`.
   static let allKeys = Set(ServiceField.all.map(\.key) + ["name", "labels"])
 
-  /// - Parameter document: a mapping.
+  /// - Parameter document: must be a mapping.
   static func read(_ document: DocumentValue) throws -> DeclaredService {
-    // Unknown keys first: what is missing may only be misspelt.
+    // Report unknown keys first, since a missing key may only be misspelt.
     var entries = try entries(of: document, below: "")
     guard let name = try entries["name"]?.value.text() else {
       throw document.error("the service has no name; begin the document with name: NAME")
@@ -78,7 +78,7 @@ enum NativeService {
     }
   }
 
-  /// `interval` for the field `readiness-interval`.
+  /// Returns the last part of a field's key: `interval` for the field `readiness-interval`.
   private static func lastKey(of name: String) -> String {
     ServiceField.all.first { $0.name == name }?.key.split(separator: ".").last.map(String.init) ?? name
   }

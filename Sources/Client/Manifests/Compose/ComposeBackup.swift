@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// `x-warren: {backup: ...}` of a service, a mount or a top-level volume.
+/// Reads `x-warren: {backup: ...}` of a service, a mount or a top-level volume.
 enum ComposeBackup {
   static let key = "backup"
 
-  /// Of a mount or a volume. It also refuses the unknown keys of their `x-warren`.
+  /// Reads the backup policy of a mount or a volume, and refuses unknown keys in its `x-warren`.
   static func policy(of owner: DocumentValue) throws -> BackupPolicy? {
     guard owner.isMapping, let settings = try owner.entriesByKey()["x-warren"]?.value else { return nil }
     try settings.requireKeys(among: [key, ComposeStandby.key])
@@ -35,7 +35,7 @@ enum ComposeBackup {
 }
 
 extension ComposeService {
-  /// A volume's policy is stored with each of its mounts, so it also works for external volumes, and rolls back.
+  /// Stores a volume's policy with each of its mounts, so that the policy works for external volumes, and rolls back.
   mutating func readBackups(of service: DocumentValue) throws {
     for volume in volumes { spec.backups[volume.mount.target] = volume.backup }
     guard let value = try service.entriesByKey()["x-warren"]?.value.field(ComposeBackup.key) else { return }

@@ -19,7 +19,7 @@ struct ComposeCommand {
     var rest = line.unicodeScalars[...]
     var word: String?
     var quote: Unicode.Scalar?
-    // What closes the `…` or $(…) that is open. It stays in one word, with its quotes.
+    // The character that closes the open `…` or $(…). A substitution stays in one word, with its quotes.
     var substitutionEnd: Unicode.Scalar?
     func append(_ scalar: Unicode.Scalar) {
       if word == nil { word = "" }

@@ -1,15 +1,15 @@
 /// The variables of a service: its `env_file`s in order, then its `environment`.
 struct ComposeEnvironment {
-  /// `KEY=VALUE`, each key once.
+  /// The variables as `KEY=VALUE`, with each key once.
   let variables: [String]
-  /// The keys of `environment` that have no value, neither there nor in the project's environment.
+  /// The keys of `environment` that have a value neither there nor in the project's environment.
   let unset: [String]
 
   init(of service: DocumentValue, _ reading: ComposeReading) throws {
     let stated = try service.field("environment")
     let pairs = try stated?.pairs() ?? []
     let own = try Self.variables(pairs, stated?.scope)
-    // Under `warren apply`, a reference in an env file keeps meaning that file's own variable.
+    // Under `warren apply`, a `$VAR` in an env file refers to that file's variable, not to `environment`.
     let values: [String: String] = reading.isStack ? Dictionary(own.map(\.keyAndValue)) { $1 } : [:]
     let fromFiles = try service.field("env_file").map { try Self.variables(inFiles: $0, stated: values) } ?? []
     let names = pairs.map(\.key).filter { !$0.isEmpty && $0.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7f } }
@@ -18,7 +18,7 @@ struct ComposeEnvironment {
     self.unset = unset.sorted()
   }
 
-  /// A key alone takes the value that the environment has, and is left out if that has none.
+  /// Converts pairs to `KEY=VALUE`. A key without a value takes the environment's, and is left out if there is none.
   static func variables(
     _ pairs: [(key: String, value: String?, place: Place)], _ scope: ComposeScope?
   ) throws -> [String] {

@@ -1,7 +1,7 @@
 import Foundation
 
 extension ComposeFile {
-  /// A Compose file that means the same. Paths stay as they were written.
+  /// Renders the merged file as equivalent JSON. Paths stay as they were written.
   func json(services: [String]?) throws -> String {
     let isShown = { (entry: DocumentValue.Entry) in try services?.contains(entry.key) ?? isEnabled(entry) }
     let name = DocumentValue.Entry(key: "name", keyPlace: root.place, value: root.replaced(by: .text(project.name)))

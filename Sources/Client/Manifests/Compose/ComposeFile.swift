@@ -5,7 +5,7 @@ struct ComposeFile {
   let root: DocumentValue
   let project: ComposeProject
   let reading: ComposeReading
-  /// The name that the file or the environment gives.
+  /// The project name that the caller, the environment or the file gives, if any.
   private let statedName: String?
   private var profiles: Set<String>
 
@@ -13,7 +13,7 @@ struct ComposeFile {
     "services", "networks", "volumes", "secrets", "configs", "name", "version", "include", "models",
   ]
 
-  /// A native document has neither key.
+  /// Whether the document is a Compose file. A native document has neither `services` nor `include`.
   static func isOne(_ document: DocumentValue) -> Bool {
     document.node.mapping?.contains { key, _ in ["services", "include"].contains(key.scalar?.string) } ?? false
   }
@@ -54,13 +54,13 @@ struct ComposeFile {
     character.isASCII && (character.isLetter || character.isNumber || character == "_" || character == "-")
   }
 
-  /// Whether one of its profiles is selected, or it has none.
+  /// Whether the service has no profiles, or one of its profiles is selected.
   func isEnabled(_ service: DocumentValue.Entry) throws -> Bool {
     let own = try service.value.field("profiles")?.texts() ?? []
     return own.isEmpty || profiles.contains("*") || !profiles.isDisjoint(with: own)
   }
 
-  /// Adds its services, and what they use, to the reading's set.
+  /// Adds the file's services, and the resources that they use, to the reading's set.
   func declare() throws {
     let all = try checkedServices()
     reading.set.sourceFiles.profiles = profiles.sorted()
@@ -87,7 +87,7 @@ struct ComposeFile {
       declared.statedPullPolicy = try entries[service.key]?.field("pull_policy")?.text()
       declared.spec.imageUpdates = try ComposeUpdate.policy(of: entries[service.key], in: root, reading)
       declared.spec.labels.merge(reading.set.labels) { $1 }
-      // A worker knows its tasks, not their services, and labels their metrics with the stack.
+      // Label the container too: a worker sees only tasks, not services, and labels their metrics with the stack.
       declared.spec.task.container.labels.merge(reading.set.labels) { $1 }
       if reading.set.stack == nil, let statedName { declared.spec.labels[ServiceSpec.projectLabel] = statedName }
       declared.spec.expandLabelTemplates()

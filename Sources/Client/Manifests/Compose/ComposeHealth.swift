@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// `healthcheck`: both readiness and liveness, as the image's own check is, with Docker's times.
+/// Reads `healthcheck` as both a readiness and a liveness check, like an image's own, with Docker's default timings.
 enum ComposeHealth {
   static func set(_ task: inout TaskSpec, _ value: DocumentValue, _ reading: ComposeReading) throws {
     var timings = HealthTimings()
@@ -33,13 +33,13 @@ enum ComposeHealth {
     task.liveness?.waitsForFirstSuccess = reading.isStack
   }
 
-  /// - Returns: nil for zero, which means the default.
+  /// Parses a duration. Zero means the default, and yields nil.
   private static func duration(_ value: DocumentValue) throws -> Duration? {
     let duration = try value.text(DurationText.parse)
     return duration == .zero ? nil : duration
   }
 
-  /// - Returns: nil for `["NONE"]`.
+  /// Returns the command of `test`, or nil for `["NONE"]`.
   private static func test(_ value: DocumentValue) throws -> [String]? {
     if !value.isList { return ["/bin/sh", "-c", try value.text()] }
     let words = try value.texts()

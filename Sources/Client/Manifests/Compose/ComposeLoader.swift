@@ -4,22 +4,22 @@ final class ComposeLoader {
   private struct Services {
     let file: String
     let entries: [String: DocumentValue.Entry]
-    /// Of a file that `extends` names, whose entries are parsed without one.
+    /// The scope of a file that `extends` names. Such a file's entries are parsed without a scope.
     var scope: ComposeScope?
     /// The services that the file includes. They are resolved already.
     var included: [String: [DocumentValue.Entry]] = [:]
   }
 
   private let reading: ComposeReading
-  /// The files and services that are being resolved, to find a cycle.
+  /// The stack of files and services that are being resolved, for detecting cycles.
   private var open: [String] = []
   private var fileCount = 0
-  /// By path, so that a file is parsed once however many services extend it.
+  /// The services of extended files by path, so that a file is parsed once however many services extend it.
   private var extendedFiles: [String: Services] = [:]
 
   init(_ reading: ComposeReading) { self.reading = reading }
 
-  /// - Returns: nil for no documents.
+  /// Merges the documents and all that they include. Returns nil if there are no documents.
   func load(_ documents: [DocumentValue], in scope: ComposeScope) throws -> DocumentValue? {
     var parts: [DocumentValue] = []
     for var document in documents {
@@ -37,7 +37,7 @@ final class ComposeLoader {
     return try parts.first.map { try ComposeMerge.merge($0, parts.dropFirst()) }
   }
 
-  /// https://github.com/compose-spec/compose-spec/blob/main/14-include.md
+  /// Loads one item of `include`: https://github.com/compose-spec/compose-spec/blob/main/14-include.md
   private func include(_ item: DocumentValue, in scope: ComposeScope) throws -> DocumentValue? {
     let fields = item.isMapping ? item : nil
     try fields?.requireKeys(among: ["path", "project_directory", "env_file"])
@@ -63,7 +63,7 @@ final class ComposeLoader {
     return services.replaced(by: .entries(entries))
   }
 
-  /// https://github.com/compose-spec/compose-spec/blob/main/05-services.md#extends
+  /// Resolves a service's `extends`: https://github.com/compose-spec/compose-spec/blob/main/05-services.md#extends
   private func extended(_ service: DocumentValue.Entry, among siblings: Services) throws -> DocumentValue {
     guard service.value.isMapping, let reference = try service.value.field("extends") else { return service.value }
     guard let name = try (reference.isMapping ? reference.field("service") : reference)?.text() else {

@@ -1,6 +1,6 @@
-/// Lays one Compose file over another: https://github.com/compose-spec/compose-spec/blob/main/13-merge.md
+/// Merges Compose files: https://github.com/compose-spec/compose-spec/blob/main/13-merge.md
 ///
-/// Lists are joined here. Those whose items are unique by a target lose the earlier ones when the service is read.
+/// Lists are only concatenated here. Items with the same target are deduplicated later, when the service is read.
 enum ComposeMerge {
   private static let replaced: Set = ["command", "entrypoint", "healthcheck.test"]
   private static let pairs: Set = [
@@ -15,9 +15,9 @@ enum ComposeMerge {
   static func merge(
     _ base: DocumentValue, _ overrides: some Sequence<DocumentValue>, at path: [String] = []
   ) throws -> DocumentValue {
-    // Below a service, a network or a volume.
+    // The key path within a service, a network or a volume.
     let key = path.dropFirst(2).joined(separator: ".")
-    // The values under the top one that still count. If there are any, all are lists or all are mappings.
+    // The earlier values that are merged with `top`. Together with it, they are all lists or all mappings.
     var lower: [DocumentValue] = []
     var top = base
     for over in overrides {
@@ -45,14 +45,14 @@ enum ComposeMerge {
     return top.replaced(by: .entries(merged))
   }
 
-  /// The options of one log driver mean nothing to another.
+  /// Whether `logging` changes the log driver. The earlier options are then dropped, as they were for another driver.
   private static func changesDriver(_ logging: DocumentValue, from layers: [DocumentValue]) throws -> Bool {
     guard let new = try logging.field("driver"), let old = try layers.compactMap({ try $0.field("driver") }).last
     else { return false }
     return try new.text() != old.text()
   }
 
-  /// The one form of a key that has several.
+  /// Converts the value of a key that has several syntaxes to its canonical form.
   static func longForm(of value: DocumentValue, _ key: String) throws -> DocumentValue {
     func entry(_ key: String, _ text: String?, _ place: Place) -> DocumentValue.Entry {
       DocumentValue.Entry(key: key, keyPlace: place, value: value.replaced(by: .text(text)))
@@ -78,7 +78,7 @@ enum ComposeMerge {
 }
 
 extension Array {
-  /// Each key once, where it was first, with what was said last.
+  /// Deduplicates by key. Each key keeps the position of its first element and the value of its last.
   func keepingLast<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
     var positions: [Key: Int] = [:]
     var result: [Element] = []

@@ -5,14 +5,14 @@ struct ComposeNetwork {
   private(set) var isInternal = false
   /// False for a driver such as macvlan, whose addresses are those of the LAN.
   private(set) var isSupported = true
-  /// Where ports that name no address are published. Empty for all addresses.
+  /// The host address for ports that name none. Empty means all addresses.
   private(set) var hostAddress = ""
   /// The IPv4 subnets of `ipam`.
   private(set) var subnets: [IPv4Subnet] = []
 
   private static let keys = ["internal", "driver", "ipam", "enable_ipv4", "enable_ipv6", "attachable", "driver_opts"]
 
-  /// - Parameter fields: without `ComposeResources.commonKeys`.
+  /// - Parameter fields: the network's keys, without `ComposeResources.commonKeys`.
   init(_ fields: [DocumentValue.Entry], _ reading: ComposeReading) throws {
     for field in fields {
       switch field.key {

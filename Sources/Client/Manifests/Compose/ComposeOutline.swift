@@ -5,11 +5,11 @@ package struct ComposeOutline: Sendable {
     package let isEnabled: Bool
     package let profiles: [String]
     package let containerName: String?
-    /// Whether `up` shows its log.
+    /// Whether `up` shows the service's log.
     package let isAttached: Bool
     /// The keys in `depends_on`, `links`, `network_mode` and `volumes_from`.
     package private(set) var dependencies: [String] = []
-    /// Those of them whose restart also restarts this one.
+    /// The dependencies whose restart also restarts this service.
     package private(set) var restartsWith: [String] = []
 
     init(_ entry: DocumentValue.Entry, isEnabled: Bool) throws {

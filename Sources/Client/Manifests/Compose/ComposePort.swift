@@ -33,7 +33,7 @@ struct ComposePort {
     if container.isEmpty { throw value.error("a port has no target; give the container's port with target: PORT") }
   }
 
-  /// - Parameter defaultAddress: for a port that names no address.
+  /// - Parameter defaultAddress: the host address to use if the port names none.
   func ports(
     in network: TaskSpec.NetworkMode, defaultAddress: String, _ reading: ComposeReading
   ) throws -> [PublishedPort] {
@@ -55,12 +55,12 @@ struct ComposePort {
       if kept.count < ports.count { reading.note(value, "has no effect with this network_mode") }
       return kept
     }
-    // As in Swarm for a stack. 'warren apply' has always published on the task's node.
+    // A stack's ports default to the routing mesh, as in Swarm. `warren apply` publishes on the task's node.
     for index in ports.indices { ports[index].isMesh = isWildcard && isMesh ?? reading.isStack }
     return ports
   }
 
-  /// Each port of the one range with that of the other.
+  /// Pairs each port of the host's range with the matching port of the container's range.
   private func pairs(_ reading: ComposeReading) throws -> [(String, String)] {
     let isAssigned = host.isEmpty || host == "0"
     if !host.contains("-"), !container.contains("-") { return [(isAssigned ? "0" : host, container)] }

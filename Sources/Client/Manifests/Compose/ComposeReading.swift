@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// Collects what is found while Compose files are read.
+/// Collects the objects, notes and warnings that reading Compose files produces.
 final class ComposeReading {
   let reader: DocumentReader
   var set = DocumentSet()
-  /// By file name, to explain an error.
+  /// The source texts by file name, for explaining errors.
   private var sources: [String: DocumentSource]
   private var missing: Set<String> = []
   private let budget = ComposeVariables.Budget()
@@ -14,7 +14,7 @@ final class ComposeReading {
     self.sources = Dictionary(sources.map { ($0.name, $0) }) { $1 }
   }
 
-  /// False under `warren apply`.
+  /// Whether the files are read as a stack, which they are not under `warren apply`.
   var isStack: Bool { self.set.stack != nil }
 
   func explainingErrors<Result>(_ body: () throws -> Result) throws -> Result {
@@ -37,7 +37,7 @@ final class ComposeReading {
     set.notes.append(DocumentError(value.place, "'\(value.name.prefix(120))' \(text)"))
   }
 
-  /// For what is accepted, but may not do what the file's author expects.
+  /// Warns of a value that is accepted, but may not do what the file's author expects.
   func warn(_ value: DocumentValue, _ text: String) {
     set.warnings.append(DocumentError(value.place, "'\(value.name.prefix(120))' \(text)"))
   }
@@ -48,7 +48,7 @@ final class ComposeReading {
     }
   }
 
-  /// - Returns: nil when there is no such file.
+  /// Reads a file and records it as a source. Returns nil if the file does not exist.
   func bytes(of path: String, _ place: Place) throws -> [UInt8]? {
     let bytes: [UInt8]?
     do throws(WarrenError) { bytes = try reader.readFile(path) } catch { throw DocumentError(place, error.message) }
@@ -74,16 +74,16 @@ final class ComposeReading {
     return try source.documents()
   }
 
-  /// - Parameters:
-  ///   - environmentFiles: none means the directory's `.env`, if it has one.
-  ///   - lookup: counts before those files.
+  /// Builds the scope for the Compose files in `directory`.
+  /// - Parameter environmentFiles: if empty, the directory's `.env` is used, if it has one.
+  /// - Parameter lookup: the variables that take precedence over those files.
   func scope(in directory: String, environmentFiles: [String], lookup: @escaping (String) -> String?) throws
     -> ComposeScope
   {
     var scope = ComposeScope(
       directory: directory, variables: ComposeVariables(budget: budget, lookup: lookup), reading: self)
     var values: [String: String] = [:]
-    // A directory of that name is usually a Python environment.
+    // Skip a directory named .env, which is usually a Python environment.
     let defaults = ["\(directory)/.env"].filter { !reader.isDirectory($0) }
     for path in environmentFiles.isEmpty ? defaults : environmentFiles {
       let entries = try scope.environment(in: path, Place(file: path))

@@ -1,15 +1,14 @@
 import ClusterModel
 
-/// The top-level networks, volumes, secrets and configs of a Compose file. As in Compose, only those that a service
-/// uses count.
+/// The top-level networks, volumes, secrets and configs of a file. As in Compose, unused ones are ignored.
 final class ComposeResources {
   let reading: ComposeReading
   private let root: DocumentValue
-  /// The cluster's names of those that have been read.
+  /// The cluster's name of each resource that has been read, by kind and key.
   private var names: [ExternalObject.Kind: [String: String]] = [:]
   /// The top-level sections that have been read, by key.
   private var sections: [ExternalObject.Kind: [String: DocumentValue.Entry]] = [:]
-  /// By the cluster's names. An external network has none.
+  /// The settings of each network, by its name in the cluster. External networks are not included.
   private(set) var networks: [String: ComposeNetwork] = [:]
 
   init(_ root: DocumentValue, _ reading: ComposeReading) { (self.root, self.reading) = (root, reading) }
@@ -17,7 +16,7 @@ final class ComposeResources {
   /// The cluster's name for a key of the file.
   func scoped(_ key: String) -> String { reading.set.stack.map { "\($0)_\(key)" } ?? key }
 
-  /// The cluster's name of what a service refers to. The first use declares it.
+  /// Returns the cluster's name of a resource that a service refers to, and declares the resource on first use.
   func name(of kind: ExternalObject.Kind, _ key: String, at place: Place) throws -> String {
     if let name = names[kind]?[key] { return name }
     let entry = try section(of: kind)[key]
@@ -31,7 +30,7 @@ final class ComposeResources {
     names[kind, default: [:]][key] = name
     reading.set.resourceKeys[kind, default: []].append(key)
     if isExternal {
-      // A volume with placeholders is made on first use, and Docker's own networks are modes here.
+      // A volume with placeholders is created on first use, and Docker's built-in networks are modes in Warren.
       let isImplicit = name.contains("{{") || kind == .network && ["host", "bridge", "none"].contains(name)
       if !isImplicit { reading.set.externals.append(ExternalObject(kind: kind, name: name)) }
       return name
@@ -70,7 +69,7 @@ final class ComposeResources {
     let name: String
     let labels: [String: String]
     let place: Place
-    /// Without the common keys.
+    /// The resource's keys, without `commonKeys`.
     let fields: [DocumentValue.Entry]
   }
 

@@ -1,10 +1,10 @@
-/// What the variables and relative paths of a Compose file mean. An included or extended file has its own.
+/// The variables and the base directory of a Compose file. An included or extended file has its own scope.
 struct ComposeScope {
   var directory: String
   var variables: ComposeVariables
   let reading: ComposeReading
 
-  /// The same scope, with values for the variables that it does not set.
+  /// Returns this scope with `others` as defaults for the variables that it does not set.
   func fallingBack(on others: [String: String]) -> ComposeScope {
     var scope = self
     scope.variables = ComposeVariables(budget: variables.budget) { variables.lookup($0) ?? others[$0] }
@@ -24,7 +24,7 @@ struct ComposeScope {
     return text.hasPrefix("/") ? text : "\(directory)/\(text.trimmingPrefix("./"))"
   }
 
-  /// - Returns: nil when there is no such file.
+  /// Parses an env file. Returns nil if the file does not exist.
   func environment(
     in path: String, isRaw: Bool = false, after earlierFiles: [String: String] = [:], _ place: Place
   ) throws -> [EnvironmentFile.Entry]? {
@@ -38,6 +38,6 @@ struct ComposeScope {
 }
 
 extension DocumentValue {
-  /// Its text as a path from the working directory.
+  /// Returns the value as a path that is absolute or relative to the working directory.
   func path() throws -> String { try scope?.path(try text()) ?? text() }
 }

@@ -84,7 +84,7 @@ extension ComposeService {
       case "constraints":
         for item in try field.value.list() {
           let text = try item.text()
-          // Labels of Docker's daemon.
+          // `engine.*` constraints refer to labels of Docker's daemon, which Warren does not have.
           if text.hasPrefix("engine.") {
             try reading.leaveOut(item, "label the nodes, and use node.labels.NAME")
           } else {

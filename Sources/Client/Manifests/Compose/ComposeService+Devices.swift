@@ -1,7 +1,6 @@
 import ClusterModel
 
-/// The keys `devices`, `gpus`, `runtime` and `deploy.resources.reservations.devices`, which all add to the container's
-/// devices.
+/// Reads the keys that add devices: `devices`, `gpus`, `runtime` and `deploy.resources.reservations.devices`.
 extension ComposeService {
   mutating func addDevices(_ value: DocumentValue) throws { add(try value.list().map(Self.device)) }
 
@@ -17,7 +16,7 @@ extension ComposeService {
     }
   }
 
-  /// Call it after the other three.
+  /// Reads `runtime`. Call this after the other keys that add devices.
   mutating func setRuntime(_ value: DocumentValue) throws {
     switch try value.text().lowercased() {
     case "", "runc": break

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension ComposeService {
-  /// The settings that Compose has no key for.
+  /// The `x-warren` settings, for which Compose has no key.
   private static let extensionFields =
     ServiceField.schedule + ServiceField.ingress + ServiceField.health.filter { $0.name != "image-healthcheck" }
     + [ServiceField.dockerLogs]

@@ -16,12 +16,12 @@ extension ComposeService {
     }
   }
 
-  /// Call it after the mode and the replicas are set.
+  /// Reads `networks`. Call this after the network mode and the replicas are set.
   /// - Parameter value: nil when the service has no `networks`.
   mutating func setNetworks(_ value: DocumentValue?) throws {
     let entries = try value.map { try ComposeMerge.longForm(of: $0, "networks").entries() } ?? []
     var attachments = try entries.map(attachment)
-    // How a Swarm file asks for the host's network.
+    // A Swarm file selects a network mode by attaching to the network `host` or `none`.
     if attachments.count == 1, let mode = ["host": TaskSpec.NetworkMode.host, "none": .none][attachments[0].name] {
       spec.task.network = mode
       return
@@ -52,7 +52,7 @@ extension ComposeService {
     }
   }
 
-  /// - Returns: nil if it is empty or left out.
+  /// Reads `ipv4_address`. Returns nil if it is empty, or is reported as unsupported.
   private func fixedAddress(_ value: DocumentValue, in name: String) throws -> IPv4Address? {
     let text = try value.text()
     if text.isEmpty { return nil }
@@ -66,7 +66,7 @@ extension ComposeService {
 
   private func obstacle(to address: IPv4Address, in name: String) -> String? {
     if isGlobal || replicas ?? 1 > 1 { return "several tasks cannot share it; run one replica, or use the name \(key)" }
-    // The file does not have the subnet of an external network.
+    // An external network's subnet is not in the file, so the address cannot be checked.
     guard let network = resources.networks[name] else { return nil }
     guard network.isSupported else { return "an address of the LAN needs network_mode: host" }
     guard let subnet = network.subnets.first(where: { $0.contains(address) }) else {
@@ -79,7 +79,7 @@ extension ComposeService {
   private func attachment(_ entry: DocumentValue.Entry) throws -> NetworkAttachment {
     var attachment = NetworkAttachment(name: try resources.name(of: .network, entry.key, at: entry.keyPlace))
     let addresses = ["ipv6_address", "link_local_ips", "mac_address"]
-    // A task has one interface, in however many networks it is.
+    // Priorities do not affect an attachment: a task has one interface, however many networks it is in.
     let moot = ["priority", "gw_priority"]
     for field in try entry.value.fields() {
       switch field.key {
@@ -97,11 +97,10 @@ extension ComposeService {
     return attachment
   }
 
-  /// The names by which its siblings reach it, besides its own.
+  /// Returns the names by which other services reach this one, besides its own name.
   func aliases(among siblings: ComposeSiblings) -> [String] {
     guard spec.task.network == .bridge else { return [] }
-    // Outside a stack all services share one network, in which a host name such as localhost must not take another's
-    // place.
+    // Outside a stack all services share one network, where a host name such as localhost must not shadow another.
     let hostname = spec.task.container.hostname
     let hostnames = reading.isStack && siblings.namesByKey[hostname] == nil ? [hostname] : []
     let names = [key, containerName] + hostnames + siblings.linkAliases[key, default: []].sorted()

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The keys that set a container's privileges and its view of the node, and those that set nothing.
+/// Reads the keys that set a container's privileges and its view of the node, and the keys that have no effect.
 extension ComposeService {
   static let optionSetters: [String: Setter] = [
     "read_only": { $0.spec.task.container.readOnly = try $1.flag() },
@@ -29,7 +29,7 @@ extension ComposeService {
     "group_add": { $0.options.groups = try words(in: $1) },
     "shm_size": { $0.options.shmBytes = try $1.text(ByteSize.parse) },
     "expose": { service, value in
-      // Of a range, a proxy would take the first.
+      // A range is reduced to its first port, which is the one that a proxy would use.
       let ports = try value.listOrOne().compactMap {
         ExposedPort(try $0.text().replacing(/-[0-9]+/, with: ""))?.description
       }
@@ -58,10 +58,10 @@ extension ComposeService {
     "logging": { try $0.setLogging($1) },
   ]
 
-  /// `warren apply` accepts these keys and sets nothing.
+  /// The keys that take effect only in a stack. `warren apply` accepts and ignores them.
   static let stackSetters: [String: Setter] = [
     "cpu_shares": { service, value in
-      // The kernel's range, to which Docker also rounds.
+      // Clamp to the kernel's range, as Docker does.
       let shares = try value.integer()
       service.options.cpuShares = shares == 0 ? 0 : min(max(shares, 2), 262_144)
     },
@@ -72,7 +72,7 @@ extension ComposeService {
   enum KeyRule {
     case accepted
     case noted(String)
-    /// With the alternative, and the values that ask for nothing.
+    /// The key is refused with a hint at an alternative, unless its value is one of `harmless`.
     case unsupported(String, harmless: [String] = ["", "false"])
   }
 

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// What each key of a service sets.
+/// The setters for the keys of a service.
 extension ComposeService {
   static let setters: [String: Setter] = [
     "image": { $0.spec.task.container.image = try $1.text() },
@@ -18,7 +18,7 @@ extension ComposeService {
       let ports = try value.list().flatMap {
         try ComposePort($0).ports(in: service.spec.task.network, defaultAddress: service.hostAddress, service.reading)
       }
-      // Files name a port once for 0.0.0.0 and once for [::], which serves both.
+      // Files often publish a port on both 0.0.0.0 and [::]. Keep only the latter, which serves both.
       let both = ports.filter { $0.hostIP == "::" }
       let needed = ports.filter { port in port.hostIP != "0.0.0.0" || !both.contains(where: port.conflicts) }
       service.spec.task.ports = needed.keepingLast {
@@ -36,7 +36,7 @@ extension ComposeService {
     "healthcheck": { service, value in try ComposeHealth.set(&service.spec.task, value, service.resources.reading) },
     "stop_grace_period": { $0.spec.task.container.stopGrace = try $1.text(DurationText.parse) },
     "stop_signal": { $0.spec.task.container.stopSignal = try $1.text(SignalName.parse) },
-    // An unset variable leaves ":" or "1000:".
+    // Drop the trailing colon that an unset variable leaves, as in ":" or "1000:".
     "user": { $0.spec.task.container.user = try $1.text().replacing(/:$/, with: "") },
     "working_dir": { $0.spec.task.container.workingDirectory = try $1.text() },
     "hostname": { $0.spec.task.container.hostname = try $1.text() },
@@ -112,8 +112,8 @@ extension ComposeService {
     }
   }
 
-  /// `secrets` or `configs`.
-  /// - Parameter directory: where a target that is not absolute is.
+  /// Reads a service's `secrets` or `configs`.
+  /// - Parameter directory: the directory in the container for relative targets.
   private func references(_ value: DocumentValue, _ kind: ExternalObject.Kind, directory: String) throws
     -> [SecretReference]
   {
@@ -164,7 +164,7 @@ extension ComposeService {
     return hook
   }
 
-  /// Leaves out a label without a key, which is what `- ${OPTIONAL_LABEL}` becomes.
+  /// Reads labels, and skips any without a key, which is what an unset `- ${OPTIONAL_LABEL}` becomes.
   static func labels(_ value: DocumentValue) throws -> [String: String] {
     Dictionary(try value.pairs().filter { !$0.key.isEmpty }.map { ($0.key, $0.value ?? "") }) { $1 }
   }

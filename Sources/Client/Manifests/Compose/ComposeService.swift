@@ -13,23 +13,23 @@ struct ComposeService {
     var condition = Condition.started
   }
 
-  /// Its name in the file.
+  /// The service's name in the Compose file.
   let key: String
   let place: Place
   let resources: ComposeResources
-  /// It is in a stack and has no `deploy` settings but `resources`. Other services have the life cycle of Swarm.
+  /// Whether the service has Compose's life cycle, not Swarm's: it is in a stack, and `deploy` has at most `resources`.
   let followsCompose: Bool
   var spec: ServiceSpec
   var replicas: Int?
   var isGlobal = false
-  /// It runs to completion.
+  /// Whether the service runs to completion.
   var isJob = false
   var statesRestart = false
   var containerName = ""
-  /// Where ports that name no address are published. Empty for all addresses.
+  /// The host address for ports that name none. Empty means all addresses.
   var hostAddress = ""
   var links: [(service: String, alias: String)] = []
-  /// A service's key, or its `container_name`.
+  /// The service whose network this one shares, by its key or its `container_name`.
   var networkOwner: (name: String, place: Place)?
   var dependencies: [Dependency] = []
   var volumes: [ComposeVolume] = []
@@ -39,7 +39,7 @@ struct ComposeService {
 
   var reading: ComposeReading { resources.reading }
 
-  /// These are read last and in this order, because they override others or depend on them.
+  /// The keys that are read last, in this order, because they override other keys or depend on them.
   private static let lateKeys = ["labels", "deploy", "networks", "ports", "runtime"]
 
   init(_ entry: DocumentValue.Entry, _ resources: ComposeResources) throws {
@@ -77,7 +77,7 @@ struct ComposeService {
     }
   }
 
-  /// The node's own socket would make the container root on it, and show it nothing of the cluster.
+  /// Replaces docker.sock with Warren's API. The real socket grants root on the node, and shows nothing of the cluster.
   private mutating func replaceDockerSocket(in service: DocumentValue) throws {
     let isSocket = { (volume: ComposeVolume) in
       volume.mount.kind == .bind && ["/var/run/docker.sock", "/run/docker.sock"].contains(volume.mount.source)
@@ -115,7 +115,7 @@ struct ComposeService {
     }
   }
 
-  /// In Compose a link also orders the start. Swarm ignores links, so its files may link in a cycle.
+  /// Returns the start order that `links` imply in Compose. Swarm ignores links, so its files may link in a cycle.
   private func linkDependencies(among siblings: ComposeSiblings) -> [Dependency] {
     guard followsCompose, !siblings.linksFormCycle else { return [] }
     let names = Set(links.map(\.service)).subtracting(dependencies.map(\.name))
@@ -155,7 +155,7 @@ struct ComposeService {
       spec.task.networkOf = owner
     }
     if followsCompose, spec.task.container.hostname.isEmpty {
-      // Docker gives a container the host name of the network that it shares.
+      // As in Docker, a container that shares a network takes the host name of that network's owner.
       spec.task.container.hostname =
         spec.task.network == .host ? "{{.Node.Hostname}}" : siblings.hostnames[spec.task.networkOf] ?? ""
     }
@@ -163,7 +163,7 @@ struct ComposeService {
     let added = spec.task.container.capAdd
     if reading.isStack, !added.contains("ALL") { spec.task.container.capDrop.removeAll(where: added.contains) }
     if isJob || siblings.awaitedJobs.contains(key) {
-      // It could never complete if it were restarted after a success.
+      // A job could never complete if it were restarted after a success.
       if spec.task.restart.condition == .any {
         spec.task.restart.condition = statesRestart || isJob ? .onFailure : .none
       }

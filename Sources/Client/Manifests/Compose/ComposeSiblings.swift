@@ -1,17 +1,17 @@
-/// What the services of a Compose file say about one another, indexed so that no service has to search the others.
+/// Indexes the references between a Compose file's services, so that no service has to search the others.
 struct ComposeSiblings {
   /// The cluster's name of each enabled service, by its key.
   private(set) var namesByKey: [String: String] = [:]
   private(set) var namesByContainerName: [String: String] = [:]
-  /// The `hostname` of each service, by the cluster's name.
+  /// The `hostname` of each service, by the service's name in the cluster.
   private(set) var hostnames: [String: String] = [:]
   /// The aliases that `links` give to each key.
   private(set) var linkAliases: [String: [String]] = [:]
   /// The keys that a service waits for with `service_completed_successfully`.
   private(set) var awaitedJobs: Set<String> = []
-  /// Includes the services whose profiles are not selected.
+  /// The keys of all services, including those whose profiles are not selected.
   let allKeys: Set<String>
-  /// Together with `depends_on`.
+  /// Whether `links` and `depends_on` together form a cycle.
   let linksFormCycle: Bool
 
   init(_ enabled: [ComposeService], allKeys: Set<String>) {

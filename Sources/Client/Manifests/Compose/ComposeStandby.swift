@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// `x-warren: {standby: ...}` of a mount or a top-level volume.
+/// Reads `x-warren: {standby: ...}` of a mount or a top-level volume.
 enum ComposeStandby {
   static let key = "standby"
 
-  /// The value of the key, if the mount or the volume has it.
+  /// Returns the `standby` value of a mount or a volume, if it has one.
   static func value(of owner: DocumentValue) throws -> DocumentValue? {
     guard owner.isMapping, let settings = try owner.entriesByKey()["x-warren"]?.value, settings.isMapping else {
       return nil
@@ -12,9 +12,9 @@ enum ComposeStandby {
     return try settings.entriesByKey()[key]?.value
   }
 
-  /// - Returns: nil for `false`.
+  /// Parses a `standby` value. Returns nil for `false`.
   static func policy(_ value: DocumentValue) throws -> StandbyPolicy? {
-    // Reading it as `false` would leave the user without the standby that they expect.
+    // Treating an empty value as `false` would leave the user without the standby that they expect.
     if value.isNull { throw value.error("the standby is empty; give true, false or its settings") }
     var policy = StandbyPolicy()
     guard value.isMapping else { return try value.flag() ? policy : nil }

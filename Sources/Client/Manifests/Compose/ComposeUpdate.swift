@@ -1,14 +1,14 @@
 import ClusterModel
 
-/// `x-warren: {update: ...}` of a service, or at the top of a file for all of its services.
+/// Reads `x-warren: {update: ...}` of a service, or at the top of a file for all of its services.
 enum ComposeUpdate {
   static let key = "update"
 
-  /// The service's own setting replaces that of the file.
+  /// Returns the service's update policy. Its own setting replaces the file's.
   static func policy(of service: DocumentValue?, in root: DocumentValue, _ reading: ComposeReading) throws
     -> ImageUpdatePolicy?
   {
-    // Earlier releases ignore the file's `x-warren`, so it may hold anything else, such as anchors.
+    // Earlier releases ignore the top-level `x-warren`, so existing files may keep anything there, such as anchors.
     let settings = try [service, root].compactMap { try $0?.entriesByKey()["x-warren"]?.value }.filter(\.isMapping)
     guard let value = try settings.compactMap({ try $0.field(key) }).first else { return nil }
     guard reading.isStack else { throw value.error("only a stack is updated; use 'warren stack deploy'") }
@@ -28,7 +28,7 @@ enum ComposeUpdate {
     return policy
   }
 
-  /// A mistyped key would silently leave the stack without updates.
+  /// Warns of unknown keys in the top-level `x-warren`, since a typo would silently leave the stack without updates.
   static func warnOfOtherKeys(in root: DocumentValue, _ reading: ComposeReading) throws {
     guard let settings = try root.entriesByKey()["x-warren"]?.value, settings.isMapping else { return }
     for field in try settings.fields() where field.key != key {

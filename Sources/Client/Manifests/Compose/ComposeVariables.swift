@@ -1,8 +1,8 @@
-/// `$VAR`, `${VAR}`, `${VAR:-default}`, `${VAR:?message}`, `${VAR:+other}`, the three without the colon (for which an
-/// empty variable counts as set), and `$$` for a dollar
-/// (https://github.com/compose-spec/compose-spec/blob/main/12-interpolation.md).
+/// Expands `$VAR`, `${VAR}`, `${VAR:-default}`, `${VAR:?message}`, `${VAR:+other}`, and `$$` for a dollar. Without the
+/// colon, an empty variable counts as set.
+/// https://github.com/compose-spec/compose-spec/blob/main/12-interpolation.md
 struct ComposeVariables {
-  /// Bounds what one Compose file takes from variables and env files: `B=$A$A` doubles with every line.
+  /// Limits the bytes that one Compose file takes from variables and env files: `B=$A$A` doubles with every line.
   final class Budget {
     private var left = 16 << 20
 
@@ -14,11 +14,11 @@ struct ComposeVariables {
   }
 
   var budget = Budget()
-  /// Nil for a variable that is not set.
+  /// Returns a variable's value, or nil if it is not set.
   let lookup: (String) -> String?
   private static let deepest = 16
 
-  /// - Parameter missing: told of variables that are not set and have no default: they are empty.
+  /// - Parameter missing: called for each variable that is unset and has no default. Such a variable expands to "".
   func expand(_ text: String, missing: (String) -> Void) throws(ValueError) -> String {
     if !text.utf8.contains(UInt8(ascii: "$")) { return text }
     return try expand(Array(text.unicodeScalars)[...], depth: 0, missing: missing)
@@ -51,7 +51,7 @@ struct ComposeVariables {
     return result
   }
 
-  /// What stands between `${` and its `}`, which is taken off as well.
+  /// Expands the expression after `${`, and consumes it with its closing `}`.
   private func braced(_ rest: inout ArraySlice<Unicode.Scalar>, _ depth: Int, _ missing: (String) -> Void)
     throws(ValueError) -> String
   {
@@ -89,7 +89,7 @@ struct ComposeVariables {
     return ""
   }
 
-  /// Up to the `}` that ends it: other variables and braces may stand in it.
+  /// Consumes the text up to the matching `}`. The text may contain other variables and braces.
   private static func word(_ rest: inout ArraySlice<Unicode.Scalar>, of name: String) throws(ValueError) -> ArraySlice<
     Unicode.Scalar
   > {

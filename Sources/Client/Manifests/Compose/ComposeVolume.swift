@@ -1,17 +1,16 @@
 import ClusterModel
 
-/// An item of a service's `volumes` or `tmpfs`. What cannot be mounted is an error, so `--ignore-unsupported` never
-/// drops one.
+/// An item of `volumes` or `tmpfs`. An unsupported mount is an error, so `--ignore-unsupported` never drops one.
 struct ComposeVolume {
   private(set) var mount = Mount(kind: .volume, target: "")
-  /// Its source is a path on this machine.
+  /// Whether the source is a path on this machine.
   private(set) var isLocal = false
   /// The source as it is written, if it begins with `~/`.
   private(set) var homePath: String?
   private(set) var backup: BackupPolicy?
   private(set) var standby: StandbyPolicy?
 
-  /// SELinux labels, and hints for Docker Desktop's file sharing.
+  /// The options that are ignored: SELinux labels, and hints for Docker Desktop's file sharing.
   private static let mootOptions = ["z", "Z", "cached", "delegated", "consistent", ""]
 
   init(tmpfs value: DocumentValue) throws { mount = try value.text(MountText.parseTmpfs) }
@@ -37,8 +36,7 @@ struct ComposeVolume {
       isLocal = !mount.source.hasPrefix("/")
       if mount.source.hasPrefix("~/") { homePath = "~" + String(mount.source.dropFirst()).normalisedPath }
       mount.source = resources.reading.reader.absolute(value.scope?.path(mount.source) ?? mount.source)
-      // A directory in the place of a socket or a device would keep its owner from starting, and neither holds data to
-      // pin to.
+      // Never create a missing socket or device as a directory: its owner could not start, and it holds no data.
       let isSystem = ["/run/", "/var/run/", "/dev/", "/sys/", "/proc/"].contains { "\(mount.source)/".hasPrefix($0) }
       if isSystem || mount.source.hasSuffix(".sock") { mount.createsSource = false }
     case .tmpfs: mount.source = ""
@@ -122,11 +120,11 @@ struct ComposeVolume {
 }
 
 extension DocumentValue {
-  /// Whether YAML reads it as a number or a truth value, if it looks like one: it has no quotes and no variable.
+  /// Whether the value has no quotes and no variable, so that YAML may read it as a number or a Boolean.
   var isLiteral: Bool { node.scalar.map { $0.style == .plain && !$0.string.contains("$") } ?? false }
 
-  /// A string is octal, and a number is decimal unless it has a leading zero. What is valid in only one base, such as
-  /// `1777` or `"288"`, is read in that.
+  /// Parses a file mode. A string is octal, and a number is decimal unless it has a leading zero. A value that is valid
+  /// in only one base, such as `1777` or `"288"`, is read in that base.
   func fileMode(atMost limit: UInt32) throws -> UInt32 {
     let text = try text().replacing("0o", with: "0")
     let octal = UInt32(text, radix: 8)

@@ -6,7 +6,7 @@ struct ComposeVolumeSharing {
   struct Item {
     let value: DocumentValue
     let source: VolumesFrom
-    /// The item has the prefix `container:`, so it names a container, not a service.
+    /// Whether the item has the prefix `container:`, and so names a container, not a service.
     let namesContainer: Bool
 
     init(_ value: DocumentValue) throws {
@@ -33,7 +33,7 @@ struct ComposeVolumeSharing {
     return sharing.services
   }
 
-  /// As in Docker, a later item wins over an earlier one at the same target, and the service's own mounts win over all.
+  /// Adds shared volumes. As in Docker, a later item wins at the same target, and the service's own mounts always win.
   private mutating func resolve(_ index: Int, depth: Int) throws {
     for item in services[index].volumesFrom.reversed() {
       guard depth < Self.longestChain else {
@@ -71,7 +71,7 @@ struct ComposeVolumeSharing {
     let taken = Set(service.volumes.map(\.mount.target) + service.options.dockerAPIPaths)
     for volume in volumes where !taken.contains(volume.mount.target) {
       let mount = volume.mount
-      // Each service would get a directory of its own for these.
+      // Such a volume cannot be shared, because each service would get a directory of its own.
       let isPrivate = mount.source.isEmpty || mount.source.contains("{{") || source.isGlobal != service.isGlobal
       if mount.kind == .volume, isPrivate {
         throw item.value.error(

@@ -1,12 +1,10 @@
-/// What `.env` and the files of `env_file` hold: `KEY=VALUE` lines, with `#` for comments, `export` before the key, and
-/// quotes around the value
-/// (https://docs.docker.com/compose/how-tos/environment-variables/variable-interpolation/#env-file-syntax).
+/// Parses `.env` and the files of `env_file`: `KEY=VALUE` lines, with `#` comments, an optional `export`, and quotes.
+/// https://docs.docker.com/compose/how-tos/environment-variables/variable-interpolation/#env-file-syntax
 package enum EnvironmentFile {
-  /// Nil for a value that is that of the environment: a key alone in its line.
+  /// A variable. The value is nil for a key alone on its line, which takes its value from the environment.
   typealias Entry = (key: String, value: String?)
 
-  /// - Parameter expand: what becomes of a value that is not in single quotes; it is given the variables before it in
-  ///   the file, too.
+  /// - Parameter expand: expands a value that is not in single quotes, given the variables before it in the file.
   static func parse(
     _ text: String, file: String, warn: (DocumentError) -> Void = { _ in },
     expand: (String, [String: String], Place) throws -> String
@@ -45,13 +43,13 @@ package enum EnvironmentFile {
     return entries
   }
 
-  /// For credentials, in which a dollar sign is no variable. A key alone has an empty value.
+  /// Parses a file of credentials without expanding variables. A key alone has an empty value.
   package static func literalValues(_ text: String, file: String) throws -> [String: String] {
     let entries = try parse(text, file: file, expand: { value, _, _ in value })
     return Dictionary(entries.map { ($0.key, $0.value ?? "") }) { $1 }
   }
 
-  /// `format: raw`: a value is the rest of its line.
+  /// Parses a file with `format: raw`, in which a value is the rest of its line.
   static func parseRaw(_ text: String, file: String) throws -> [Entry] {
     var entries: [Entry] = []
     var rest = text.unicodeScalars[...]
@@ -66,7 +64,7 @@ package enum EnvironmentFile {
     return entries
   }
 
-  /// A line ends with LF, CRLF or CR.
+  /// Consumes and returns one line, which may end with LF, CRLF or CR.
   private static func takeLine(_ rest: inout Substring.UnicodeScalarView) -> Substring.UnicodeScalarView {
     let line = rest.prefix { $0 != "\n" && $0 != "\r" }
     rest = rest[line.endIndex...]
@@ -85,7 +83,7 @@ package enum EnvironmentFile {
     return String(key)
   }
 
-  /// Up to the quote that ends it, in whichever line.
+  /// Consumes a quoted value up to its closing quote, which may be on a later line.
   private static func quoted(
     _ rest: inout Substring.UnicodeScalarView, _ quote: Unicode.Scalar, _ line: inout Int, _ place: Place
   ) throws -> String {
@@ -102,7 +100,7 @@ package enum EnvironmentFile {
       case "r": value.append("\r")
       case "t": value.append("\t")
       case quote, "\\": value.append(next)
-      // The value is expanded afterwards.
+      // Write `$$`, which the later expansion turns into one dollar sign.
       case "$": for _ in 1...2 { value.append("$") }
       default: for part in [scalar, next] { value.append(part) }
       }
@@ -110,7 +108,7 @@ package enum EnvironmentFile {
     throw DocumentError(place, "the value's quote is not closed; add \(quote)")
   }
 
-  /// A comment is what follows a # with a blank before it.
+  /// Strips a trailing comment, which starts at a # that follows a blank.
   private static func uncommented(_ text: Substring.UnicodeScalarView) -> Substring.UnicodeScalarView {
     var previous: Unicode.Scalar?
     for (index, scalar) in zip(text.indices, text) {

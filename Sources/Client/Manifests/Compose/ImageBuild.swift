@@ -1,9 +1,9 @@
 /// A service's `build`, as the options that docker, podman and buildah share:
 /// https://github.com/compose-spec/compose-spec/blob/main/build.md
 package struct ImageBuild: Sendable {
-  /// The image's name. Its tag is its id, so a changed image is a changed service.
+  /// The image's name without a tag. The tag is the image's id, so a changed image changes the service.
   package internal(set) var repository = ""
-  /// An absolute path or a URL.
+  /// The build context: an absolute path or a URL.
   package let context: String
   package internal(set) var arguments: [String] = []
   /// The build arguments, which may be secret and so stay out of `arguments`.

@@ -1,8 +1,8 @@
 package import ClusterModel
 
 extension LocalPaths {
-  /// Gives a deployed service the present files of the relative paths that it has as copies. Nothing else is taken from
-  /// the Compose file, which may have changed too.
+  /// Updates a deployed service's copies of relative paths from the current local files. Nothing else is taken from the
+  /// Compose file, which may have changed too.
   /// - Parameter declared: the documents from which these paths were read.
   /// - Returns: the paths that cannot be sent from here, each with the reason.
   package func refreshCopies(in spec: inout ServiceSpec, from declared: DocumentSet) -> [String] {

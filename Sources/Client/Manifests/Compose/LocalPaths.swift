@@ -3,12 +3,12 @@ import Foundation
 
 /// Turns the small read-only relative paths of Compose files into configs: docs/reference/data.md has the rules.
 package struct LocalPaths {
-  /// Of all secrets and configs of a deploy, which is one transaction.
+  /// The size limit for all secrets and configs of a deploy together, since a deploy is one transaction.
   private static let mostConfigBytes = 1 << 20
   private static let mostConfigsOfService = 100
 
   package private(set) var set: DocumentSet
-  /// The other relative paths. They are still bind mounts of this machine's paths.
+  /// The relative paths that were not turned into configs, and remain bind mounts of this machine's paths.
   package private(set) var mounted: [RelativePath] = []
   private var secretNames: Set<String>
   private var secretBytes: Int
@@ -25,14 +25,14 @@ package struct LocalPaths {
     }
   }
 
-  /// What the cluster has that bears on relative paths.
+  /// The cluster's state that affects how relative paths are handled.
   package struct Records {
-    /// Of the records of relative paths.
+    /// The names of the cluster's data records, including the names derived from their origins.
     package var names: Set<String> = []
     package var origins: [ClusterVolume.Origin] = []
     /// The records of all projects' relative paths.
     package var relative: [ClusterVolume] = []
-    /// By the names of the deployed services, in lower case.
+    /// The targets of each deployed service's configs, by the service's name in lower case.
     package var configTargets: [String: [String]] = [:]
 
     package init() {}
@@ -52,7 +52,7 @@ package struct LocalPaths {
         $0.isPath && $0.origin == origin && $0.nodeID != home?.node
       }
       let enclosing = path.mount.source.enclosingPaths
-      // What one service writes, another must see.
+      // A path that overlaps a written one stays a mount, so that readers see the writes.
       let isWritten = aboveWritten.contains(path.mount.source) || enclosing.contains(where: written.contains)
       let isForeign = records.relative.contains {
         $0.overlap(with: path.origin, source: path.mount.source, on: home?.node) != nil
@@ -61,8 +61,8 @@ package struct LocalPaths {
     }
   }
 
-  /// `~/x` is the same path from every checkout. 0.2.0 named it by the way there from the project's directory, and a
-  /// record that has such a name keeps it.
+  /// Returns the `~/x` form that identifies a path from any checkout. 0.2.0 named such a path relative to the project's
+  /// directory, and a record with that name keeps it.
   private static func homePath(of path: RelativePath, in set: DocumentSet, _ records: Records) -> String? {
     var named = path
     named.homePath = set.services[path.service].homePaths[path.mount.target]
@@ -70,8 +70,8 @@ package struct LocalPaths {
     return isNew || records.origins.contains(named.origin) ? named.homePath : nil
   }
 
-  /// Whether the cluster has data in it, above it or below it, which this machine's files must not hide. Its writer
-  /// may be in a profile that is off, or may be gone. What already travels as configs goes on doing so.
+  /// Whether the cluster has data at, above or below the path, which this machine's files must not hide. The data's
+  /// writer may be disabled or gone. A path that is already deployed as configs does not count.
   private static func isRecorded(_ path: RelativePath, _ records: Records) -> Bool {
     let targets = records.configTargets[path.serviceName.lowercased()] ?? []
     if targets.contains(where: { $0.isWithin(path.mount.target) }), path.hasContent { return false }
@@ -80,7 +80,7 @@ package struct LocalPaths {
       || records.origins.contains { $0.project == own.project && !$0.path.isEmpty && $0.path.overlaps(path: own.path) }
   }
 
-  /// - Returns: false when it is too large, or is more than files and directories.
+  /// Replaces the mount with configs. Returns false if the path is too large, or has more than files and directories.
   private mutating func sendAsConfigs(_ use: RelativePath) -> Bool {
     let tree = LocalTree(use.mount.source)
     let container = set.services[use.service].spec.task.container
@@ -100,7 +100,7 @@ package struct LocalPaths {
       secretBytes += data.count
     }
     if tree.items.isEmpty { set.warnings.append(use.remark("does not exist; an empty directory is mounted")) }
-    // The file systems in memory hide what the image has there, as the bind mount would.
+    // Read-only tmpfs mounts hide what the image has at the target, as the bind mount would.
     let parents = Set(tree.items.dropFirst().map { $0.path[..<($0.path.lastIndex(of: "/") ?? $0.path.startIndex)] })
     let leaves = tree.items.filter { $0.isDirectory && !parents.contains($0.path[...]) }.map(\.path)
     let directories = tree.items.first?.isFile == true ? [] : ([""] + leaves).keepingLast { $0 }
@@ -114,7 +114,7 @@ package struct LocalPaths {
       let mode = file.status.st_mode
       var reference = SecretReference(
         name: name(file), target: use.mount.target + file.path, mode: mode & 0o100 == 0 ? 0o444 : 0o555)
-      // The owner and the umask of a checkout mean nothing, unless they keep a file private.
+      // Keep a checkout's owner and mode only if they make the file private; otherwise they are incidental.
       if mode & 0o004 == 0 {
         (reference.uid, reference.gid, reference.mode) = (file.status.st_uid, file.status.st_gid, mode & 0o550)
       }
@@ -127,8 +127,8 @@ package struct LocalPaths {
     return true
   }
 
-  /// Lets this machine's node mount the path itself, and says where a copy is used.
-  /// - Parameter covering: the targets of the other mounts inside it.
+  /// Lets this machine's node mount the original path, and notes when a copy is used instead.
+  /// - Parameter covering: the targets of the other mounts inside the path.
   private mutating func addOriginal(of use: RelativePath, top: LocalTree.Item, copies: [String], covering: [String]) {
     let asCopy = "is sent as a copy, so later edits need another deploy"
     if home == nil, top.isDirectory, use.origin.path.hasPrefix("..") {

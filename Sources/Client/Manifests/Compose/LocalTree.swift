@@ -1,10 +1,10 @@
 import ClusterModel
 package import Foundation
 
-/// A file or a directory on this machine, listed as far as it is small.
+/// Lists a file or a directory tree on this machine, and stops at the size limits.
 package struct LocalTree {
   package struct Item {
-    /// Empty for the top, else with a leading slash.
+    /// The path below the root, with a leading slash; empty for the root itself.
     package let path: String
     package let status: stat
 
@@ -15,22 +15,22 @@ package struct LocalTree {
   package enum Problem: Equatable {
     case tooManyBytes
     case tooManyItems
-    /// With the absolute path.
+    /// The item at this absolute path cannot be read.
     case unreadable(String)
   }
 
   package static let mostBytes = FileSync.mostBytes
   package static let mostItems = FileSync.mostFiles
 
-  /// None when it does not exist. Sorted.
+  /// The items in sorted order; empty if the root does not exist.
   package private(set) var items: [Item] = []
   package private(set) var bytes = 0
-  /// Why the listing has stopped early.
+  /// The reason why the listing stopped early, if it did.
   package private(set) var problem: Problem?
 
   package var isPartial: Bool { problem != nil }
 
-  /// - Parameter hidden: paths as in `Item`. Such a file is left out, and such a directory is listed without entries.
+  /// - Parameter hidden: paths as in `Item`. A hidden file is left out, and a hidden directory is listed as empty.
   package init(_ root: String, hiding hidden: Set<String> = []) {
     var pending = [""]
     while let path = pending.popLast(), !isPartial {

@@ -3,16 +3,16 @@ import Foundation
 
 /// A bind mount of a Compose file whose source is a path on this machine.
 package struct RelativePath {
-  /// Its service's index in the set.
+  /// The index of the mount's service in the `DocumentSet`.
   package let service: Int
   package let serviceName: String
-  /// The source is absolute.
+  /// The bind mount, with its source made absolute.
   package let mount: Mount
   let place: Place
   let project: ComposeProject?
-  /// The source as it is written, if that begins with `~/` and is its identity.
+  /// The source as written, if it begins with `~/` and the path is identified by that form.
   var homePath: String?
-  /// The cluster has it as a directory of a node that is not this machine.
+  /// Whether the cluster records the path as a directory on a node other than this machine.
   var isOnOtherNode = false
 
   package var origin: ClusterVolume.Origin {
@@ -24,9 +24,9 @@ package struct RelativePath {
     return stat(mount.source, &status) == 0 && status.st_mode & S_IFMT != S_IFDIR
   }
 
-  /// A file, or a directory with entries. What this user may not read counts: it is often a container's data.
+  /// Whether the path is a file or a non-empty directory. An unreadable one counts, as it is often a container's data.
   package var hasContent: Bool {
-    // Git stores no empty directory, so a checkout has one of these files where the node has the data.
+    // Git stores no empty directories, so a checkout may have only a placeholder where the node has the data.
     let placeholders: Set = isOnOtherNode ? [".gitkeep", ".keep", ".gitignore"] : []
     do {
       return try isFile || !placeholders.isSuperset(of: FileManager.default.contentsOfDirectory(atPath: mount.source))
@@ -35,7 +35,7 @@ package struct RelativePath {
     }
   }
 
-  /// - Parameter path: absolute.
+  /// Returns the origin of an absolute path: its project, and its path relative to the project's directory.
   func origin(of path: String) -> ClusterVolume.Origin {
     let own = path.split(separator: "/")
     let base = (project?.directory ?? "").split(separator: "/")
@@ -59,7 +59,7 @@ extension DocumentSet {
     }
   }
 
-  /// The source of the relative path that a user names: as the file does, or else from the working directory.
+  /// Finds the source of a relative path that the user named as in the Compose file, or from the working directory.
   package func source(named text: String, _ reader: DocumentReader = .system) -> String? {
     let paths = relativePaths
     let inProject = paths.first { reader.absolute("\($0.project?.directory ?? "")/\(text)") == $0.mount.source }
@@ -67,7 +67,7 @@ extension DocumentSet {
     return paths.first { reader.absolute(text) == $0.mount.source }?.mount.source
   }
 
-  /// For a machine that is no node. `${PWD}/conf` looks like `./conf`, but names a path of the task's node.
+  /// Notes absolute mounts inside the project, for a client that is not a node: `${PWD}/conf` is a path on the node.
   package mutating func noteAbsolutePathsOfProject() {
     for (index, service) in services.enumerated() {
       guard let directory = service.project?.directory, directory != "/" else { continue }

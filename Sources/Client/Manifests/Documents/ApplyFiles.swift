@@ -1,9 +1,9 @@
 package import ClusterModel
 import Foundation
 
-/// The files that `-f` names: a file, a directory with all YAML and JSON files in it, or `-` for standard input.
+/// Reads the files that `-f` names: a file, all YAML and JSON files of a directory, or `-` for standard input.
 package enum ApplyFiles {
-  /// Of one file, and of all together: what a set may be in one transaction is far less.
+  /// The size limit for one file and for all files together. One transaction can hold far less.
   static let mostBytes = 4 << 20
   private static let mostFiles = 1000
   private static let endings = [".yaml", ".yml", ".json"]
@@ -24,7 +24,7 @@ package enum ApplyFiles {
     return sources
   }
 
-  /// - Returns: nil when there is none of that name.
+  /// Reads a file, or returns nil if it does not exist.
   static func bytes(of path: String) throws(WarrenError) -> [UInt8]? {
     let name = path == "-" ? DocumentSource.standardInput : path
     let bytes: [UInt8]
@@ -38,7 +38,7 @@ package enum ApplyFiles {
       .invalidArgument, "\(name) is too large; at most \(ByteCount.text(Int64(mostBytes))) are read; divide it")
   }
 
-  /// UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it.
+  /// Decodes UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it.
   package static func text(_ bytes: [UInt8], of name: String) throws(WarrenError) -> String {
     let isUTF16 = bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF])
     guard var text = isUTF16 ? String(bytes: bytes, encoding: .utf16) : String(validating: bytes, as: UTF8.self) else {
@@ -48,7 +48,7 @@ package enum ApplyFiles {
     return text
   }
 
-  /// Not `NSString.deletingLastPathComponent`, which traps on a path of one character, such as `-`.
+  /// Returns a path's directory. `NSString.deletingLastPathComponent` traps on a one-character path such as `-`.
   package static func directory(of path: String) -> String {
     guard let slash = path.lastIndex(of: "/") else { return "." }
     return slash == path.startIndex ? "/" : String(path[..<slash])
@@ -67,7 +67,7 @@ package enum ApplyFiles {
     return DocumentSource(name: name, directory: directory(of: path), text: try text(bytes, of: name))
   }
 
-  /// The files in a directory, in the order of their names; hidden ones are left out.
+  /// Returns the path itself or, for a directory, its YAML and JSON files by name, without hidden ones.
   private static func files(at path: String) throws(WarrenError) -> [String] {
     guard path != "-", isDirectory(path) else { return [path] }
     let names: [String]

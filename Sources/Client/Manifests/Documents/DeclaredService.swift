@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// A service as a file has it.
+/// A service as a file declares it.
 package struct DeclaredService {
   package var spec: ServiceSpec
   var place: Place
@@ -9,12 +9,12 @@ package struct DeclaredService {
   package var statedPullPolicy: String?
   /// The targets of the bind mounts whose source is a path on this machine, not on the nodes.
   package var localTargets: Set<String> = []
-  /// Of the Compose file that it is from.
+  /// The project of the service's Compose file; nil for a native file.
   var project: ComposeProject?
-  /// By target: the sources that begin with `~/`, as they are written.
+  /// The mount sources that begin with `~/`, as written, by target.
   var homePaths: [String: String] = [:]
 
-  /// `compose.yaml:3:5`.
+  /// The service's position in its file, such as `compose.yaml:3:5`.
   package var position: String { place.description }
   package var isFromCompose: Bool { project != nil }
 }
@@ -22,7 +22,7 @@ package struct DeclaredService {
 struct ComposeProject {
   /// The stack's name, or the one that Compose would use.
   let name: String
-  /// Absolute.
+  /// The absolute path of the project's directory.
   let directory: String
 }
 
@@ -34,7 +34,7 @@ package struct DeclaredSecret {
   package var data: [UInt8]
 }
 
-/// What a file uses and does not create.
+/// An object that a file uses but does not create.
 package struct ExternalObject {
   package enum Kind: String { case network, volume, secret, config }
 

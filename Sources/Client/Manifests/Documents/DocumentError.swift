@@ -1,10 +1,10 @@
 import Yams
 
-/// What is wrong with a document, and where.
+/// A problem in a document, with its position.
 package struct DocumentError: Error, Hashable, Comparable, CustomStringConvertible {
   let place: Place
   package let message: String
-  /// The YAML parser refused it.
+  /// Whether the error is a YAML syntax error.
   private(set) var isSyntax = false
 
   package var description: String { "\(place): \(message)" }
@@ -20,7 +20,7 @@ package struct DocumentError: Error, Hashable, Comparable, CustomStringConvertib
     self.message = message
   }
 
-  /// What the parser of YAML says.
+  /// Converts an error of the YAML parser.
   init(_ error: YamlError, in file: String) {
     switch error {
     case .scanner(let context, let problem, let mark, _), .parser(let context, let problem, let mark, _),

@@ -1,23 +1,23 @@
 import ClusterModel
 import Foundation
 
-/// Turns files into services. Everything that can be wrong without asking a manager is found here.
+/// Turns files into services, and finds every error that can be found without a manager.
 package struct DocumentReader {
-  /// Of the process.
+  /// Looks up a variable in the process's environment.
   package var environment: (String) -> String?
-  /// Nil when there is no such file.
+  /// Reads a file, or returns nil if it does not exist.
   let readFile: (String) throws(WarrenError) -> [UInt8]?
   var isDirectory: (String) -> Bool = { _ in false }
   var workingDirectory = "/"
-  /// Instead of the `.env` beside a Compose file.
+  /// The env files to read instead of the `.env` beside a Compose file.
   package var environmentFiles: [String] = []
-  /// Instead of those of `COMPOSE_PROFILES`.
+  /// The selected profiles, which override `COMPOSE_PROFILES`.
   package var profiles: [String] = []
   /// Services that a command names. Their profiles are selected too.
   package var namedServices: [String] = []
   /// If set, the services with other keys are left unread, as if their profiles were not selected.
   package var onlyServices: Set<String>?
-  /// Instead of the directory of a stack's first file.
+  /// The project's directory, which defaults to that of the stack's first file.
   package var projectDirectory: String?
 
   /// Reads this process's environment and the file system.
@@ -27,8 +27,8 @@ package struct DocumentReader {
       isDirectory: ApplyFiles.isDirectory, workingDirectory: FileManager.default.currentDirectoryPath)
   }
 
-  /// Each document by itself, with the names that it has.
-  /// - Throws: the first thing that is wrong, with where it is.
+  /// Reads each document on its own, without prefixing names with a stack's.
+  /// - Throws: the first error, with its position.
   package func read(_ sources: [DocumentSource]) throws -> DocumentSet {
     let reading = ComposeReading(self, sources)
     return try reading.explainingErrors {
@@ -54,8 +54,8 @@ package struct DocumentReader {
     }
   }
 
-  /// All documents as one Compose file, with the stack's name in front of theirs.
-  /// - Parameter name: nil for the one that Compose would use.
+  /// Reads all documents as one merged Compose file, and prefixes their objects' names with the stack's.
+  /// - Parameter name: nil for the name that Compose would use.
   package func readStack(_ name: String?, from sources: [DocumentSource]) throws -> DocumentSet {
     try withStack(name, from: sources) { file in
       file.reading.set.stack = file.project.name
@@ -65,8 +65,8 @@ package struct DocumentReader {
     }
   }
 
-  /// The same as one Compose file in JSON, merged and with its variables expanded.
-  /// - Parameter services: the keys of those to print; nil for all.
+  /// Returns the merged Compose file as JSON, with its variables expanded.
+  /// - Parameter services: the keys of the services to include; nil for all enabled ones.
   package func mergedJSON(_ name: String?, from sources: [DocumentSource], services: [String]? = nil) throws -> String {
     try withStack(name, from: sources) { try $0.json(services: services) }
   }
@@ -94,9 +94,8 @@ package struct DocumentReader {
     }
   }
 
-  /// The files that Compose would read here:
+  /// Returns the files that Compose would read here. If there are none, the error suggests `hint`.
   /// https://docs.docker.com/compose/how-tos/environment-variables/envvars/#compose_file
-  /// - Parameter hint: what to do when there is none.
   package func defaultComposeFiles(hint: String = "name a file with -c") throws -> [String] {
     if let list = try setting("COMPOSE_FILE") {
       return list.split(separator: try setting("COMPOSE_PATH_SEPARATOR") ?? ":").map(String.init)
@@ -114,7 +113,7 @@ package struct DocumentReader {
       .invalidArgument, "there is no compose.yaml or docker-compose.yml in \(place) or above it; \(hint)")
   }
 
-  /// A variable of the process or of the env files; nil when it is empty.
+  /// Returns a variable of the process or of the env files, or nil if it is unset or empty.
   package func setting(_ name: String) throws -> String? {
     let scope = try ComposeReading(self, [])
       .scope(in: projectDirectory ?? ".", environmentFiles: environmentFiles, lookup: environment)

@@ -1,32 +1,32 @@
 package import ClusterModel
 
-/// What several files say together.
+/// The services and resources that a set of files declares.
 package struct DocumentSet {
-  /// Nil for `warren apply`.
+  /// The stack's name; nil for `warren apply`.
   package var stack: String?
   package var services: [DeclaredService] = []
   /// The names of the services whose profiles are not selected.
   package var disabledServices: [String] = []
-  /// To be created, unless they exist.
+  /// The networks to create, unless they exist.
   package var networks: [ClusterNetwork] = []
   package var volumes: [ClusterVolume] = []
-  /// Those of `volumes` whose name the file spells out.
+  /// The names of the volumes that have a `name` key in the file.
   package var explicitVolumeNames: [String] = []
   package var secrets: [DeclaredSecret] = []
   package var externals: [ExternalObject] = []
   /// The keys in the file of the networks, volumes, secrets and configs that services use.
   package var resourceKeys: [ExternalObject.Kind: [String]] = [:]
-  /// What Warren cannot do, and whose loss would change behaviour.
+  /// The settings that Warren does not support, and whose omission would change behaviour.
   package var unsupported: [DocumentError] = []
   package var warnings: [DocumentError] = []
-  /// What has no effect here, or another one than with Docker.
+  /// The settings that have no effect in Warren, or a different one than in Docker.
   package var notes: [DocumentError] = []
   package var sourceFiles = SourceFiles()
 
-  /// Marks what belongs to the stack.
+  /// The labels that mark an object as part of the stack.
   package var labels: [String: String] { stack.map { [ServiceSpec.stackLabel: $0] } ?? [:] }
 
-  /// Finds what can be wrong without asking a manager.
+  /// Checks everything that can be checked without a manager.
   func validate() throws(DocumentError) {
     var places: [String: Place] = [:]
     for service in services {

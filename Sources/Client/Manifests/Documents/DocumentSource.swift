@@ -4,9 +4,9 @@ import Yams
 package struct DocumentSource {
   static let standardInput = "standard input"
 
-  /// As it was given, for messages.
+  /// The file's name as the user gave it, for messages.
   let name: String
-  /// What it names is meant from there.
+  /// The directory that the file's relative paths start from.
   package let directory: String
   let text: String
 
@@ -16,7 +16,7 @@ package struct DocumentSource {
     self.text = text
   }
 
-  /// Without the empty ones.
+  /// Parses the YAML documents, and drops empty ones.
   func documents() throws -> [DocumentValue] {
     try YAMLLimits.check(self)
     do {
@@ -30,7 +30,7 @@ package struct DocumentSource {
     } catch { throw DocumentError(Place(file: name), "\(error)") }
   }
 
-  /// Adds the invisible character that may have caused an error. Text copied from a web page has no-break spaces.
+  /// Extends an error with the invisible character that may have caused it, such as a no-break space from a web page.
   func explaining(_ error: DocumentError) -> DocumentError {
     let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" || $0 == "\r" }
     for (number, line) in zip(1..., lines) {

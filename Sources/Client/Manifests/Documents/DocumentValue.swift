@@ -1,7 +1,7 @@
 import Yams
 
-/// A value in a document, with where it is. Scalars are texts as they were written: what `on` or `22:22` means is for
-/// who asks.
+/// A value in a document, with its position. Scalars stay text as written, so the caller decides what `on` or `22:22`
+/// means.
 struct DocumentValue {
   struct Entry {
     let key: String
@@ -9,29 +9,29 @@ struct DocumentValue {
     let value: DocumentValue
   }
 
-  /// What a merge has put in the place of the node's own content.
+  /// The content that a merge has substituted for the node's own.
   enum Content {
     case entries([Entry])
     case items([DocumentValue])
-    /// Its variables are expanded already. Nil is null.
+    /// A scalar whose variables are already expanded; nil stands for null.
     case text(String?)
   }
 
   let node: Node
   let file: String
-  /// What it is the value of, for messages.
+  /// The value's key path, for messages.
   let name: String
-  /// Nil in a native file, which has no variables.
+  /// The scope for variables and paths; nil in a native file, which has no variables.
   var scope: ComposeScope?
   var content: Content?
-  /// More of them in one mapping are a mistake, or meant to harm.
+  /// The limit of keys in one mapping. A file with more is mistaken or malicious.
   private static let mostKeys = 10_000
 
   var place: Place { Place(file: file, node.mark) }
 
   func error(_ message: String) -> DocumentError { DocumentError(place, message) }
 
-  /// `!reset` or `!override`, if it has one.
+  /// The value's YAML tag, such as `!reset` or `!override`.
   var tag: String { (node.scalar?.tag ?? node.mapping?.tag ?? node.sequence?.tag)?.description ?? "" }
 
   var isNull: Bool {
@@ -46,7 +46,7 @@ struct DocumentValue {
     DocumentValue(node: node, file: file, name: name, scope: scope, content: content)
   }
 
-  /// A number or a truth value is a text, too: as it was written.
+  /// Returns a scalar with its variables expanded. A number or a Boolean is returned as it was written.
   func text() throws -> String {
     if case .text(let text?) = content { return text }
     guard content == nil, let scalar = node.scalar else { throw error("'\(name)' is a \(kind); it must be one value") }
@@ -54,7 +54,7 @@ struct DocumentValue {
     return try scope?.expand(scalar.string, at: place) ?? scalar.string
   }
 
-  /// - Parameter parse: that of the command line's option.
+  /// Parses the scalar with the parser of the matching command-line option.
   func text<Value>(_ parse: (String) throws -> Value) throws -> Value {
     let text = try text()
     do { return try parse(text) } catch { throw self.error("'\(name)' is not valid; \(error)") }
@@ -83,7 +83,7 @@ struct DocumentValue {
     return number
   }
 
-  /// With the words of YAML 1.1, which Compose accepts.
+  /// Parses a Boolean, including the YAML 1.1 words that Compose accepts, such as `yes` and `off`.
   func flag() throws -> Bool {
     let text = try text()
     if ["true", "yes", "on", "y"].contains(text.lowercased()) { return true }
@@ -99,7 +99,7 @@ struct DocumentValue {
     return sequence.map { with($0, name) }.filter { $0.tag != "!reset" }
   }
 
-  /// A list, or a single value.
+  /// Returns a list's items, or a single value as a list of one.
   func listOrOne() throws -> [DocumentValue] { isList ? try list() : [self] }
 
   func texts() throws -> [String] { try list().map { value in try value.text() } }
@@ -108,7 +108,7 @@ struct DocumentValue {
     try listOrOne().map { value in try value.text(parse) }
   }
 
-  /// `KEY=VALUE` in a list, or a mapping of keys to values; nil for a key without a value.
+  /// Reads a list of `KEY=VALUE`, or a mapping. The value is nil for a key without one.
   func pairs() throws -> [(key: String, value: String?, place: Place)] {
     if !isList {
       return try entries().map { entry in (entry.key, entry.value.isNull ? nil : try entry.value.text(), entry.keyPlace)
@@ -120,7 +120,7 @@ struct DocumentValue {
     }
   }
 
-  /// What a mapping holds, with what `<<` takes over from others. Keys are unique: the parser sees to that.
+  /// Returns a mapping's entries, including those merged in with `<<`. The parser ensures that keys are unique.
   func entries(keepingResets: Bool = false) throws -> [Entry] {
     var budget = Self.mostKeys
     return try entries(&budget).filter { keepingResets || $0.value.tag != "!reset" }
@@ -130,7 +130,7 @@ struct DocumentValue {
     Dictionary(try entries().map { ($0.key, $0) }) { first, _ in first }
   }
 
-  /// The entries that say something, without Compose's `x-` extensions. Null has none.
+  /// Returns the entries that are not null, without Compose's `x-` extensions. A null value has no fields.
   func fields() throws -> [Entry] { isNull ? [] : try entries().filter { !$0.key.hasPrefix("x-") && !$0.value.isNull } }
 
   func requireKeys(among known: [String]) throws {
@@ -173,7 +173,7 @@ struct DocumentValue {
 }
 
 extension DocumentError {
-  /// - Parameter keys: those that there are.
+  /// Builds the error for an unknown key, and suggests the nearest of the known `keys`.
   static func unknown(_ entry: DocumentValue.Entry, _ keys: some Sequence<String>) -> DocumentError {
     let keys = keys.sorted()
     let guess = keys.map { ($0.editDistance(to: String(entry.key.prefix(80))), $0) }.min { $0 < $1 }

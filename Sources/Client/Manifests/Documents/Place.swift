@@ -1,6 +1,6 @@
 import Yams
 
-/// `web.yaml:3:5`.
+/// A position in a file, printed as `web.yaml:3:5`.
 struct Place: Hashable, CustomStringConvertible {
   let file: String
   var line = 0

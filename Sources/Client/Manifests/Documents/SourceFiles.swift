@@ -4,10 +4,10 @@ package struct SourceFiles {
   package var directory = "/"
   /// The absolute paths of the Compose files that were named, in their order.
   package var composeFiles: [String] = []
-  /// The same of the env files that were named in place of `.env`.
+  /// The absolute paths of the env files that were named in place of `.env`.
   package var environmentFiles: [String] = []
   package var profiles: [String] = []
-  /// By absolute path, in the order in which they were read.
+  /// The contents of the files by absolute path, in the order in which they were read.
   package private(set) var files: [(path: String, data: [UInt8])] = []
   private var paths: Set<String> = []
 

@@ -1,5 +1,5 @@
 extension String {
-  /// How many characters have to be inserted, removed or changed (Levenshtein).
+  /// Returns the Levenshtein distance between the first 64 characters of the two strings.
   package func editDistance(to other: String) -> Int {
     let (left, right) = (Array(prefix(64)), Array(other.prefix(64)))
     var row = Array(0...right.count)

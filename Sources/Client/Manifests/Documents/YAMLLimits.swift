@@ -2,13 +2,13 @@ import CYaml
 
 /// Measures a YAML text as if every alias were written out, before Yams builds any node.
 ///
-/// Yams hashes keys and frees nodes recursively, through aliases, and has no limits of its own. This reads the events
-/// of the libyaml that it contains: https://pyyaml.org/wiki/LibYAML
+/// Yams hashes keys and frees nodes recursively, through aliases, and has no limits of its own. So this type reads the
+/// events of the libyaml inside Yams: https://pyyaml.org/wiki/LibYAML
 struct YAMLLimits {
   private struct Size {
     var nodes = 1
     var bytes = 0
-    /// 0 for a scalar.
+    /// The nesting depth, which is 0 for a scalar.
     var depth = 0
   }
 
@@ -27,14 +27,14 @@ struct YAMLLimits {
   private var open: [Collection] = []
   private var total = Size(nodes: 0)
 
-  /// Syntax errors pass: Yams reports them, and reads no further than this has.
+  /// Throws if the text exceeds a limit. A syntax error only ends the check: Yams stops there too, and reports it.
   static func check(_ source: DocumentSource) throws(DocumentError) {
     var text = source.text
     if let error = text.withUTF8({ firstError(in: $0, file: source.name) }) { throw error }
   }
 
   private static func firstError(in text: UnsafeBufferPointer<UInt8>, file: String) -> DocumentError? {
-    // It points to itself, so its address must not change.
+    // The parser points to itself, so its address must not change.
     let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
     defer { parser.deallocate() }
     guard let start = text.baseAddress, yaml_parser_initialize(parser) == 1 else { return nil }
@@ -53,7 +53,7 @@ struct YAMLLimits {
     return nil
   }
 
-  /// - Returns: what is wrong, if anything.
+  /// Counts one parser event, and returns the problem if that breaks a limit.
   private mutating func take(_ event: yaml_event_t) -> String? {
     func name(_ anchor: UnsafeMutablePointer<yaml_char_t>?) -> String? { anchor.map { String(cString: $0) } }
     switch event.type {

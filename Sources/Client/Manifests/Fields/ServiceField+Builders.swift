@@ -43,10 +43,10 @@ extension ServiceField {
 
   /// A field that may be given several times.
   /// - Parameters:
-  ///   - identity: what `service update` replaces and removes an element by.
+  ///   - identity: the key by which `service update` replaces and removes an element.
   ///   - parseIdentity: reads the identity from the value of `--NAME-rm`.
-  ///   - alias: another text that `--NAME-rm` finds an element by.
-  ///   - opposite: a list that an update takes the element out of, since the two would contradict each other.
+  ///   - alias: another text by which `--NAME-rm` finds an element.
+  ///   - opposite: a list from which an update removes the element, since the two would contradict each other.
   static func list<Element: Sendable>(
     _ name: String, _ valueName: String, _ help: String, _ path: Path<[Element]>,
     _ parse: @escaping @Sendable (String) throws -> Element, identityName: String? = nil,
@@ -62,7 +62,7 @@ extension ServiceField {
       let element = try parse(text)
       let isSame: @Sendable (Element) -> Bool = { identity($0) == identity(element) }
       return { spec in
-        // In its old place, so that repeating a value replaces no task.
+        // Keep the element's position, so that repeating a value replaces no task.
         let position = spec[keyPath: path].firstIndex(where: isSame) ?? spec[keyPath: path].count
         spec[keyPath: path].removeAll(where: isSame)
         spec[keyPath: path].insert(element, at: position)

@@ -96,7 +96,7 @@ extension ServiceField {
 }
 
 extension ServiceSpec {
-  /// The labels as a list. Of two with the same key, the later one counts.
+  /// The labels as a list. If a key is repeated, the later value wins.
   fileprivate var labelPairs: [(key: String, value: String)] {
     get { labels.map { ($0.key, $0.value) } }
     set { labels = Dictionary(newValue.map { ($0.key, $0.value) }) { $1 } }

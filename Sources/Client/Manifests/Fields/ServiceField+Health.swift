@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension ServiceField {
-  /// How a service's tasks are checked.
+  /// The fields for a service's health checks.
   static let health: [ServiceField] =
     check(
       "readiness", \.task.readiness,

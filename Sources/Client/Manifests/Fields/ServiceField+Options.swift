@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension ServiceField {
-  // The fields of `ContainerOptions`. The names are those of `docker service create` or `docker run`.
+  // The fields of `ContainerOptions`, named as in `docker service create` or `docker run`.
 
   static let dockerLogs = flag("docker-logs", "Let its Docker API serve the logs and statistics of its node's tasks.") {
     $0.task.container.options.readsDockerLogs = $1

@@ -79,7 +79,7 @@ extension ServiceField {
 }
 
 extension ServiceSpec {
-  /// `startsAfterCompletion`, each of which is in `startsAfter` too.
+  /// Accesses `startsAfterCompletion`, and keeps each of its names in `startsAfter` too.
   fileprivate var jobs: [String] {
     get { startsAfterCompletion }
     set {

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension ServiceField {
-  /// How tasks are replaced by those of another revision.
+  /// The fields that control how an update or a rollback replaces tasks.
   static let rollouts: [ServiceField] =
     strategy.map { field in field.with { $0.key = "update.\(field.name)" } }
     + policy("update", \.update, actions: "pause, rollback or continue")
@@ -72,7 +72,7 @@ extension ServiceField {
 }
 
 extension ServiceSpec {
-  /// Sets a parameter of the update strategy, which must be the chosen one already.
+  /// Sets a parameter of the update strategy, and throws unless that strategy is already selected.
   fileprivate mutating func refine(_ strategy: UpdatePolicy.Strategy, by field: String) throws {
     let current = update.strategy.word
     guard current == strategy.word else {

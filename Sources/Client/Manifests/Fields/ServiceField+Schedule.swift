@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension ServiceField {
-  /// Also the keys of `x-warren` in a Compose file.
+  /// The fields of a scheduled job, which are also keys of `x-warren` in a Compose file.
   static let schedule: [ServiceField] = [
     value("schedule", "cron", "Run as a job at these times, for example '0 3 * * *' or @daily; empty for none.") {
       if $0.isEmpty { return $0 }

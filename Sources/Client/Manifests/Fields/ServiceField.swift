@@ -5,7 +5,7 @@ package import ClusterModel
 package struct ServiceField: Sendable {
   /// A parsed value, ready to be applied. Throws `FieldError` when it contradicts the rest of the service.
   package typealias Change = @Sendable (inout ServiceSpec) throws -> Void
-  /// Throws `ValueError`.
+  /// Parses a field's text, and throws `ValueError` if it is invalid.
   package typealias Parser = @Sendable (String) throws -> Change
 
   package enum Shape: Sendable {
@@ -23,14 +23,14 @@ package struct ServiceField: Sendable {
     package var put: Parser
     /// Removes the element with this identity.
     package var remove: Parser
-    /// What identifies an element, for help: `key`, `path`.
+    /// The help's name for what identifies an element, such as `key` or `path`.
     package var identityName: String
   }
 
   package enum Trait: Sendable {
-    /// Cannot change after the service is created.
+    /// The field cannot change after the service is created.
     case immutable
-    /// Its value may be a password, so errors must not repeat it.
+    /// The field's value may be a password, so errors must not repeat it.
     case sensitive
     /// An update adds elements before it removes others, because the empty list has a meaning of its own.
     case addsFirst
@@ -49,11 +49,11 @@ package struct ServiceField: Sendable {
   package var shortName: Character?
   package var traits: Set<Trait> = []
   package var completion: Completion?
-  /// Its key in a native file, such as `update.delay`.
+  /// The field's key in a native file, such as `update.delay`.
   var key: String
-  /// Reads a file's list for a field that takes one value on the command line.
+  /// Parses a list in a file, for a field that takes a single value on the command line.
   var parseList: (@Sendable ([String]) throws -> Change)?
-  /// Set when a file may give `KEY=VALUE` elements as a mapping: what such an element is called.
+  /// The noun for one `KEY=VALUE` element, for errors. If this is set, a file may give the elements as a mapping.
   var pairName: String?
 
   init(_ name: String, _ valueName: String, _ help: String, _ shape: Shape) {
@@ -64,7 +64,7 @@ package struct ServiceField: Sendable {
     key = name
   }
 
-  /// Values are applied in this order, so a field may depend on an earlier one.
+  /// All fields, in the order in which their values are applied, so a field may depend on an earlier one.
   package static let all = Section.allCases.flatMap(\.fields)
 
   /// The groups of a command's help, by title.

@@ -1,4 +1,4 @@
-/// Sizes in bytes as people write them: `64MiB`, `1.5g`, `4096`. Every unit is a power of 1024, as with docker.
+/// Parses sizes such as `64MiB`, `1.5g` and `4096`. Every unit is a power of 1024, as in Docker.
 package enum ByteSize {
   private static let exponents: [String: Int] = [
     "": 0, "b": 0, "k": 1, "kb": 1, "kib": 1, "m": 2, "mb": 2, "mib": 2, "g": 3, "gb": 3, "gib": 3, "t": 4, "tb": 4,
@@ -6,7 +6,7 @@ package enum ByteSize {
     "ki": 1, "mi": 2, "gi": 3, "ti": 4,
   ]
 
-  /// Bytes per second, with or without `/s`.
+  /// Parses bytes per second, with or without `/s`.
   package static func parseRate(_ text: String) throws -> Int64 {
     try parse(text.hasSuffix("/s") ? String(text.dropLast(2)) : text)
   }

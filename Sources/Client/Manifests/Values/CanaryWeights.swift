@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// `10`, or `10,50`: shares of the slots in percent.
+/// Parses canary weights such as `10` or `10,50`, which are percentages of the slots.
 enum CanaryWeights {
   static func parse(_ text: String) throws -> [Int] {
     try text.fields(separator: ",").map {

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Capabilities as people name them: `NET_ADMIN`, `cap_net_admin`, `ALL`.
+/// Parses capability names such as `NET_ADMIN`, `cap_net_admin` and `ALL`.
 enum CapabilityName {
-  /// Upper case without `CAP_`.
+  /// Returns the name in upper case, without `CAP_`.
   static func parse(_ text: String) throws -> String {
     guard LinuxNames.isCapability(text) else {
       throw ValueError("unknown capability '\(text)'; see capabilities(7), for example NET_ADMIN")

@@ -1,4 +1,4 @@
-/// Cores as people write them: `0.5`, `2`, `250m` (thousandths), kept in billionths.
+/// Parses a number of cores, such as `0.5`, `2` or `250m` (thousandths), into billionths of a core.
 package enum CoreCount {
   package static func parse(_ text: String) throws -> Int64 {
     let milli = text.hasSuffix("m")

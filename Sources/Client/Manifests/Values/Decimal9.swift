@@ -23,7 +23,7 @@ struct Decimal9 {
     billionths = overflow ? .max : sum
   }
 
-  /// The number times `scale`, rounded down; nil when it does not fit.
+  /// Returns the number times `scale`, rounded down, or nil on overflow.
   func scaled(by scale: Int64) -> Int64? {
     let (product, overflow) = whole.multipliedReportingOverflow(by: scale)
     guard !overflow else { return nil }

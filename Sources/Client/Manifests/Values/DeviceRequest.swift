@@ -5,11 +5,11 @@ package import ClusterModel
 /// https://github.com/compose-spec/compose-spec/blob/main/deploy.md#devices
 struct DeviceRequest {
   static let drivers = ["", "nvidia", "nvidia.cdi", "nvidia.runtime-hook", "amd", "cdi"]
-  /// Without a driver, Docker chooses NVIDIA's for any of these.
+  /// The capabilities for which Docker chooses NVIDIA's driver if none is named.
   static let gpuCapabilities = ["gpu", "nvidia", "compute", "compat32", "graphics", "utility", "video", "display"]
 
   var driver = ""
-  /// A number, or `all`.
+  /// The number of devices, or `all`.
   var count: String?
   var ids: [String] = []
 
@@ -17,7 +17,7 @@ struct DeviceRequest {
   static func parse(_ text: String) throws -> [String] {
     var request = DeviceRequest()
     var key = "count"
-    // The values of a list have no key of their own, so Docker's quotes around it are not needed.
+    // A field without a key continues the previous key's list, so Docker's quotes around a list are not needed.
     for field in text.filter({ $0 != "\"" }).fields(separator: ",").map(String.init) {
       var value = field
       if field.contains("="), !CDIName.isValid(field) { (key, value) = field.keyAndValue }
@@ -25,7 +25,7 @@ struct DeviceRequest {
       case "count" where request.count == nil: request.count = value
       case "device": request.ids.append(value)
       case "driver" where drivers.contains(value): request.driver = value
-      // A CDI device comes with all of its driver's libraries.
+      // Capabilities are ignored, because a CDI device comes with all of its driver's libraries.
       case "capabilities": break
       default: throw ValueError("'\(text)' is not a request for GPUs; use all, a number, or device=0,1")
       }
@@ -55,11 +55,11 @@ struct DeviceRequest {
 }
 
 extension ContainerSpec {
-  /// Does what `runtime: nvidia` asks for. Call it after the variables and the other devices are set.
+  /// Adds the GPUs that `runtime: nvidia` asks for. Call this after the variables and the other devices are set.
   package mutating func addGPUsOfNVIDIARuntime() throws {
-    // In Docker, a request for GPUs replaces the variable.
+    // In Docker, an explicit request for GPUs overrides NVIDIA_VISIBLE_DEVICES.
     if devices.contains(where: { $0.hasPrefix(CDIName.gpuPrefix) }) { return }
-    // The images that are made for this runtime set the variable to `all` themselves.
+    // Default to all GPUs, because images for this runtime set NVIDIA_VISIBLE_DEVICES to `all` themselves.
     devices += try DeviceRequest.checked(CDIName.gpus(visibleWith: env) ?? CDIName.gpus(ids: [], count: nil))
   }
 }

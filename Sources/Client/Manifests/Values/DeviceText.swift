@@ -1,12 +1,12 @@
 import ClusterModel
 
-/// `--device /dev/HOST[:/dev/CONTAINER[:rwm]]`, or a CDI name.
+/// Parses `--device /dev/HOST[:/dev/CONTAINER[:rwm]]`, or a CDI name.
 enum DeviceText {
   static func parse(_ text: String) throws -> String {
     if CDIName.isValid(text) { return text }
     let usage = "use /dev/HOST[:/dev/CONTAINER[:rwm]], or a CDI name such as nvidia.com/gpu=0"
     let parts = text.fields(separator: ":")
-    // Docker's short form, with the access in place of the container's path.
+    // Docker's short form has the access mode in place of the container's path.
     if parts.count == 2, text.hasPrefix("/"), !parts[1].isEmpty, parts[1].allSatisfy("rwm".contains) {
       return try parse("\(parts[0]):\(text)")
     }
@@ -21,7 +21,7 @@ enum DeviceText {
     return text
   }
 
-  /// Where the container sees the device. A CDI name stands for itself.
+  /// Returns the device's path in the container, or a CDI name unchanged.
   static func containerPath(_ text: String) -> String {
     CDIName.isValid(text) ? text : text.split(separator: ":").prefix(2).last.map(String.init) ?? text
   }

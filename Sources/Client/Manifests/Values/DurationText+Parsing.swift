@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Durations as people write them: `10s`, `1m30s`, `500ms`, `2h`, `1d`; a bare number is seconds.
+/// Parses durations such as `10s`, `1m30s`, `500ms`, `2h` and `1d`. A bare number means seconds.
 extension DurationText {
   private static let units: [String: Int64] = [
     "ns": 1, "us": 1000, "ms": 1_000_000, "s": 1_000_000_000, "m": 60_000_000_000, "h": 3_600_000_000_000,

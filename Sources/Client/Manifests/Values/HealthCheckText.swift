@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// A check as people write it: `http://:8080/healthz`, `tcp://:5432`, `grpc://:9000/my.Service`, `exec:pg_isready -q`,
+/// Parses a health check: `http://:8080/healthz`, `tcp://:5432`, `grpc://:9000/my.Service`, `exec:pg_isready -q` or
 /// `shell:test -f /tmp/up`.
 enum HealthCheckText {
   private static let usage =
@@ -28,7 +28,7 @@ enum HealthCheckText {
     }
   }
 
-  /// `//:PORT/PATH`. A host would be misleading: it is always the container.
+  /// Parses `//:PORT/PATH`. A host is refused, because a check always goes to the container.
   private static func place(_ rest: Substring, of text: String) throws -> (UInt16, String) {
     guard rest.hasPrefix("//") else { throw ValueError("'\(text)' is not a health check; \(usage)") }
     let place = rest.dropFirst(2)

@@ -1,8 +1,8 @@
-/// `KEY=VALUE` as `--env`, `--label` and `--ulimit` take it.
+/// Parses `KEY=VALUE` for `--env`, `--label` and `--ulimit`.
 package enum KeyValue {
-  /// An environment variable, unchanged when it is one.
+  /// Validates an environment variable, and returns it unchanged.
   package static func parseEnvironment(_ text: String) throws -> String {
-    // The value may be a secret, also where something else stands for the '=': no error shows more than this.
+    // Errors show only this name, since the rest may be a secret, even if the '=' was mistyped.
     let name = String(text.prefix { $0 != "=" && $0 != ":" && !$0.isWhitespace })
     let (key, _) = try split(text, shown: name, what: "an environment variable", example: "LOG_LEVEL=info")
     guard !key.contains(where: \.isWhitespace) else {
@@ -22,7 +22,7 @@ package enum KeyValue {
     return pair
   }
 
-  /// - Parameter shown: what errors name it by, if not all of it.
+  /// - Parameter shown: the text that errors quote, if they must not quote all of `text`.
   static func split(_ text: String, shown: String? = nil, what: String, example: String) throws -> (
     key: String, value: String
   ) {

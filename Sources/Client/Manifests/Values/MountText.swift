@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// `--mount SOURCE:/TARGET[:OPTIONS]`, where the source is a volume's name or a path of the node; `--mount
+/// Parses `--mount SOURCE:/TARGET[:OPTIONS]`, where the source is a volume's name or a path of the node; `--mount
 /// type=…,target=…`; and `--tmpfs /TARGET[:size=64MiB]`.
 enum MountText {
   private static let usage =
@@ -74,7 +74,7 @@ enum MountText {
     return mount
   }
 
-  /// An option of the short form. False when it is none.
+  /// Applies an option of the short form, or returns false if the option is unknown.
   static func apply(_ option: String, to mount: inout Mount) -> Bool {
     switch option {
     case "ro", "rw": mount.readOnly = option == "ro"
@@ -97,7 +97,7 @@ enum MountText {
     case "bind-propagation": return "propagation"
     case "recursive", "bind-recursive": return "recursive"
     case "bind-create-src": return "create"
-    // The text may hold a password.
+    // This error does not quote the mount, which may hold a password.
     case "volume-opt", "volume-driver", "volume-label":
       throw ValueError("'\(key)' is not a mount field; give it to 'warren volume create'")
     default: throw ValueError("unknown field '\(key)' in mount '\(text)'; \(usage)")

@@ -8,7 +8,7 @@ enum NumberText {
     return Int(number)
   }
 
-  /// -1 means no limit.
+  /// Parses a limit on processes, where -1 means no limit.
   static func pidsLimit(_ text: String) throws -> Int { text == "-1" ? TaskSpec.mostPids : try count(text) }
 
   static func ratio(_ text: String) throws -> Double {

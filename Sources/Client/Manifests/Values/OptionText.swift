@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// `NAME:ADDRESS` or `NAME=ADDRESS`.
+/// Parses an extra host: `NAME:ADDRESS` or `NAME=ADDRESS`.
 enum ExtraHostText {
   static func parse(_ text: String) throws -> String {
     guard let separator = text.firstIndex(of: "=") ?? text.firstIndex(of: ":") else {
@@ -10,7 +10,7 @@ enum ExtraHostText {
   }
 }
 
-/// `linux/arm64[/v8]`, or an architecture alone.
+/// Turns a platform such as `linux/arm64[/v8]`, or an architecture alone, into placement constraints.
 enum PlatformText {
   static func constraints(_ text: String) throws -> [String] {
     let parts = text.lowercased().split(separator: "/")
@@ -21,7 +21,7 @@ enum PlatformText {
   }
 }
 
-/// `spread=node.labels.NAME`, or the label alone.
+/// Parses a placement preference: `spread=node.labels.NAME`, or the label alone.
 enum SpreadText {
   static func parse(_ text: String) throws -> String {
     guard let match = text.wholeMatch(of: /(?i)(?:spread=)?node\.labels\.(.+)/) else {
@@ -31,7 +31,7 @@ enum SpreadText {
   }
 }
 
-/// `seccomp:unconfined` is the older spelling of `seccomp=unconfined`.
+/// Normalizes a security option: `seccomp:unconfined` is the older spelling of `seccomp=unconfined`.
 enum SecurityOptionText {
   static func canonical(_ text: String) -> String {
     guard let separator = text.firstIndex(where: { $0 == ":" || $0 == "=" }) else { return text }

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// `2`, or `25%` of the replicas.
+/// Parses an update's parallelism: a count such as `2`, or a share of the replicas such as `25%`.
 enum ParallelismText {
   static func parse(_ text: String) throws -> UpdatePolicy.Parallelism {
     let failure = ValueError("'\(text)' is not a number of tasks; use for example 2, or 25%, or 0 for all at once")

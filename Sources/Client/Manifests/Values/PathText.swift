@@ -1,4 +1,4 @@
-/// A path that an option takes. An empty one is a script's unset variable, and would mean the working directory.
+/// Refuses an empty path, which usually comes from a script's unset variable and would mean the working directory.
 package enum PathText {
   package static func parse(_ text: String) throws -> String {
     guard !text.isEmpty, !text.contains("\0") else {

@@ -1,13 +1,13 @@
 package import ClusterModel
 
-/// `--publish [[IP:]HOST:]CONTAINER[/tcp|/udp][,mode=mesh|host]`; an IPv6 address goes in brackets. Without a host
-/// port, or with 0, a manager assigns one.
+/// Parses `--publish [[IP:]HOST:]CONTAINER[/tcp|/udp][,mode=mesh|host]`; an IPv6 address goes in brackets. Without a
+/// host port, or with 0, a manager assigns one.
 package enum PortText {
   package static func parse(_ text: String) throws -> PublishedPort {
     let parts = text.fields(separator: ",")
     var port = try parseMapping(String(parts[0]))
     for option in parts.dropFirst() {
-      // Swarm calls it ingress.
+      // `ingress` is Swarm's name for the mode `mesh`.
       guard let isMesh = ["mode=mesh": true, "mode=ingress": true, "mode=host": false][option] else {
         throw ValueError(
           "unknown option '\(option)' in '\(text)'; use mode=mesh for every node, or mode=host for the task's node")
@@ -69,16 +69,16 @@ package enum PortText {
     return port
   }
 
-  /// `127.0.0.1:8080->80/tcp`, as lists show it. A mesh port is `*:8080->80/tcp`.
+  /// Formats a port for lists, as `127.0.0.1:8080->80/tcp`, or as `*:8080->80/tcp` for a mesh port.
   package static func format(_ port: PublishedPort) -> String {
     guard port.isMesh else { return mapping(port) }
-    // The address of a mesh port can only be a wildcard, which the star says already.
+    // A mesh port's address can only be a wildcard, which the star already shows.
     var bare = port
     bare.hostIP = ""
     return "*:" + mapping(bare)
   }
 
-  /// The same without its mode.
+  /// Formats a port's mapping without its mode.
   static func mapping(_ port: PublishedPort) -> String {
     let host = port.hostIP.isEmpty ? "" : (port.hostIP.contains(":") ? "[\(port.hostIP)]:" : "\(port.hostIP):")
     return "\(host)\(port.hostPort)->\(port.containerPort)/\(port.transport == .udp ? "udp" : "tcp")"

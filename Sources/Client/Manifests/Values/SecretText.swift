@@ -1,7 +1,6 @@
 import ClusterModel
 
-/// `--secret NAME[,target=PATH][,uid=N][,gid=N][,mode=0400]`, the same for `--config`, and `--secret-env
-/// VARIABLE=NAME`.
+/// Parses `--secret` and `--config` as `NAME[,target=PATH][,uid=N][,gid=N][,mode=0400]`, and `--secret-env VAR=NAME`.
 enum SecretText {
   static func parseSecret(_ text: String) throws -> SecretReference {
     try parse(text, .secret, directory: "/run/secrets/")
@@ -11,15 +10,15 @@ enum SecretText {
   static func parseEnvironment(_ text: String) throws -> SecretReference {
     let (variable, name) = try KeyValue.split(
       text, what: "a variable and a secret's name", example: "DB_PASSWORD=db-password")
-    // A user may put the password itself there, so no error repeats it.
+    // The error does not quote the name, in case the user put the password itself there.
     guard (try? ClusterSecret.Kind.secret.validate(name: name)) != nil else {
       throw ValueError("what follows '\(variable)=' must be the name of a secret; make one with 'warren secret create'")
     }
     return SecretReference(name: name, target: variable)
   }
 
-  /// The defaults are Docker Swarm's: https://docs.docker.com/reference/cli/docker/service/create/#secret
-  /// - Parameter directory: where a target that is not absolute is.
+  /// Parses a reference with Swarm's defaults: https://docs.docker.com/reference/cli/docker/service/create/#secret
+  /// - Parameter directory: the directory in the container for a relative target.
   private static func parse(_ text: String, _ kind: ClusterSecret.Kind, directory: String) throws -> SecretReference {
     let usage = "use NAME[,target=PATH][,uid=N][,gid=N][,mode=0400]"
     var fields: [String: String] = [:]

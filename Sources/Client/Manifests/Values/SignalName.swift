@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Signals as people name them: `SIGTERM`, `term`, `15`.
+/// Parses signals such as `SIGTERM`, `term` and `15`.
 enum SignalName {
-  /// `SIGNAME`, or the number.
+  /// Returns the signal as `SIGNAME`, or as its number.
   static func parse(_ text: String) throws -> String {
     guard LinuxNames.isSignal(text) else {
       throw ValueError("unknown signal '\(text)'; use for example SIGTERM, SIGINT or 15")

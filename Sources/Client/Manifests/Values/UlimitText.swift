@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// `--ulimit nofile=1024[:4096]`; `unlimited` or `-1` for no limit.
+/// Parses `--ulimit nofile=1024[:4096]`. `unlimited` and `-1` mean no limit.
 enum UlimitText {
   static func parse(_ text: String) throws -> Ulimit {
     let (name, values) = try KeyValue.split(text, what: "a ulimit", example: "nofile=1024:4096")

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// `NAME[:ro|:rw]`: a value of `docker run --volumes-from`, or an item of Compose's `volumes_from`.
+/// A value of `docker run --volumes-from`, or an item of Compose's `volumes_from`: `NAME[:ro|:rw]`.
 package struct VolumesFrom: Sendable {
   package let name: String
   private let isReadOnly: Bool
