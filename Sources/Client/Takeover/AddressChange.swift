@@ -5,26 +5,26 @@ import ProgramSupport
 
 /// How the addresses of a group's containers change in a takeover, and which settings rely on the old ones.
 struct AddressChange {
-  /// An address or a range, as a setting has it.
+  /// An address or a range that appears in a setting.
   private struct Mention {
     let text: String
     let subnet: IPv4Subnet
   }
 
   private let range: IPv4Subnet
-  /// The subnets of all of Docker's bridges, and of those that the group is in.
+  /// The subnets of all of Docker's bridges. `ownSubnets` has only those that the group uses.
   private let subnets: [IPv4Subnet]
   private let ownSubnets: [IPv4Subnet]
-  /// The machine's addresses on those bridges.
+  /// The machine's addresses on Docker's bridges.
   private let gateways: [IPv4Address]
   /// The containers' names, by their present addresses.
   private var names: [IPv4Address: String] = [:]
   /// The `ipv4_address`es of the group, which Warren keeps.
   private let fixed: [IPv4Address]
 
-  /// - Parameter range: the cluster's.
+  /// - Parameter range: the cluster's address range.
   init(of projects: [DockerProject], in server: DockerServer, to range: IPv4Subnet) {
-    // The addresses of a macvlan are the LAN's.
+    // Only bridges count: a macvlan's addresses belong to the LAN.
     let bridges = server.networks.filter { $0.value["Driver"].text == "bridge" }.sorted(on: \.key)
     let pools = bridges.flatMap { name, network in
       network["IPAM"]["Config"].items.compactMap { pool in
@@ -44,7 +44,7 @@ struct AddressChange {
     }
   }
 
-  /// The step of the plan. Nil if the group is in none of Docker's networks.
+  /// The plan's line about the new addresses, or nil if the group is in none of Docker's networks.
   var line: String? {
     if ownSubnets.isEmpty { return nil }
     let old = ownSubnets.map(\.description).joined(separator: ", ")
@@ -52,9 +52,9 @@ struct AddressChange {
       + "check the machine's own firewall and servers for those"
   }
 
-  /// One line for each address that will be wrong. It quotes nothing else of a setting, which may be a secret.
+  /// Returns a line for each address that will stop working. The rest of a setting may be secret, and is not quoted.
   func findings(in texts: [SettingText], of spec: ServiceSpec) -> [String] {
-    // Nothing reaches a fixed address from the machine's own network.
+    // A container on the host's network cannot reach the fixed addresses.
     let kept = spec.task.network == .host ? [] : fixed
     let found = texts.flatMap { outdated(in: $0, keeping: kept) }
     return Dictionary(grouping: found, by: \.mention.text).sorted(on: \.key).compactMap { text, uses in
@@ -67,7 +67,7 @@ struct AddressChange {
   }
 
   private func outdated(in setting: SettingText, keeping kept: [IPv4Address]) -> [(place: String, mention: Mention)] {
-    // Most texts end here, before the slower search.
+    // This quick check rules out most texts before the slower search.
     let beginnings = Set(subnets.map { "\($0.network.bytes[0])." })
     guard beginnings.contains(where: { strstr(setting.text, $0) != nil }) else { return [] }
     let lines = setting.text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
@@ -75,15 +75,15 @@ struct AddressChange {
     let mentionsByLine = lines.map { Self.mentions(in: $0, isOfFile: setting.isFile) }
     let admitting = Set(zip(lines, mentionsByLine).filter { coversRange($0.1) }.map { Self.words(of: $0.0) })
     return mentionsByLine.enumerated().flatMap { index, mentions in
-      // A list of ranges may have a line for each, and those lines have the same words. A single address is more often
-      // one that is called, and a range elsewhere in the file does not help with that.
+      // A range is fine if a line with the same words covers the cluster's range, as in a list with one range per line.
+      // A single address is more often a destination, so only a range on its own line excuses it.
       mentions.filter { isLost($0.subnet, keeping: kept) }
         .filter { $0.subnet.count == 1 ? !coversRange(mentions) : !admitting.contains(Self.words(of: lines[index])) }
         .map { (setting.isFile ? "\(setting.place):\(index + 1)" : setting.place, $0) }
     }
   }
 
-  /// What a line says about its addresses, such as `allow` or `reject`, without a comment at its end.
+  /// Returns a line's words, such as `allow` or `reject`, without its addresses and any trailing comment.
   private static func words(of line: String) -> [Substring] {
     line.prefix { $0 != "#" }.split { !$0.isLetter }
   }
@@ -109,7 +109,7 @@ struct AddressChange {
     return "write the container's name\(names[subnet.network].map { ", \($0)" } ?? ""); \(admit)"
   }
 
-  /// Finds `172.17.0.1`, `172.16.0.0/12`, `172.16.0.0 255.240.0.0`, `172.18.*` and `172.%`.
+  /// Finds addresses in the forms `172.17.0.1`, `172.16.0.0/12`, `172.16.0.0 255.240.0.0`, `172.18.*` and `172.%`.
   private static func mentions(in line: String, isOfFile: Bool) -> [Mention] {
     guard line.utf8.contains(UInt8(ascii: ".")) else { return [] }
     if isOfFile, ["#", ";", "//"].contains(where: line.drop(while: \.isWhitespace).hasPrefix) { return [] }

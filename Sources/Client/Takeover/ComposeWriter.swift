@@ -7,7 +7,7 @@ import Yams
 /// Describes Docker's containers as a Compose file, without what they inherit from their images.
 ///
 /// A container of `docker run` is deployed from this file. For a Compose project, the file is only read back and
-/// compared with the project's own, so that one parser gives both their meaning.
+/// compared with the project's own, so that the same parser interprets both.
 /// https://docs.docker.com/reference/api/engine/version/v1.44/#tag/Container/operation/ContainerInspect
 struct ComposeWriter {
   private let container: DockerContainer
@@ -56,13 +56,13 @@ struct ComposeWriter {
 
   private var node: Node { .mapping(service) }
 
-  /// Compose would expand a `$`, and YAML would read an unquoted `no` or `80:80` as something else than text.
+  /// Escapes `$` for Compose, and quotes any text that YAML would read as another type, such as `no` or `80:80`.
   private static func scalar(_ text: String) -> Node {
     let isPlain = text.wholeMatch(of: /[A-Za-z\/][\w\/.=@-]*(:[\w\/.-]+)*/) != nil && Node(text).any is String
     return Node(text.replacing("$", with: "$$"), Tag(.str), isPlain ? .plain : .doubleQuoted)
   }
 
-  /// Docker's default host name. A container that Watchtower has replaced has the id of the one before.
+  /// Whether the text is a short id, Docker's default host name. After Watchtower, that is the previous container's id.
   private static func isShortID(_ text: String) -> Bool { text.count == 12 && text.allSatisfy(\.isHexDigit) }
 
   private mutating func set(_ key: String, _ text: String, unless defaults: String...) {
@@ -143,12 +143,12 @@ struct ComposeWriter {
     set("tmpfs", host["Tmpfs"].entries.map { $0.value.text.isEmpty ? $0.key : "\($0.key):\($0.value.text)" })
   }
 
-  /// - Parameter requested: the options of a `--mount`. A `-v` is in `Binds` instead.
+  /// - Parameter requested: the bind options of a `--mount`. The options of a `-v` are in `Binds` instead.
   private func bindOptions(of mount: DockerObject, requested: DockerObject) -> Node.Mapping {
     let short = host["Binds"].texts.map { $0.fields(separator: ":").map(String.init) }
       .first { $0.dropFirst().first?.normalisedPath == mount["Destination"].text }
     let propagation = mount["Propagation"].text
-    // Docker adds `rslave` to a path whose text begins with its own directory, or the reverse.
+    // Docker adds `rslave` by itself if the source and its root directory are a prefix of one another.
     let source = mount["Source"].text
     let isStated = requested["Propagation"].text == "rslave" || short?.dropFirst(2).first?.contains("rslave") == true
     let isAdded =
@@ -219,7 +219,7 @@ struct ComposeWriter {
     set("cap_add", host["CapAdd"].texts)
     set("cap_drop", host["CapDrop"].texts)
     set("group_add", host["GroupAdd"].texts)
-    // Docker keeps this option only as the absence of masked paths.
+    // Docker records `systempaths=unconfined` only as an empty list of masked paths.
     let unmasked = host["MaskedPaths"].isEmptyList && !host["Privileged"].flag ? ["systempaths=unconfined"] : []
     set("security_opt", host["SecurityOpt"].texts + unmasked)
     let fields = ["PathOnHost", "PathInContainer", "CgroupPermissions"]
@@ -242,7 +242,7 @@ struct ComposeWriter {
     if host["Runtime"].text != "nvidia" || requested.contains(where: { $0.hasPrefix(CDIName.gpuPrefix) }) {
       return requested
     }
-    // This runtime may be the daemon's default, and gives no GPU to a container without its variable.
+    // The NVIDIA runtime may be the daemon's default, and gives no GPU without NVIDIA_VISIBLE_DEVICES.
     return requested + (CDIName.gpus(visibleWith: config["Env"].texts) ?? [])
   }
 
@@ -258,7 +258,7 @@ struct ComposeWriter {
     // Unless it is told otherwise, Docker allows as much swap as memory.
     set("memswap_limit", "\(host["MemorySwap"].number)", unless: "0", "\(host["Memory"].number &* 2)")
     set("oom_kill_disable", host["OomKillDisable"].flag)
-    // With cgroups of version 1, every container has the host's namespace.
+    // With cgroup v1 every container has the host's cgroup namespace, so the setting counts only with v2.
     if "/sys/fs/cgroup/cgroup.controllers".isExistingPath {
       set("cgroup", host["CgroupnsMode"].text, unless: "private")
     }
@@ -279,7 +279,7 @@ struct ComposeWriter {
 }
 
 extension DockerServer {
-  /// The address on which the first of these networks that has one publishes ports; empty for all addresses.
+  /// Returns the first specific `host_binding_ipv4` among these networks; empty means all addresses.
   func hostAddress(of names: [String]) -> String {
     let addresses = names.compactMap { networks[$0]?["Options"][ClusterNetwork.hostAddressLabel].text }
     return addresses.first { !["", "0.0.0.0", "::"].contains($0) } ?? ""

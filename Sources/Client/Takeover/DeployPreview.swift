@@ -3,11 +3,10 @@ import Deploying
 import Manifests
 import WarrenProto
 
-/// Asks the leader whether it would accept a plan's deploys, and find a node for each service that is to run.
-/// It changes nothing.
+/// Asks the leader in a dry run whether it would accept a plan's deploys, and could place each service that is to run.
 struct DeployPreview {
   let plan: TakeoverPlan
-  /// Where the copies of the volumes are made.
+  /// The node that receives the copies of the volumes.
   let node: NodeID
   let deployment: Deployment
 
@@ -17,7 +16,7 @@ struct DeployPreview {
 
   func findings(after record: TakeoverRecord) async throws -> TakeoverFindings {
     var result = TakeoverFindings()
-    // The takeover makes these before it deploys.
+    // These objects do not count as missing, because the takeover creates them before it deploys.
     let planned =
       plan.volumes.map { ObjectName(.volume, $0.record.name) } + plan.networks.map { ObjectName(.network, $0.name) }
     for project in plan.projects {
@@ -37,7 +36,7 @@ struct DeployPreview {
     return result
   }
 
-  /// The services that reserve memory or processors, with nothing but what decides whether those fit.
+  /// The services that reserve memory or CPUs, reduced to the settings that decide whether they fit on the nodes.
   var reservingServices: [ServiceSpec] {
     plan.projects.flatMap { project in
       project.request(after: TakeoverRecord(stacks: plan.stacks)).documents.services.compactMap { service in
@@ -68,7 +67,7 @@ struct DeployPreview {
     if hasCopy { pin(&spec) }
   }
 
-  /// The leader does not know yet that the service's data is on this node.
+  /// Constrains the service to this node, because the leader does not know yet that its data will be here.
   private func pin(_ spec: inout ServiceSpec) {
     guard deployment.nodes.count(where: \.isWorker) > 1, spec.mode != .global else { return }
     spec.task.placement.constraints = (spec.task.placement.constraints + ["node.id==\(node)"]).distinct(by: \.self)

@@ -8,24 +8,24 @@ struct DockerClient: Sendable {
   let socket: String
   private let root: String
 
-  /// Nil unless the daemon runs.
+  /// Fails unless Docker's daemon is running.
   init?(_ installation: DockerInstallation) {
     guard let socket = installation.socket else { return nil }
     self.socket = socket
     root = installation.root
   }
 
-  /// Docker's program, for a command that the user is to run. The bare name may be a link to Warren.
+  /// The path of Docker's program, for commands that the user is told to run. The bare name may be a link to Warren.
   static var command: String { LocalProgram.find("docker") ?? "docker" }
 
-  /// The same for Compose. Debian 12 has no plugin, only the separate program.
+  /// The Compose command that the user is told to run. Debian 12 has no plugin, only the separate program.
   static var composeCommand: String {
     let directories = ["/usr/local/lib", "/usr/local/libexec", "/usr/lib", "/usr/libexec"]
     let hasPlugin = directories.contains { "\($0)/docker/cli-plugins/docker-compose".isExistingPath }
     return (hasPlugin ? nil : LocalProgram.find("docker-compose")) ?? "\(command) compose"
   }
 
-  /// How to keep containers from running, also after a boot, without losing anything of them.
+  /// Returns advice on how to keep containers stopped, even after a reboot, without losing any of their data.
   static func adviceToStop(_ names: String) -> String {
     "run '\(command) update --restart=no \(names)' and '\(command) stop \(names)'"
   }
@@ -58,10 +58,10 @@ struct DockerClient: Sendable {
     return try await inspect("volume", names) { try JSONDecoder().decode([DockerVolume].self, from: Data($0)) }
   }
 
-  /// Nil if Docker does not have it.
+  /// Inspects an image, or returns nil if Docker does not have it.
   func image(_ reference: String) async throws -> DockerObject? { try await objects("image", [reference]).first }
 
-  /// With the containerd image store, an image's `Size` counts the compressed layers. The history has them unpacked.
+  /// Returns an image's unpacked size from its history. With the containerd store, `Size` counts compressed layers.
   func unpackedBytes(of image: DockerObject) async throws -> Int64 {
     let arguments = ["history", "--human=false", "--format={{.Size}}", image["Id"].text]
     let layers = try await lines(arguments, tolerating: [1], to: "measure Docker's images")
@@ -80,7 +80,7 @@ struct DockerClient: Sendable {
       .filter { !$0.hasPrefix("D") }.map { String($0.dropFirst(2)) }
   }
 
-  /// A file of a container, running or not; nil if it has none there.
+  /// Reads a file from a container, running or not. Returns nil if the file cannot be copied out.
   func file(_ path: String, of container: DockerContainer, scratch: String) async throws -> [UInt8]? {
     let archive = "\(scratch)/file.tar"
     let what = "read \(path) of \(container.name)"
@@ -89,8 +89,8 @@ struct DockerClient: Sendable {
     return try await LocalProgram.output("tar", ["-xOf", archive], to: what)
   }
 
-  /// Writes an archive in which the image has this name. `docker save` gives none to an image that is named by its id,
-  /// and a tag would change Docker's store. In a tar archive the last entry of a name counts.
+  /// Saves an image under `name`, by appending a new manifest: in a tar archive the last entry of a name wins. `docker
+  /// save` leaves an image unnamed if given its id, and tagging it would change Docker's store.
   func save(_ id: String, as name: String, in directory: String) async throws -> String {
     let archive = "\(directory)/image.tar"
     let what = "save the image \(name)"
@@ -123,7 +123,7 @@ struct DockerClient: Sendable {
     try await inspect(kind, names) { try DockerObject(json: $0).items }
   }
 
-  /// Docker exits with 1, and prints the others, when one is gone.
+  /// Runs `docker inspect`. Status 1 is tolerated: it means that an object is gone, and the others are still printed.
   private func inspect<Result>(_ kind: String, _ names: [String], _ decode: ([UInt8]) throws -> Result) async throws
     -> Result
   {

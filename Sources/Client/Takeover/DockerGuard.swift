@@ -7,10 +7,10 @@ import ProgramSupport
 package import WarrenAPI
 import WarrenProto
 
-/// Keeps the first deploy of a stack from starting empty, or beside its copy in Docker.
+/// Keeps a stack's first deploy from starting with empty data, or beside the same project in Docker.
 package enum DockerGuard {
-  /// Call it before anything is built or sent. A client on a machine that runs no tasks has its own Docker, which is of
-  /// no concern.
+  /// Throws if Docker has the project or its data. Call this before anything is built or sent. Docker is ignored on a
+  /// machine that runs no tasks.
   package static func check(
     _ request: DeployRequest, among nodes: [ClusterNode], _ client: WarrenClient, _ options: ClientSettings
   ) async throws {
@@ -43,7 +43,7 @@ package enum DockerGuard {
         + "nothing was changed; take it over with 'warren compose up -d --from-docker', or use --ignore-docker")
   }
 
-  /// For `docker run`, which would make an empty volume under the name of Docker's.
+  /// Throws if `docker run` would create an empty volume with the name of a Docker volume that has data.
   package static func check(
     _ spec: ServiceSpec, among nodes: [ClusterNode], _ client: WarrenClient, _ options: ClientSettings
   ) async throws {
@@ -65,7 +65,7 @@ package enum DockerGuard {
     }
   }
 
-  /// Without those whose directory on this machine is empty.
+  /// Returns Warren's volumes that have data, without those whose directory on this machine is empty.
   static func volumesWithData(
     on node: ClusterNode, _ client: WarrenClient, _ options: ClientSettings
   ) async throws -> [Warren_V1_Volume] {

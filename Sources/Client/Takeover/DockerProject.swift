@@ -4,20 +4,20 @@ import Manifests
 import ProgramSupport
 import WarrenProto
 
-/// A Compose project's files, beside what Docker has on this machine.
+/// A Compose project's files, together with Docker's state on this machine.
 struct DockerProject {
   let name: String
   let documents: DocumentSet
   let server: DockerServer
 
-  /// The containers of its services.
+  /// Docker's containers of the project's services.
   var containers: [DockerContainer] { server.containers(of: name) }
 
   func service(of container: DockerContainer) -> DeclaredService? {
     documents.services.first { $0.spec.name == container.serviceName }
   }
 
-  /// In the order of their slots.
+  /// Returns a service's containers, in the order of their slots.
   func containers(of service: DeclaredService) -> [DockerContainer] {
     containers.filter { $0.serviceName == service.spec.name }.sorted(on: \.number)
   }
@@ -28,12 +28,12 @@ struct DockerProject {
     return Set(names).sorted().compactMap(server.volume)
   }
 
-  /// Why a deploy would lose data or run beside Docker's copy.
+  /// Returns the reasons why a deploy would lose data or run beside Docker's copy.
   /// - Parameter own: Warren's volumes that have data.
   func conflicts(with own: [Warren_V1_Volume]) -> [String] {
     let paths = documents.services.flatMap(\.spec.task.writtenPaths).map(\.realPath)
     let directory = documents.sourceFiles.directory.realPath
-    // With another name it may still be this project, if a -p was forgotten.
+    // A container under another project name may still be this project's, if the user forgot a -p.
     let rivals = server.containers.filter { container in
       let writes = container.mounts.compactMap(\.writtenPath).contains { paths.contains($0.realPath) }
       let isThisProject = container.project == name || container.projectDirectory?.realPath == directory
@@ -55,7 +55,7 @@ struct DockerProject {
       .filter { !$0.1.isEmpty }.map { "Docker \($0) \($1.joined(separator: ", "))" }
   }
 
-  /// Where the files say something else than what Docker runs. A difference names keys, and never a value.
+  /// Describes where the files differ from what Docker runs. A difference names keys, and never a value.
   func differences() throws -> [String] {
     if containers.isEmpty { return [] }
     let text = try ComposeWriter.text(of: name, in: server, isForComparison: true)
@@ -68,7 +68,7 @@ struct DockerProject {
     } catch let error as DocumentError {
       return ["Docker's containers of \(name) cannot be compared with the files: \(error.message)"]
     }
-    // The keys that the files have too were reported when those were read.
+    // If the files have unsupported keys too, those were already reported when the files were read.
     var found = documents.unsupported.isEmpty ? running.unsupported.map { "in Docker, \($0.message)" } : []
     for actual in running.services {
       guard let container = containers(of: actual).first, let declared = service(of: container) else { continue }
@@ -103,7 +103,7 @@ struct DockerProject {
       guard container.hasEverStarted, data != server.files[container.id]?[reference.target] else { continue }
       keys.append("file \(reference.target)")
     }
-    // Docker leaves the placeholders of Swarm as they are, and Warren fills them in.
+    // Docker leaves Swarm's placeholders as they are, but Warren fills them in.
     let templates = declared.task.container.env.filter { $0.contains(/\{\{-?\s*(index\s+)?\.(Service|Node|Task)\./) }
     keys += templates.map { "the placeholder in variable \($0.keyAndValue.key)" }
     let image = server.detail(container.imageID)["Config"]

@@ -1,18 +1,18 @@
 import ClusterModel
 import ProgramSupport
 
-/// Gives Docker's containers their restart policies back, starts those that ran, and watches until they are as before.
+/// Restores the restart policies of Docker's containers, starts those that ran, and waits until they run as before.
 struct DockerRecovery {
-  /// Docker's first health check comes after 30 seconds by default, and a database may have to recover.
+  /// How long to wait. Docker's first health check comes after 30 s by default, and a database may have to recover.
   private static let timeout = Duration.seconds(180)
-  /// A container that cannot run mostly exits in its first moments.
+  /// How long a container must stay up. One that cannot run usually exits within moments.
   private static let stableTime = Duration.seconds(3)
   private static let mostStarts = 5
 
   let record: TakeoverRecord
   let site: TakeoverSite
 
-  /// - Returns: what it has seen, for people, and whether all is as before.
+  /// - Returns: a description of the result, and whether everything runs as before.
   func run() async throws -> (text: String, isAsBefore: Bool) {
     if record.containers.isEmpty { return ("Docker is as it was", true) }
     let present = try await site.presentContainers(of: record)
@@ -43,8 +43,8 @@ struct DockerRecovery {
     try await site.docker.run(["start"] + containers.map(\.id), to: "start Docker's containers")
   }
 
-  /// Waits until all containers have stayed up for a moment, and those that were healthy are so again.
-  /// - Returns: the name of one that did not get there.
+  /// Waits until all containers have stayed up for a moment, and those that were healthy are healthy again.
+  /// - Returns: the name of a container that failed to, if any.
   private func firstFailure(among expected: [TakeoverRecord.Container]) async throws -> String? {
     let clock = ContinuousClock()
     let deadline = clock.now + Self.timeout
@@ -64,10 +64,10 @@ struct DockerRecovery {
       }
       guard let first = (exited + unsettled).first else { return nil }
       if clock.now > deadline || !exited.isEmpty && starts == Self.mostStarts { return first.name }
-      // Docker has no call that waits for health.
+      // Poll, because Docker has no call that waits for health.
       try await clock.sleep(for: .seconds(1))
       if exited.isEmpty { continue }
-      // A proxy exits if it starts before a container of another project whose name it resolves.
+      // Retry: a proxy exits if it starts before a container of another project whose name it resolves.
       starts += 1
       try? await start(exited)
     }

@@ -1,25 +1,25 @@
 package import ClusterModel
 package import ProgramSupport
 
-/// Everything that Docker has on this machine, as it was at one moment.
+/// A snapshot of everything that Docker has on this machine.
 package struct DockerServer: Sendable {
   /// Projects and plain containers that can only move together, by the names of their stacks.
   package struct Group: Equatable {
     package var stacks: [String]
-    /// Why each stack but the first belongs to it.
+    /// The reason why each stack after the first is in the group.
     var reasons: [String] = []
   }
 
   package var containers: [DockerContainer] = []
   var volumes: [DockerVolume] = []
-  /// The whole output of `docker inspect`: of containers and images by id, and of networks by name.
+  /// The full `docker inspect` output of containers and images, by id. `networks` has the same by name.
   var details: [String: DockerObject] = [:]
   var networks: [String: DockerObject] = [:]
-  /// By container id: the daemon's own record of it, which has what `docker inspect` leaves out.
+  /// The daemon's own record of each container by id, which has what `docker inspect` leaves out.
   var storedConfigs: [String: DockerObject] = [:]
-  /// By container id and path: the secrets and configs that were read from containers.
+  /// The secrets and configs that were read from containers, by container id and path.
   var files: [String: [String: [UInt8]]] = [:]
-  /// `DockerRootDir`.
+  /// Docker's data directory, `DockerRootDir`.
   var root = "/var/lib/docker"
 
   func containers(of stack: String) -> [DockerContainer] { containers.filter { $0.stack == stack && !$0.isOneOff } }
@@ -32,12 +32,12 @@ package struct DockerServer: Sendable {
     container.networkOwner.flatMap { owner in containers.first { $0.id == owner || $0.name == owner } }
   }
 
-  /// The stacks that run or would start at boot. A builder of buildx stays, because Warren builds with Docker.
+  /// The stacks that run or would start at boot. Builders of buildx are left out, because Warren builds with Docker.
   package var activeStacks: [String] {
     Set(containers.filter { $0.isActive && !$0.name.hasPrefix("buildx_buildkit_") }.map(\.stack)).sorted()
   }
 
-  /// - Parameter name: of a project or a container.
+  /// Returns the stack of the project or the container with this name.
   package func stack(named name: String) throws(WarrenError) -> String {
     if let found = containers.first(where: { $0.stack == name }) ?? containers.first(where: { $0.name == name }) {
       return found.stack
@@ -49,14 +49,14 @@ package struct DockerServer: Sendable {
         + (known.isEmpty ? "it has no container at all" : "name one of \(known.joined(separator: ", "))"))
   }
 
-  /// Adds to each stack those that share a network or a volume with it, directly or through others.
+  /// Groups each stack with those that share a network or a volume with it, directly or through others.
   func groups(of stacks: [String]) -> [Group] {
     var groups: [Group] = []
     for first in stacks where !groups.contains(where: { $0.stacks.contains(first) }) {
       var group = Group(stacks: [first])
       var open = [first]
       while let stack = open.popLast() {
-        // A stack that is stopped needs nothing that it shares, so it comes along only if it is named.
+        // A stopped stack does not need its shared resources, so it joins a group only if it is named.
         for other in Set(activeStacks + stacks).subtracting(group.stacks).sorted() {
           guard let shared = resources(of: stack).intersection(resources(of: other)).min() else { continue }
           group.stacks.append(other)
@@ -69,7 +69,8 @@ package struct DockerServer: Sendable {
     return groups
   }
 
-  /// Docker's own networks resolve no names, and a volume with options is used where it is, so neither ties stacks.
+  /// Returns the resources that tie a stack to others. Docker's built-in networks and volumes with options do not: the
+  /// former resolve no names, and the latter are used in place.
   private func resources(of stack: String) -> Set<String> {
     let all = containers(of: stack)
     let networks = Set(all.flatMap(\.networks)).subtracting(["bridge", "host", "none"]).map { "network \($0)" }

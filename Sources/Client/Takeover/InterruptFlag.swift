@@ -2,7 +2,7 @@ package import ClusterModel
 import Synchronization
 import UnixSignals
 
-/// Remembers SIGINT and SIGTERM, for work that has steps which must not be cut short.
+/// Records SIGINT and SIGTERM, for work with steps that must not be interrupted.
 package final class InterruptFlag: Sendable {
   private let isSet = Atomic(false)
 
@@ -18,7 +18,7 @@ package final class InterruptFlag: Sendable {
     if isSet.load(ordering: .relaxed) { throw WarrenError(.cancelled, "interrupted") }
   }
 
-  /// Runs a step that a signal cancels.
+  /// Runs a step, and cancels it if a signal arrives.
   func run<Value: Sendable>(_ step: @escaping @Sendable () async throws -> Value) async throws -> Value {
     try check()
     return try await withCancellation(

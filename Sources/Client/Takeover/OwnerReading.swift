@@ -3,14 +3,14 @@ import Foundation
 import Manifests
 import ProgramSupport
 
-/// A project's files, read as the user who started it in Docker read them.
+/// Reads a project's files with the environment of the user who started the project in Docker.
 ///
 /// A takeover runs as root, so the caller's `HOME` and `USER` say nothing about `~`, `$HOME` and `$USER` in the files.
 /// Docker records neither, but the containers' mounts and variables show the result. So the files are read with each
-/// directory that may have been the home, and the reading that agrees most with the containers counts.
+/// directory that may have been the home, and the reading that agrees best with the containers is chosen.
 struct OwnerReading {
   let documents: DocumentSet
-  /// Nil if the files use no home directory, or the caller's.
+  /// The home directory that was chosen, or nil if the files use none or the caller's.
   let foreignHome: String?
 
   private static let userVariables = ["HOME", "USER", "LOGNAME"]
@@ -46,7 +46,7 @@ struct OwnerReading {
     foreignHome = usesHome && best?.home != reader.environment("HOME") ? best?.home : nil
   }
 
-  /// The directories at and above every path that the containers name.
+  /// Returns the existing directories at and above the project's, and every path that its containers name.
   private static func possibleHomes(of stack: String, in server: DockerServer, directory: String) -> [String] {
     let paths = server.containers(of: stack).flatMap { container in
       container.mounts.filter { $0.type == "bind" }.compactMap(\.source)
@@ -59,7 +59,7 @@ struct OwnerReading {
     return all.distinct(by: \.self).filter(\.isExistingPath)
   }
 
-  /// The number of the files' paths and variables that Docker's containers have too.
+  /// Counts the files' mounts and variables that Docker's containers have too.
   private static func agreement(of documents: DocumentSet, with server: DockerServer) -> Int {
     documents.services.map(\.spec).reduce(0) { count, spec in
       guard let container = server.containers.first(where: { $0.serviceName == spec.name }) else { return count }

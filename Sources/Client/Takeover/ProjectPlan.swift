@@ -5,27 +5,27 @@ import OCI
 import ProgramSupport
 import WarrenProto
 
-/// What a takeover carries over of one stack, and what it cannot. It changes nothing.
+/// Plans what a takeover carries over from one stack, and finds what it cannot. Planning changes nothing.
 struct ProjectPlan {
   struct Volume: Sendable {
-    /// Warren's record of it.
+    /// The request that creates the volume in Warren.
     var record: Warren_V1_CreateVolumeRequest
-    /// Docker's directory; nil for a volume with options, which is used where it is.
+    /// The volume's directory in Docker; nil for a volume with options, which is used in place.
     let source: String?
-    /// For people.
+    /// The volume's description in messages.
     let title: String
     let dockerName: String
     var bytes: Int64 = 0
   }
 
   struct Image: Sendable {
-    /// An id; or a tag, if no container runs it.
+    /// Docker's id of the image, or its tag if no container runs it.
     var source: String
-    /// The name in the file.
+    /// The image's name in the Compose file.
     let name: String
-    /// Set if a service builds the image.
+    /// The service that builds the image and its repository, if the image is built.
     let build: (service: String, repository: String)?
-    /// The digests under which Docker knows it.
+    /// The digests under which Docker knows the image.
     var digests: [String] = []
     var bytes: Int64 = 0
   }
@@ -35,7 +35,7 @@ struct ProjectPlan {
   private(set) var volumes: [Volume] = []
   var images: [Image] = []
   private(set) var containers: [TakeoverRecord.Container] = []
-  /// The services that Docker does not run, and those that are unhealthy or restarting there.
+  /// The services that Docker does not run. `failingServices` are those that are unhealthy or restarting there.
   private(set) var stoppedServices: Set<String> = []
   private(set) var failingServices: [String: DockerContainer.Health] = [:]
   var findings = TakeoverFindings()
@@ -62,12 +62,12 @@ struct ProjectPlan {
     }
   }
 
-  /// The deploy that gives Warren the state that Docker had. The next deploy applies the files as they are.
+  /// Returns the deploy that reproduces Docker's state in Warren. The next deploy applies the files as they are.
   func request(after record: TakeoverRecord) -> DeployRequest {
     var request = source.request
     request.images = record.builtImages
     request.stoppedServices = stoppedServices
-    // No node asks a registry about an image that came from Docker.
+    // Keep the nodes from asking a registry about an image that came from Docker.
     request.intent.pullMissing = true
     request.intent.startExited = false
     for (index, service) in documents.services.enumerated() {
@@ -78,7 +78,7 @@ struct ProjectPlan {
       if let replicas = spec.mode.replicas {
         spec.mode = .replicated(replicas: max(replicas, project.containers(of: service).count))
       }
-      // The service would wait for these for ever. On Docker it ran without them, or can be started without them.
+      // Drop dependencies that would block forever. On Docker the service ran, or could start, without them.
       let dropped =
         stoppedServices.contains(spec.name)
         ? spec.startsAfterCompletion.filter(hasEndedOnDocker) : spec.startsAfter.filter { !isAwaited($0) }
@@ -151,7 +151,7 @@ struct ProjectPlan {
     addImage(of: service, found)
   }
 
-  /// The files have no cycle.
+  /// Returns the service's depth in the start order, which has no cycle.
   private func rank(of spec: ServiceSpec) -> Int {
     var earlier = Set([spec.name])
     var rank = -1
@@ -171,7 +171,7 @@ struct ProjectPlan {
         "\(container.name) runs \(container.image), and the file says \(service.image); "
           + "run '\(DockerClient.composeCommand) up -d' first, or undo the change")
     }
-    // A digest means the same image everywhere, and Docker's archive would have another.
+    // An image named by digest is not copied: it is the same everywhere, and Docker's archive has another digest.
     if service.image.contains("@") { return }
     if service.statedPullPolicy == "always", !found.isEmpty {
       findings.warnings.append("\(service.spec.name) has pull_policy: always, so its next deploy may change its image")
@@ -190,7 +190,7 @@ struct ProjectPlan {
     }
   }
 
-  /// Each place where Docker's container has data must be the same place in Warren's.
+  /// Plans a mount. Wherever Docker's container has data, Warren's must mount the same data.
   private mutating func add(
     _ mount: DockerContainer.Mount, of container: DockerContainer, _ spec: ServiceSpec, slot: Int
   ) {
@@ -240,7 +240,7 @@ struct ProjectPlan {
     volumes.append(Volume(record: record, source: source, title: title, dockerName: volume.name))
   }
 
-  /// - Parameter changed: what `docker diff` lists, with the directories above each entry.
+  /// Warns of files outside the volumes. `changed` is the output of `docker diff`, which also lists parent directories.
   mutating func noteFiles(_ changed: [String], of container: DockerContainer) {
     let skipped = ["/tmp", "/var/tmp", "/run", "/var/run", "/var/cache", "/usr/sbin/docker-init", "/sbin/docker-init"]
     let spec = project.service(of: container)?.spec.task.container
@@ -257,14 +257,14 @@ struct ProjectPlan {
 }
 
 extension Warren_V1_Volume {
-  /// Whether a takeover made this volume from that one of Docker's. See `ProjectPlan.add(_:at:of:slot:title:)`.
+  /// Whether a takeover made this volume from the given Docker volume. See `ProjectPlan.add(_:at:of:slot:title:)`.
   func isCopy(of volume: DockerVolume) -> Bool {
     hasOwner ? name.hasSuffix("-\(volume.name.prefix(12))") && volume.name.count == 64 : name == volume.name
   }
 }
 
 extension String {
-  /// `nginx` is `docker.io/library/nginx:latest`.
+  /// Whether two references name the same image, as `nginx` and `docker.io/library/nginx:latest` do.
   package func isSameImage(as other: String) -> Bool {
     self == other || (try? ImageReference(self).description == ImageReference(other).description) == true
   }

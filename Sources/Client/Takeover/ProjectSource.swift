@@ -9,9 +9,9 @@ import ProgramSupport
 /// The Compose files from which one stack is deployed.
 package struct ProjectSource {
   package var request: DeployRequest
-  /// The file that the takeover writes, if Docker's containers have none.
+  /// The Compose file that the takeover writes if Docker's containers have none.
   var newFile: (path: String, text: String)?
-  /// `up` starts a project of which Docker runs nothing. `warren takeover` leaves it stopped.
+  /// Whether to start a project of which Docker runs nothing. `up` does, and `warren takeover` does not.
   var startsIdleProject = false
   /// The home directory that the files were read with, if they use one and it is not the caller's.
   var foreignHome: String?
@@ -20,13 +20,13 @@ package struct ProjectSource {
 }
 
 extension ProjectSource {
-  /// Reads the files that Docker's labels name. Without them it takes those of `STACK/` in `directory`, and describes
-  /// the containers if there are none either.
+  /// Reads the files that Docker's labels name, or else the files in `directory/STACK`. If there are none either, a new
+  /// file is generated from the containers.
   package init(finding stack: String, in server: DockerServer, orIn directory: String) throws {
     let containers = server.containers(of: stack)
     var reader = DocumentReader.system
     reader.namedServices = containers.map(\.service)
-    // Compose leaves a container alone if a further -f does not change it, so the longest list is the whole one.
+    // Compose keeps a container that an added -f does not change, so only the longest list of files is complete.
     let labelled = containers.filter { $0.project != nil && $0.composeFiles.allSatisfy(\.isExistingPath) }
       .max { ($0.composeFiles.count, $0.startedAt) < ($1.composeFiles.count, $1.startedAt) }
     if let labelled, !labelled.composeFiles.isEmpty {
@@ -41,7 +41,7 @@ extension ProjectSource {
       try self.init(describing: stack, in: server, as: "\(place)/compose.yaml", reader)
       return
     }
-    // A new file would take the place of the one that is there, or be merged with it.
+    // A new file would replace the existing one or be merged with it, so the existing one must fit.
     let refusal = WarrenError(
       .alreadyExists,
       "\(place)/\(other) exists, and does not describe Docker's \(stack); nothing was changed; "
@@ -63,8 +63,7 @@ extension ProjectSource {
     self.init(request: DeployRequest(documents: reading.documents), foreignHome: reading.foreignHome)
   }
 
-  /// For files that the caller has read already: reads them again if Docker's containers were made from them with
-  /// another home directory.
+  /// Rereads files that the caller has already read, if Docker's containers were made with another home directory.
   func readAsItsOwner(in server: DockerServer) -> ProjectSource {
     let files = request.documents.sourceFiles
     var reader = DocumentReader.system
@@ -81,7 +80,7 @@ extension ProjectSource {
     var source = self
     source.foreignHome = reading.foreignHome
     source.request.documents = reading.documents
-    // The caller has applied `--scale`.
+    // Keep the modes, to which the caller has applied `--scale`.
     let modes = request.documents.services.map(\.spec).indexed(by: \.name).mapValues(\.mode)
     for (index, spec) in reading.documents.services.map(\.spec).enumerated() {
       source.request.documents.services[index].spec.mode = modes[spec.name] ?? spec.mode
@@ -89,7 +88,7 @@ extension ProjectSource {
     return source
   }
 
-  /// Errors name the containers, because the file that they would point to has not been written.
+  /// Generates a Compose file from the containers. Errors name the containers, as the file has not been written yet.
   private init(describing stack: String, in server: DockerServer, as path: String, _ reader: DocumentReader) throws {
     func refusal(_ reason: String) -> WarrenError {
       WarrenError(.failedPrecondition, "Docker's \(stack) cannot become a stack; nothing was changed; \(reason)")
@@ -105,11 +104,11 @@ extension ProjectSource {
     } catch let error as DocumentError { throw refusal(error.message) }
   }
 
-  /// Reports what the files have that Warren does not support, and throws unless that is to be ignored.
+  /// Reports the settings that Warren does not support, and throws unless they are to be ignored.
   package mutating func check(ignoringUnsupported ignores: Bool) throws {
     request.ignoresUnsupported = ignores
     guard newFile != nil else { return try request.check() }
-    // The lines of a file that has not been written would tell the user nothing.
+    // Leave out positions: line numbers in a file that has not been written would tell the user nothing.
     let documents = request.documents
     let remarks = documents.notes + documents.warnings + (ignores ? documents.unsupported : [])
     Terminal.warnings(remarks.map { "\(stack): \($0.message)" })
@@ -120,7 +119,7 @@ extension ProjectSource {
         + "take it over without that with --ignore-unsupported")
   }
 
-  /// The step of the plan. Compose 1 records relative paths without their start, so a file may exist and not be found.
+  /// The plan's line about the new file. Compose 1 records relative paths without a base, so files may go unfound.
   func newFileLine(in server: DockerServer) -> String? {
     guard let newFile else { return nil }
     let labels = server.containers(of: stack).compactMap { $0.labels["com.docker.compose.project.config_files"] }
@@ -131,8 +130,8 @@ extension ProjectSource {
       + "instead, run 'warren compose -p \(stack) -f FILE up -d --from-docker' with an -f for each"
   }
 
-  /// Only its owner may read the file, because it has the container's variables. That is the owner of the directory
-  /// above, and not root, who runs this through sudo.
+  /// Writes the generated file, readable only by its owner because it has the container's variables. The owner is that
+  /// of the parent directory, not root, since the takeover runs through sudo.
   func writeNewFile() throws {
     guard let newFile else { return }
     let directory = ApplyFiles.directory(of: newFile.path)

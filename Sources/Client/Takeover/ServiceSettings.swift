@@ -6,7 +6,7 @@ import Manifests
 struct ServiceSettings {
   private var values: [String: [String]] = [:]
 
-  /// Keys that only count if Docker has them. Warren derives more of them from a file, and none grants any access.
+  /// The keys that are compared only if Docker has them. Warren derives more from a file, and none grants access.
   private static let additiveKeys = ["label ", "alias ", "restart", "container_name", "no-new-privileges"]
 
   /// - Parameter image: the `Config` of `docker image inspect`.
@@ -53,7 +53,7 @@ struct ServiceSettings {
     return (test.first == "CMD-SHELL" ? ["/bin/sh", "-c"] : []) + test.dropFirst()
   }
 
-  /// `ProjectPlan` checks anonymous volumes, which a container also gets from its image.
+  /// Adds the mounts, except anonymous volumes. `ProjectPlan` checks those, since the image can add them too.
   private mutating func addMounts(_ container: ContainerSpec) {
     for mount in container.mounts where !mount.isAnonymousVolume {
       let source = mount.kind == .bind ? mount.source.realPath : mount.source
@@ -62,7 +62,7 @@ struct ServiceSettings {
         ["\(mount.kind) \(mount.readOnly) \(mount.tmpfsSizeBytes)", source, mount.subpath, propagation]
         + mount.tmpfsOptions.sorted()
     }
-    // Only the file can choose between Warren's Docker API and the node's own socket.
+    // Treat Warren's Docker API and the node's own socket as equal, since only the file can choose between them.
     let sockets = container.mounts.filter { $0.source.hasSuffix("run/docker.sock") }.map(\.target)
     for path in container.options.dockerAPIPaths + sockets { values["mount \(path)"] = ["socket"] }
   }
@@ -105,7 +105,7 @@ struct ServiceSettings {
     values["cpu_shares"] = ["\(options.cpuShares)"]
     values["oom_score_adj"] = ["\(options.oomScoreAdjust)"]
     values["mem_limit"] = ["\(task.limits.memoryBytes)"]
-    // Compose keeps the number of cores as a 32-bit float.
+    // Compare in thousandths, because Compose keeps the number of cores as a 32-bit float.
     values["cpus"] = ["\((task.limits.nanoCPUs + 500_000) / 1_000_000)"]
     values["shm_size"] = ["\(options.shmBytes == 0 ? 64 << 20 : options.shmBytes)"]
     values["ulimits"] = container.ulimits.map { "\($0.name) \($0.soft) \($0.hard)" }.sorted()

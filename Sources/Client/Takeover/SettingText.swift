@@ -3,18 +3,18 @@ import Foundation
 import Manifests
 import ProgramSupport
 
-/// A text by which a service is configured, and which may name addresses.
+/// A piece of a service's configuration that may name addresses.
 struct SettingText {
-  /// For people, such as `variable UP`.
+  /// The text's location for messages, such as `variable UP`.
   let place: String
   let text: String
-  /// Its lines are numbered, and may be comments.
+  /// Whether the text is a file, whose lines are numbered and may be comments.
   var isFile = false
 
   private static let mostFileBytes = 128 << 10
-  /// A file without an extension in a writable path is more often data, so only a short one is read.
+  /// The size limit for a file without an extension in a writable path, where such a file is more often data.
   private static let mostWritableFileBytes = 16 << 10
-  /// A mount may be a media library, so only its top is searched.
+  /// The most entries that are searched in one mount, which may be a whole media library.
   private static let mostEntries = 1000
   private static let configurationEndings: Set<Substring> = [
     "cfg", "cnf", "conf", "config", "env", "ini", "js", "json", "php", "properties", "py", "rb", "sh", "template",
@@ -45,7 +45,7 @@ struct SettingText {
   private static func files(in mount: DockerContainer.Mount, of project: DockerProject) -> [SettingText] {
     let bind = Mount(kind: .bind, source: mount.source ?? "/", target: mount.target).dataPath
     let volume = project.server.volume(mount.volume).map { VolumeOptions($0.options ?? [:]).boundPath ?? $0.mountpoint }
-    // Docker's own records and the project's files name its addresses for other reasons.
+    // Skip Docker's own records and the project's files, which name Docker's addresses for other reasons.
     let isOfDocker = bind?.realPath.overlaps(path: project.server.root.realPath) == true
     guard let top = mount.type == "bind" ? (isOfDocker ? nil : bind) : volume else { return [] }
     let ownFiles = project.documents.sourceFiles.files.map(\.path)
@@ -55,8 +55,8 @@ struct SettingText {
     }
   }
 
-  /// The small files that look like configuration, the nearest first. Logs and data are full of clients' addresses.
-  /// - Parameter mostBareBytes: the limit for a file without an extension.
+  /// Finds small files that look like configuration, breadth first. Logs and data are full of clients' addresses.
+  /// - Parameter mostBareBytes: the size limit for a file without an extension.
   private static func paths(below top: String, mostBareBytes: Int) -> [String] {
     var queue = [top]
     var found: [String] = []

@@ -5,21 +5,21 @@ import OCI
 import WarrenAPI
 import WarrenProto
 
-/// Makes Docker's images, volumes and networks in Warren. Each step can be repeated.
+/// Recreates Docker's images, volumes and networks in Warren. Each step can be repeated.
 struct TakeoverCopies {
   let site: TakeoverSite
 
   private var client: WarrenClient { site.client }
   private var options: ClientSettings { site.options }
 
-  /// - Returns: its name in Warren.
+  /// Loads an image from Docker, and returns its name in Warren.
   func load(_ image: ProjectPlan.Image) async throws -> String {
     let name = try await copy(image)
     if image.build == nil, name == image.name { try await noteOrigin(of: image) }
     return name
   }
 
-  /// Has updates follow the tag if Docker has pulled the image.
+  /// Makes updates follow the image's tag, if Docker pulled the image from a registry.
   private func noteOrigin(of image: ProjectPlan.Image) async throws {
     let repository = try ImageReference(image.name).name
     let known = try await site.docker.image(image.source)?["RepoDigests"].texts ?? []
@@ -27,7 +27,7 @@ struct TakeoverCopies {
       ["info", "--format", "{{json .DriverStatus}}"], to: "ask Docker about itself")
     var request = Warren_V1_FollowImagesRequest.with { $0.references = [image.name] }
     if String(decoding: driver, as: UTF8.self).contains("io.containerd.snapshotter") {
-      // The containerd store lists local builds in RepoDigests too. But its ids are digests that a registry would know.
+      // The containerd store lists local builds in RepoDigests too, so let the registry confirm the id, a digest.
       request.ifDigest = image.source
     } else if !known.contains(where: { (try? ImageReference($0))?.name == repository }) {
       return
@@ -41,7 +41,7 @@ struct TakeoverCopies {
     }
   }
 
-  /// A tag that the cluster has is not moved, because other stacks and nodes rely on what it means.
+  /// Copies an image. A tag that the cluster already has is not moved, because other stacks and nodes rely on it.
   private func copy(_ image: ProjectPlan.Image) async throws -> String {
     let inventory = await ImageInventory(of: site.nodes, client)
     let id = String(image.source.trimmingPrefix("sha256:").prefix(12))
@@ -72,7 +72,7 @@ struct TakeoverCopies {
     }
   }
 
-  /// - Returns: nil for a volume that is used where it is.
+  /// Creates the volume in Warren, and returns the sync that fills it, or nil if the volume is used in place.
   func create(_ planned: ProjectPlan.Volume) async throws -> VolumeSync? {
     var request = planned.record
     request.requestID = newRequestID()
@@ -86,7 +86,7 @@ struct TakeoverCopies {
     }
     guard let source = planned.source else { return nil }
     if !volume.hasData_p {
-      // Only the node makes a volume's directory.
+      // Import an empty archive, because only the node creates a volume's directory.
       let empty = "\(site.scratch)/empty.tar"
       try await LocalProgram.output(
         "tar", ["-cf", empty, "--no-recursion", "-C", source, "."], to: "read \(planned.title)")

@@ -3,13 +3,13 @@ import Manifests
 import ProgramSupport
 import WarrenProto
 
-/// What speaks against a takeover.
+/// The problems that planning a takeover has found.
 struct TakeoverFindings {
-  /// Data would be lost or diverge, so nothing is changed.
+  /// Problems that would lose data or let it diverge. Any of them stops the takeover.
   var obstacles: [String] = []
-  /// Warren would run something else than Docker does. The user may accept that.
+  /// The ways in which Warren would run something different from Docker. The user may accept them.
   var differences: [String] = []
-  /// Settings name addresses that only Docker has. The user may accept that too.
+  /// The settings that name addresses which only Docker has. The user may accept them.
   var addresses: [String] = []
   var warnings: [String] = []
 
@@ -21,15 +21,15 @@ struct TakeoverFindings {
   }
 }
 
-/// The plans of the stacks that move together, with the volumes and networks that they share. It changes nothing.
+/// The plans of the stacks that move together, with the volumes and networks that they share. Planning changes nothing.
 struct TakeoverPlan {
-  /// In the order in which they are deployed.
+  /// The stacks' plans, in the order in which they are deployed.
   var projects: [ProjectPlan]
   var volumes: [ProjectPlan.Volume] = []
-  /// The networks that a stack joins and does not create. Warren has to have them before any deploy.
+  /// The networks that a stack joins but does not create. They must exist in Warren before any deploy.
   private(set) var networks: [Warren_V1_CreateNetworkRequest] = []
   var findings = TakeoverFindings()
-  /// The step that says how the containers' addresses change.
+  /// The plan's line about how the containers' addresses change.
   var addressLine: String?
   let server: DockerServer
 
@@ -46,7 +46,7 @@ struct TakeoverPlan {
     self.projects = projects.sorted { $0.publishedPorts < $1.publishedPorts }
     self.server = server
     for project in projects { findings.add(project.findings) }
-    // Of the stacks that use a named volume, the one that declares it has its labels.
+    // If stacks share a named volume, prefer the entry of the stack that declares it, which has its labels.
     let all = projects.flatMap(\.volumes).sorted { $0.record.labels.count > $1.record.labels.count }
     for volume in all { add(volume, own: own) }
     let externals = projects.flatMap(\.project.documents.externals).filter { $0.kind == .network }
@@ -137,7 +137,7 @@ struct TakeoverPlan {
     }
   }
 
-  /// The steps, for people.
+  /// The plan's steps, as they are shown to the user.
   var lines: [String] {
     let files = projects.compactMap { $0.source.newFileLine(in: server) }
     let images = projects.flatMap(\.images).distinct { "\($0.name) \($0.source)" }

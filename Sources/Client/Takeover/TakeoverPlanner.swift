@@ -11,7 +11,7 @@ struct TakeoverPlanner {
   private let flag: InterruptFlag
   /// The disk space that the earlier plans of this run need.
   private var reservedBytes: Int64 = 0
-  /// The services of those plans that reserve memory or processors.
+  /// The services in this run's earlier plans that reserve memory or CPUs.
   private var reserving: [ServiceSpec] = []
 
   init(_ site: TakeoverSite, flag: InterruptFlag) {
@@ -19,7 +19,7 @@ struct TakeoverPlanner {
     self.flag = flag
   }
 
-  /// - Parameter record: of an earlier run that this one resumes.
+  /// - Parameter record: the record of an earlier run that this one resumes, if any.
   mutating func plan(
     _ sources: [ProjectSource], in server: DockerServer, after record: TakeoverRecord?
   ) async throws -> TakeoverPlan {
@@ -41,7 +41,7 @@ struct TakeoverPlanner {
       plan.findings.obstacles.append(
         "Docker shifts the owners of files (userns-remap, or rootless); move the volumes with 'warren volume import'")
     }
-    // The copies and images of a run that has deployed are complete.
+    // A run that has deployed has copied all volumes and images, so there is nothing left to measure.
     if record?.hasDeployed == true { return plan }
     try await checkAddresses(&plan)
     try await askLeader(about: &plan, after: record ?? TakeoverRecord(stacks: plan.stacks))
@@ -52,7 +52,7 @@ struct TakeoverPlanner {
       guard let copy = made.first(where: { $0.name == volume.record.name && $0.hasData_p }) else { continue }
       reservedBytes -= try await VolumeSync.bytes(in: site.directory(of: copy))
     }
-    // An image is on the disk three times meanwhile: as an archive, as content, and unpacked.
+    // During the copy an image is on the disk three times: as an archive, as content, and unpacked.
     let imageBytes = projects.flatMap(\.images).distinct(by: \.source).map(\.bytes)
     reservedBytes += 2 * imageBytes.reduce(0, +)
     checkSpace(for: reservedBytes + (imageBytes.max() ?? 0), &plan.findings)
@@ -77,7 +77,7 @@ struct TakeoverPlanner {
       plan: plan, node: site.node.id, deployment: try await Deployment(site.client, site.options))
     var found = try await preview.findings(after: record)
     let own = preview.reservingServices
-    // Each stack may fit by itself, and not all of them together.
+    // Stacks that each fit alone may not fit together.
     if found.obstacles.isEmpty, !own.isEmpty {
       reserving += own
       found.obstacles = try await preview.obstacles(toPlacing: reserving)
@@ -85,7 +85,7 @@ struct TakeoverPlanner {
     plan.findings.add(found)
   }
 
-  /// Compose mounts some secrets and configs, and copies others into the container, so only the container has them all.
+  /// Reads secrets and configs from the containers: Compose mounts some and copies others in, so only they have all.
   private func readSecrets(of source: ProjectSource, into server: inout DockerServer) async throws {
     for spec in source.request.documents.services.map(\.spec) {
       for container in server.containers(of: source.stack) where container.serviceName == spec.name {
@@ -124,7 +124,7 @@ struct TakeoverPlanner {
     var disk = statvfs()
     guard statvfs(directory, &disk) == 0 || statvfs(dataDirectory, &disk) == 0 else { return }
     let free = Int64(disk.f_bavail) * Int64(disk.f_frsize)
-    // Docker's containers go on writing, often to the same disk.
+    // Add a tenth, because Docker's containers go on writing, often to the same disk.
     let needed = bytes + bytes / 10
     if needed <= free { return }
     findings.obstacles.append(

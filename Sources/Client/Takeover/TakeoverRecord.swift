@@ -2,10 +2,10 @@ import ClusterModel
 import Foundation
 import ProgramSupport
 
-/// What a takeover has changed, written before each change, so that the next run can go on or undo it.
+/// The journal of a takeover. It is written before each change, so that the next run can resume or undo the takeover.
 package struct TakeoverRecord: Codable, Sendable {
   enum Stage: String, Codable {
-    /// Docker is as it was.
+    /// Data is being copied, and Docker is still unchanged.
     case copying
     case stopping
     /// The copies are complete, and Warren's containers may have written to them.
@@ -13,7 +13,7 @@ package struct TakeoverRecord: Codable, Sendable {
     case finished
     /// Warren's data is being copied back.
     case undoing
-    /// Docker's volumes have the data that counts, and nothing may be copied into them any more.
+    /// Docker's volumes hold the final data, and nothing more may be copied into them.
     case restarting
   }
 
@@ -23,12 +23,12 @@ package struct TakeoverRecord: Codable, Sendable {
     let name: String
     let restartPolicy: String
     let wasRunning: Bool
-    /// Nil in a record of version 1.
+    /// The container's health before the takeover; nil in a record of version 1.
     var health: DockerContainer.Health?
     var startedAt: String
     /// Containers with a lower rank start first.
     let rank: Int
-    /// Others start only once it is healthy. Nil in a record of 0.5.0.
+    /// Whether other containers start only once this one is healthy; nil in a record that 0.5.0 wrote.
     var isAwaitedHealthy: Bool?
   }
 
@@ -36,43 +36,43 @@ package struct TakeoverRecord: Codable, Sendable {
   var stage = Stage.copying
   /// The stacks that move together. The first names the record's file.
   var stacks: [String]
-  /// The volumes and networks that it has made in Warren, or was about to.
+  /// The volumes and networks that the takeover has created in Warren, or was about to create.
   var volumes: [String] = []
   var networks: [String] = []
   var containers: [Container] = []
-  /// By service.
+  /// The names of the built images, by service.
   var builtImages: [String: String] = [:]
-  /// By stack and the name in its file: the images that have another name in Warren, where that one was taken.
+  /// The new names of images whose own name was taken in Warren, by stack and by the name in its file.
   var renamedImages: [String: [String: String]] = [:]
-  /// By service: the digest of the image that it ran when the takeover finished.
+  /// The digest of the image that each service ran when the takeover finished.
   var imageDigests: [String: String] = [:]
-  /// By service: the name of that image. Nil in a record of 0.5.0.
+  /// The name of the image that each service ran when the takeover finished; nil in a record that 0.5.0 wrote.
   var imageNames: [String: String]?
-  /// The services that ran when the way back began. They are started again if it fails.
+  /// The services that were running when the undo began. They are started again if the undo fails.
   var runningServices: [String] = []
-  /// By service: the volumes and paths that it wrote to then.
+  /// The volumes and paths that each service wrote to when the takeover finished.
   var dataMounts: [String: [String]] = [:]
-  /// Warren's containers may have written.
+  /// Whether the deploy has begun, so that Warren's containers may have written data.
   var hasDeployed = false
-  /// Warren's containers have other settings than Docker's, and the user has accepted that.
+  /// Whether the user has accepted that Warren's containers have other settings than Docker's.
   var hasDifferences = false
-  /// Copying back has begun and not ended, so Docker's volumes are a mix of two states.
+  /// Whether copying back has begun but not finished, so that Docker's volumes are a mix of two states.
   var isPartlyCopiedBack = false
-  /// Docker's files that have changed since then are compared by content.
+  /// The time at which the takeover began. Docker's files that have changed since then are compared by content.
   var startedAtSeconds = Int64(Date().timeIntervalSince1970)
-  /// When the copies were complete. A file of Warren's that has changed since then was written by its containers.
+  /// The time at which the copies were complete. Later changes to Warren's files were made by its containers.
   var switchedAtSeconds = 0.0
 
   package var title: String { stacks.joined(separator: ", ") }
-  /// The name to give `warren takeover`.
+  /// The name to pass to `warren takeover`.
   var name: String { stacks.first ?? "" }
   var undoCommand: String { "warren takeover --undo \(name)" }
 
-  /// In the order in which they start.
+  /// The containers grouped by rank, in the order in which they start.
   var containersByRank: [[Container]] { Dictionary(grouping: containers, by: \.rank).sorted(on: \.key).map(\.value) }
 
-  /// Takes a container that was removed and created again under its name for the recorded one.
-  /// - Returns: whether there is such a container.
+  /// Updates the id of each container that was removed and re-created under the same name.
+  /// - Returns: whether there was such a container.
   mutating func adoptReplacements(among present: [DockerContainer]) -> Bool {
     let before = containers.map(\.id)
     for (index, known) in containers.enumerated() where !present.contains(where: { $0.id == known.id }) {
@@ -81,8 +81,8 @@ package struct TakeoverRecord: Codable, Sendable {
     return containers.map(\.id) != before
   }
 
-  /// - Parameter name: of the file. Version 1 has no other name of its one project.
-  /// - Returns: nil if it is damaged, or of a later version.
+  /// Decodes a record, or returns nil if it is damaged or of a later version.
+  /// - Parameter name: the file's name, which is the only place where version 1 names its project.
   static func decode(_ json: Data, name: String) -> TakeoverRecord? {
     if let record = try? JSONDecoder().decode(TakeoverRecord.self, from: json) {
       return record.version == 2 && !record.stacks.isEmpty ? record : nil
@@ -98,7 +98,7 @@ package struct TakeoverRecord: Codable, Sendable {
     return record
   }
 
-  /// As Warren 0.4.0 wrote it.
+  /// The record's format as Warren 0.4.0 wrote it.
   private struct Version1: Decodable {
     let version: Int
     let stage: Stage

@@ -3,16 +3,16 @@ import ClusterSecurity
 import Foundation
 import SystemPackage
 
-/// The files of the `TakeoverRecord`s in a node's data directory.
+/// Stores `TakeoverRecord`s as files in a node's data directory.
 ///
-/// The record of a finished takeover is kept for the way back. Its name does not end in `.json`, which is how
-/// `warren doctor` and Warren 0.4.0 recognize an unfinished one.
+/// The record of a finished takeover is kept for an undo. Its name does not end in `.json`, because `warren doctor` and
+/// Warren 0.4.0 take such a file for an unfinished takeover.
 package struct TakeoverRecords: Sendable {
   let directory: String
 
   init(on node: ClusterNode) { directory = "\(node.description.dataDirectory)/takeovers" }
 
-  /// One takeover runs at a time, until the descriptor is closed.
+  /// Takes the lock that allows one takeover at a time. Closing the descriptor releases it.
   func lock() throws -> FileDescriptor {
     mkdir(directory, 0o700)
     guard let lock = try? FileDescriptor.open(directory, .readOnly, options: .closeOnExec) else {
@@ -27,7 +27,7 @@ package struct TakeoverRecords: Sendable {
 
   func finished() throws -> [TakeoverRecord] { try read(".finished") }
 
-  /// - Parameter names: of stacks or containers; nil for all records.
+  /// - Parameter names: the names of stacks or containers; nil for all records.
   /// - Throws: `notFound` for a name that no record has.
   package func matching(_ names: [String]?) throws -> [TakeoverRecord] {
     let all = try (unfinished() + finished()).distinct(by: \.name)
@@ -45,7 +45,7 @@ package struct TakeoverRecords: Sendable {
   func write(_ record: TakeoverRecord) throws {
     let isFinished = record.stage == .finished
     try file(record, isFinished: isFinished).write(Array(JSONEncoder().encode(record)))
-    // After a crash between these two steps the unfinished record counts, which is safe in both directions.
+    // If a crash leaves both files, the unfinished one wins, which is safe for a takeover and for an undo.
     try remove(file(record, isFinished: !isFinished))
   }
 
@@ -57,7 +57,7 @@ package struct TakeoverRecords: Sendable {
     PrivateFile("\(directory)/\(record.name).\(isFinished ? "finished" : "json")")
   }
 
-  /// An unfinished record that stayed would refuse every later deploy.
+  /// Removes a file, and throws if it remains: a leftover unfinished record would block every later deploy.
   private func remove(_ file: PrivateFile) throws {
     file.remove()
     guard access(file.path, F_OK) == 0 else { return }

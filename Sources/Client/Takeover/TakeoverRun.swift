@@ -7,12 +7,12 @@ package import WarrenAPI
 
 /// Moves Compose projects and plain containers from Docker to the node on the same machine.
 ///
-/// It sorts them into groups that share a network or a volume, and plans every group before it changes anything. Then
-/// `TakeoverSwitch` moves one group after the other, and `TakeoverUndo` takes a group back. See
+/// The stacks are sorted into groups that share a network or a volume, and every group is planned before anything
+/// changes. Then `TakeoverSwitch` moves one group after the other, and `TakeoverUndo` takes a group back. See
 /// docs/design/takeover.md.
 package struct TakeoverRun {
   let site: TakeoverSite
-  /// Has the limit for the services to become healthy.
+  /// The settings whose timeout limits the wait for the services to become healthy.
   let waitOptions: ClientSettings
   let isDryRun: Bool
   let acceptsDifferences: Bool
@@ -29,8 +29,8 @@ package struct TakeoverRun {
     self.acceptFlag = acceptFlag
   }
 
-  /// `--from-docker`: one project, whose files the user has named.
-  /// - Returns: false if Warren runs the project already, so that this is a deploy like any other.
+  /// Takes over one project whose files the user has named, for `--from-docker`.
+  /// - Returns: false if Warren already runs the project, so that an ordinary deploy should follow.
   package static func run(
     project request: DeployRequest, _ client: WarrenClient, _ options: ClientSettings, waitOptions: ClientSettings
   ) async throws -> Bool {
@@ -60,7 +60,7 @@ package struct TakeoverRun {
   /// - Parameters:
   ///   - choose: names the stacks to move.
   ///   - read: finds the files of a group's stacks.
-  /// - Returns: false if Warren runs all of them already.
+  /// - Returns: false if Warren already runs all of the stacks.
   package func run(
     choosing choose: (DockerServer) throws -> [String],
     reading read: (DockerServer.Group, DockerServer) throws -> [ProjectSource]
@@ -78,7 +78,7 @@ package struct TakeoverRun {
     }
   }
 
-  /// - Returns: for each group that still has to move, its plan and the record to begin or to go on with.
+  /// Returns the plan of each group that still has to move, with its new or resumed record.
   private func plan(
     _ stacks: [String], reading read: (DockerServer.Group, DockerServer) throws -> [ProjectSource],
     _ flag: InterruptFlag
@@ -110,7 +110,7 @@ package struct TakeoverRun {
     return moves
   }
 
-  /// Shows the containers that an unfinished takeover has stopped as it found them, because that is the state to reach.
+  /// Reads Docker's state, with the containers that an unfinished takeover stopped as they were before that.
   private func survey() async throws -> DockerServer {
     var server = try await site.docker.server()
     let recorded = try site.records.unfinished().flatMap(\.containers).indexed(by: \.id)
@@ -142,7 +142,7 @@ package struct TakeoverRun {
     Terminal.notes(["the earlier takeover of \(record.title) has been undone: \(try await undo.run())"])
   }
 
-  /// - Throws: if Warren has the stack, and Docker runs it too or has data that Warren lacks.
+  /// Whether Warren already runs the stack. Throws if Docker runs it too, or has data that Warren lacks.
   private func isDone(_ stack: String, in server: DockerServer) async throws -> Bool {
     let specs = try await site.services(of: [stack]).map { try ServiceSpec(wire: $0.spec) }
     if specs.isEmpty { return false }

@@ -14,7 +14,7 @@ package struct TakeoverSite: Sendable {
   let options: ClientSettings
 
   package var records: TakeoverRecords { TakeoverRecords(on: node) }
-  /// For image archives. The node's disk has been checked for space, and /tmp may be in memory.
+  /// The directory for image archives. It is on the node's disk, whose space is checked; /tmp may be in memory.
   var scratch: String { "\(records.directory)/scratch" }
 
   /// - Throws: `failedPrecondition` naming what this machine lacks.
@@ -36,8 +36,8 @@ package struct TakeoverSite: Sendable {
     self.options = options
   }
 
-  /// Runs `body` as the only takeover of this machine. No signal ends it: Ctrl-C only sets the flag, and a lost
-  /// terminal is ignored, because either could leave both sides stopped.
+  /// Runs `body` as the only takeover on this machine. Ctrl-C only sets the flag, and a lost terminal is ignored,
+  /// because being killed could leave both sides stopped.
   package func exclusively<Value>(_ body: (InterruptFlag) async throws -> Value) async throws -> Value {
     let lock = try records.lock()
     defer { try? lock.close() }
@@ -72,14 +72,14 @@ package struct TakeoverSite: Sendable {
     return record.containersByRank.map { $0.filter { ids.contains($0.id) } }.filter { !$0.isEmpty }
   }
 
-  /// The policies come first, so that no reboot starts a container once one has been stopped.
-  /// The record gets each container's last start, by which a later one is recognized.
+  /// Stops Docker's containers, after turning off their restart policies so that no reboot starts them. The record gets
+  /// each container's last start time, by which a later start is recognized.
   func stopDocker(_ record: inout TakeoverRecord) async throws {
     let present = try await presentContainers(of: record)
     if present.isEmpty { return }
     try await docker.run(
       ["update", "--restart=no"] + present.joined().map(\.id), to: "change Docker's restart policies")
-    // An application may write to its database as it stops.
+    // Stop in reverse order, because an application may write to its database as it stops.
     for group in present.reversed() { try await docker.run(["stop"] + group.map(\.id), to: "stop Docker's containers") }
     for stopped in try await docker.containers() {
       guard let index = record.containers.firstIndex(where: { $0.id == stopped.id }) else { continue }
@@ -99,7 +99,7 @@ package struct TakeoverSite: Sendable {
 }
 
 extension TakeoverRecord {
-  /// The volumes that this takeover has made, unless a service has used them since without it.
+  /// Returns the volumes that this takeover created, except any that a service has used outside the takeover.
   func copies(among all: [Warren_V1_Volume]) -> [Warren_V1_Volume] {
     all.filter { volumes.contains($0.name) && (hasDeployed || $0.lastUsers.isEmpty) }
   }

@@ -6,8 +6,8 @@ import Foundation
 import WarrenAPI
 import WarrenProto
 
-/// Carries out one plan: copies while Docker serves, stops Docker, copies the rest, and deploys. If a step fails, or at
-/// Ctrl-C, it goes back. Each step can be repeated.
+/// Carries out one plan: copies while Docker serves, stops Docker, copies the rest, and deploys. A failed step or
+/// Ctrl-C undoes the takeover. Each step can be repeated.
 struct TakeoverSwitch {
   private let plan: TakeoverPlan
   private var record: TakeoverRecord
@@ -35,7 +35,7 @@ struct TakeoverSwitch {
     do {
       if !record.hasDeployed {
         let syncs = try await copyWhileServing()
-        // The cluster may have changed during the copy, and that has to show while Docker still serves.
+        // Check again while Docker still serves, because the cluster may have changed during the copy.
         let preview = DeployPreview(plan: plan, node: site.node.id, deployment: deployment)
         if let obstacle = try await preview.findings(after: record).obstacles.first {
           throw WarrenError(.failedPrecondition, obstacle)
@@ -110,7 +110,7 @@ struct TakeoverSwitch {
   }
 
   private mutating func stopAndFinish(_ syncs: [VolumeSync]) async throws {
-    // An earlier run knows the policies from before it changed them.
+    // Keep an earlier run's entries, which have the restart policies from before that run changed them.
     let known = Set(record.containers.map(\.id))
     record.containers += plan.containers.filter { !known.contains($0.id) }
     record.stage = .stopping
@@ -148,8 +148,8 @@ struct TakeoverSwitch {
     try await requireDockerStopped()
   }
 
-  /// No file says which stack needs which: a proxy exits until the application behind it has started. So a stack that
-  /// fails gets another try for as long as others still come up.
+  /// Waits for the stacks, and retries failed ones for as long as others still come up. No file says which stack needs
+  /// which, and a proxy exits until the application behind it has started.
   private func waitForStacks(_ stacks: [[Warren_V1_Service]]) async throws {
     var failed: [[Warren_V1_Service]] = []
     for services in stacks {

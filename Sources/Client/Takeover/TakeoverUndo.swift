@@ -7,16 +7,16 @@ import WarrenProto
 
 /// Returns a group of stacks to Docker, with everything that Warren's containers have written.
 ///
-/// Every way back is this one: after a failure, after Ctrl-C, in the run after a crash, and `warren takeover --undo`.
-/// No signal ends it, and each step can be repeated. Where both sides may hold writes, it changes nothing and leaves
-/// the choice to the user.
+/// This is the only undo: it runs after a failure, after Ctrl-C, in the run after a crash, and for `warren takeover
+/// --undo`. No signal ends it, and each step can be repeated. If both sides may have new data, it changes nothing and
+/// leaves the choice to the user.
 package struct TakeoverUndo {
-  /// The side whose volumes Docker goes on with.
+  /// The side whose data Docker's containers continue with.
   package enum Side: String, CaseIterable, Sendable { case warren, docker }
 
-  /// The user's choice. Without one, the data of Warren is taken back if that is known to be safe.
+  /// The side that the user chose. If nil, Warren's data is copied back when that is known to be safe.
   package var keeps: Side?
-  /// The takeover has just failed, and nobody has asked for the way back.
+  /// Whether the undo follows a failed takeover, rather than the user's request.
   var isAutomatic = false
   private var record: TakeoverRecord
   private let site: TakeoverSite
@@ -26,7 +26,7 @@ package struct TakeoverUndo {
     self.site = site
   }
 
-  /// - Returns: what it has done, for people.
+  /// - Returns: a description of what was done.
   /// - Throws: an error that says which side runs now, and what to do next.
   package mutating func run() async throws -> String {
     let syncs: [VolumeSync]
@@ -36,7 +36,7 @@ package struct TakeoverUndo {
     let trash: String
     do {
       record.stage = .restarting
-      // A full disk must not keep Docker's containers stopped.
+      // Ignore a failed write: a full disk must not keep Docker's containers stopped.
       try? site.records.write(record)
       if record.hasDeployed { try await deleteStacks() }
       result = try await DockerRecovery(record: record, site: site).run()
@@ -64,8 +64,8 @@ package struct TakeoverUndo {
 
   private static func text(_ error: any Error) -> String { WarrenError.message(of: error) }
 
-  /// Changes nothing.
-  /// - Returns: empty if Docker's volumes stay as they are.
+  /// Decides which volumes to copy back, without changing anything.
+  /// - Returns: an empty list if Docker's volumes stay as they are.
   package mutating func volumesToCopyBack() async throws -> [VolumeSync] {
     guard record.hasDeployed, record.stage != .restarting else { return [] }
     let decision = try await UndoDecision(record, at: site)
@@ -76,7 +76,7 @@ package struct TakeoverUndo {
     return try await decision.volumesToCopyBack(keeping: keeps, isAutomatic: isAutomatic)
   }
 
-  /// Warren's services are only stopped, so that they can serve again if the copy fails.
+  /// Copies the data back. Warren's services are stopped but not deleted, so they can serve again if the copy fails.
   private mutating func copyBack(_ syncs: [VolumeSync]) async throws {
     let stage = record.stage == .undoing ? .deploying : record.stage
     let services = try await site.services(of: record.stacks).filter { !$0.deleting }
@@ -114,13 +114,13 @@ package struct TakeoverUndo {
     let deployed = Set(try await site.services(of: record.stacks).compactMap(\.stack)).sorted()
     if deployed.isEmpty { return }
     for started in try await site.client.deleteStacks(deployed, withVolumes: false, site.options.callOptions) {
-      // The limit of the deploy may be too short for a container to stop.
+      // Use a fixed timeout, since the deploy's may be too short for a container to stop.
       try await OperationWait(client: site.client, timeout: .seconds(600)).followInTime(started).requireSuccess()
     }
   }
 
-  /// Copies that stayed would later be taken for the current data.
-  /// - Returns: the end of the result's sentence.
+  /// Deletes Warren's copies, which would later be mistaken for current data.
+  /// - Returns: a clause to append to the result's message.
   private func deleteCopies() async throws -> String {
     let client = site.client
     let options = site.options.callOptions

@@ -6,9 +6,9 @@ import ProgramSupport
 import WarrenAPI
 import WarrenProto
 
-/// Decides which side's data Docker goes on with when a takeover is undone. It changes nothing.
+/// Decides which side's data Docker continues with when a takeover is undone. Deciding changes nothing.
 struct UndoDecision {
-  /// With the ids that Docker's containers have now.
+  /// The takeover's record, updated with the current ids of Docker's containers.
   private(set) var record: TakeoverRecord
   private let site: TakeoverSite
   private let server: DockerServer
@@ -37,9 +37,9 @@ struct UndoDecision {
 
   /// - Parameters:
   ///   - side: the user's choice.
-  ///   - isAutomatic: the takeover has just failed, so a refusal would leave the application down.
-  /// - Returns: empty if Docker's volumes stay as they are.
-  /// - Throws: if there is no way back, or the user has to choose.
+  ///   - isAutomatic: whether the takeover has just failed, so that a refusal would leave the application down.
+  /// - Returns: an empty list if Docker's volumes stay as they are.
+  /// - Throws: if the takeover cannot be undone, or the user has to choose.
   func volumesToCopyBack(keeping side: TakeoverUndo.Side?, isAutomatic: Bool) async throws -> [VolumeSync] {
     try await requireNoOtherUser()
     let ids = server.containers.map(\.id)
@@ -58,7 +58,7 @@ struct UndoDecision {
         "Warren no longer has volume \(deleted), so Docker would go on with its data from before the switch; nothing "
           + "was changed; bring it back with 'warren volume undelete \(deleted)', or accept that with --keep docker")
     }
-    // A new container may have new, empty volumes.
+    // A re-created container may have new, empty volumes, so its data counts as changed.
     var isUnchanged = !record.isPartlyCopiedBack && !hasReplacements
     for sync in syncs where isUnchanged {
       isUnchanged = try await !VolumeSync.hasChanged(sync.source, since: record.switchedAtSeconds)
@@ -89,8 +89,8 @@ struct UndoDecision {
         + "or '\(command) --keep docker'\(resume)")
   }
 
-  /// The paths and the volumes with options that Docker's containers write to. Both sides use them where they are.
-  /// The path is nil for a volume on another machine.
+  /// The paths and the volumes with options that Docker's containers write to. Both sides use them in place. `path` is
+  /// nil for a volume on another machine.
   var dataInPlace: [(title: String, path: String?)] {
     let containers = server.containers.filter { container in record.containers.contains { $0.id == container.id } }
     return containers.flatMap(\.mounts).filter(\.isWritable).compactMap { mount -> (title: String, path: String?)? in
@@ -126,7 +126,7 @@ struct UndoDecision {
     return extra.map { "volume \($0.name) did not come from Docker, so its data would stay in Warren" }
   }
 
-  /// Says why Docker's containers might be worse off with the copies' data than with their own.
+  /// The reason why the copies' data might be worse for Docker's containers than their own, if any.
   private var doubtAboutCopies: String? {
     if !restarted.isEmpty {
       return "Docker's \(restarted.joined(separator: ", ")) has run since the switch, so both sides may have new data"
@@ -134,7 +134,7 @@ struct UndoDecision {
     return doubtAboutWriters
   }
 
-  /// Says why Docker's containers might not read what Warren's have written.
+  /// The reason why Docker's containers might be unable to read what Warren's have written, if any.
   private var doubtAboutWriters: String? {
     // The user has already chosen Warren's data if copying it back has begun.
     if record.isPartlyCopiedBack { return nil }
@@ -150,7 +150,7 @@ struct UndoDecision {
     return deleted.map { "\($0) has been deleted, so it is not known which image has written its data" }
   }
 
-  /// An update that was rolled back counts, since it may have changed the data first.
+  /// Whether the service has run another image. A rolled-back update counts, since it may have changed the data.
   private func hasRunAnotherImage(_ service: Warren_V1_Service) -> Bool {
     if let name = record.imageNames?[service.spec.name], name != service.spec.task.container.image { return true }
     let pins = Set(service.imageDigests.values)
@@ -177,7 +177,7 @@ struct UndoDecision {
     return sync
   }
 
-  /// An anonymous volume is found through its container, which gets a new one when it is created again.
+  /// Finds the Docker volume behind a copy. An anonymous one is found through its container, which may be re-created.
   private func original(of copy: Warren_V1_Volume) -> DockerVolume? {
     guard copy.hasOwner else { return server.volume(copy.name) }
     let replicas = server.containers.filter { $0.serviceName == copy.owner.serviceName && !$0.isOneOff }
@@ -185,7 +185,7 @@ struct UndoDecision {
     return server.volume(container?.mounts.first { $0.target.normalisedPath == copy.owner.target }?.volume)
   }
 
-  /// Another stack would go on writing to a volume that Docker's containers no longer see, and so would a run.
+  /// Throws if another stack or a one-off run would go on writing to a volume that Docker's containers cannot see.
   private func requireNoOtherUser() async throws {
     for volume in copies {
       guard let other = Set(volume.services).subtracting(services.map(\.spec.name)).min() else { continue }
@@ -202,7 +202,7 @@ struct UndoDecision {
 }
 
 extension Warren_V1_Service {
-  /// The named volumes and the paths that its containers write to, each with its target.
+  /// The named volumes and the paths that the service's containers write to, each with its target.
   var dataMounts: [String] {
     spec.task.container.mounts.filter { !$0.readOnly && !$0.source.isEmpty }.map { "\($0.source) at \($0.target)" }
   }

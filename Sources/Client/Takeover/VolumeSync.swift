@@ -7,7 +7,7 @@ package struct VolumeSync: Sendable {
   let source: String
   let destination: String
   package let title: String
-  /// The directory that gets the destination's files which the copy replaces or deletes.
+  /// The directory that receives the destination's files which the copy replaces or deletes.
   var replacedFiles: String?
 
   private static let exact = [
@@ -27,16 +27,17 @@ package struct VolumeSync: Sendable {
     return try await !LocalProgram.output("find", arguments, tolerating: [1], to: "read \(path)").isEmpty
   }
 
-  /// While the source is being written.
+  /// Makes a first copy while the source is still being written.
   func copyLive() async throws {
-    // After this, a write through a memory mapping changes the file's times again.
+    // After a flush, a write through a memory mapping updates the file's times again, so the last pass sees it.
     try await flush(source)
-    // These statuses are for files that changed or vanished. The last pass has to do without them.
+    // rsync exits with 23 or 24 for files that changed or vanished. Only this pass tolerates that.
     let backup = replacedFiles.map { ["--backup", "--backup-dir=\($0)"] } ?? []
     try await rsync(["--delete"] + backup, tolerating: [23, 24])
   }
 
-  /// Once nothing writes. Size and time do not prove that a file which has changed since the first pass began is equal.
+  /// Completes and verifies the copy once nothing writes. Files changed since `seconds` are compared by content,
+  /// because equal size and time do not prove them equal.
   func finish(changedSince seconds: Double, scratch: String) async throws {
     let recent = "\(scratch)/recent"
     let arguments = [source, "-type", "f", "-newerct", "@\(seconds - 2)", "-fprintf", recent, "%P\\0"]
@@ -57,7 +58,7 @@ package struct VolumeSync: Sendable {
     try await LocalProgram.output("sync", ["--file-system", directory], to: "write \(title) to the disk")
   }
 
-  /// The lock makes it wait for an rsync that a killed run has left behind.
+  /// Runs rsync under a lock, so that it waits for any rsync that a killed run has left behind.
   @discardableResult
   private func rsync(_ options: [String], tolerating: Set<Int32> = []) async throws -> [UInt8] {
     let command = ["rsync"] + Self.exact + options + ["--", "\(source)/", "\(destination)/"]
