@@ -5,7 +5,7 @@ import Testing
 @testable import ManifestTestKit
 
 @Suite struct ComposeBackupTests {
-  @Test func servicesMountsAndVolumesHavePolicies() throws {
+  @Test func backupPoliciesAreReadFromServicesMountsAndVolumes() throws {
     let file = """
       services:
         app:
@@ -29,7 +29,7 @@ import Testing
     "bakup: false", "backup: maybe", "backup: {life: true}", "backup: {command: ' '}", "backup: {command: []}",
     "backup: {live: true, command: dump}",
   ])
-  func mistakesAreRefused(keys: String) {
+  func anInvalidBackupSettingIsRefused(keys: String) {
     let file = "{services: {app: {image: app, volumes: ['db:/db']}}, volumes: {db: {x-warren: {\(keys)}}}}"
     #expect(throws: DocumentError.self) { try Documents().stack(file) }
   }

@@ -4,7 +4,7 @@ import Testing
 @testable import ManifestTestKit
 @testable import Manifests
 
-/// What the forms of test/compose cannot show: warnings, refusals, override files, and what `apply` keeps.
+/// Tests what the fixtures in test/compose cannot show: warnings, refusals, override files, and `apply`'s own rules.
 struct ComposeBehaviourTests {
   private func file(_ service: String, network: String = "") -> String {
     "services: {a: {image: x, \(service)}, b: {image: x}}\nnetworks: {default: {\(network)}}\n"
@@ -14,20 +14,20 @@ struct ComposeBehaviourTests {
   private func spec(_ service: String) throws -> ServiceSpec { try Documents().stack(file(service)).services[0].spec }
 
   @Test(arguments: [("", true), ("deploy: {resources: {}}", true), ("deploy: {replicas: 1}", false)])
-  func deployChoosesTheLifeCycle(_ line: String, followsCompose: Bool) throws {
+  func deployKeysOtherThanResourcesSelectSwarmsLifeCycle(_ line: String, followsCompose: Bool) throws {
     let task = try spec(line).task
     #expect(task.restart.condition == (followsCompose ? .onFailure : .any))
     #expect(task.container.options.keepsFiles == followsCompose)
     #expect(task.container.allowNewPrivileges == followsCompose)
   }
 
-  @Test func statedSettingsWinOverTheLifeCycle() throws {
+  @Test func explicitSettingsOverrideTheDefaultsOfComposesLifeCycle() throws {
     let task = try spec("restart: always, security_opt: [no-new-privileges]").task
     #expect(task.restart.condition == .any)
     #expect(!task.container.allowNewPrivileges)
   }
 
-  @Test func applyKeepsItsMeaning() throws {
+  @Test func applyReadsAComposeFileWithoutTheRulesForStacks() throws {
     let text = file(
       "command: a && b, environment: [A], cpu_shares: 5, depends_on: [b], healthcheck: {test: x}, "
         + "secrets: [{source: key, mode: 0400}]")
@@ -41,7 +41,7 @@ struct ComposeBehaviourTests {
     #expect(spec.startsAfterStart.isEmpty)
   }
 
-  @Test func overrideReplacesAConditionAndALogDriver() throws {
+  @Test func anOverrideFileReplacesADependencyConditionAndALogDriver() throws {
     let base = file(
       "depends_on: {b: {condition: service_completed_successfully}}, "
         + "logging: {driver: local, options: {max-file: 7}}")
@@ -60,11 +60,11 @@ struct ComposeBehaviourTests {
     #expect(set.services.flatMap(\.spec.startsAfter).isEmpty)
   }
 
-  @Test func thousandPortsArePublished() throws {
+  @Test func aRangeOfAThousandPortsIsPublished() throws {
     #expect(try spec("ports: ['10000-10999:10000-10999/udp']").task.ports.map(\.hostPort) == Array(10000...10999))
   }
 
-  @Test func modeFromAVariableSurvivesStackConfig() throws {
+  @Test func aSecretModeFromAVariableStaysOctalInTheMergedConfig() throws {
     let over = "services:\n  a:\n    secrets:\n      - source: key\n        mode: ${MODE:-400}"
     let sources = [file(""), over].map { DocumentSource(name: "f.yaml", directory: "dir", text: $0) }
     let set = try Documents().stack(try Documents().reader.mergedJSON("shop", from: sources))
@@ -80,7 +80,7 @@ struct ComposeBehaviourTests {
     ("", "driver_opts: {com.docker.network.bridge.enable_icc: 'false'}", "reach each other"),
     ("", "driver_opts: {com.docker.network.bridge.enable_ip_masquerade: 0}", "internal: true"),
     ("", "ipam: {config: [{subnet: 172.28.0.0/24}]}", "trusts this subnet"),
-  ]) func surpriseIsAWarning(_ service: String, _ network: String, _ text: String) throws {
+  ]) func aSettingWithASurprisingEffectGetsAWarning(_ service: String, _ network: String, _ text: String) throws {
     let set = try Documents().stack(file(service, network: network))
     #expect(set.warnings.map { $0.message.contains(text) } == [true], "\(set.warnings)")
   }
@@ -88,7 +88,7 @@ struct ComposeBehaviourTests {
   @Test(arguments: [
     ("172.29.0.5", "", "in no subnet"), ("172.28.0.255", "", "broadcast"), ("172.28.0.5", "scale: 2", "one replica"),
     ("172.28.0.5", "deploy: {mode: global}", "one replica"),
-  ]) func impossibleAddressIsRefused(_ address: String, _ line: String, _ text: String) throws {
+  ]) func anUnusableFixedAddressIsReportedAsUnsupported(_ address: String, _ line: String, _ text: String) throws {
     let service = "networks: {default: {ipv4_address: \(address)}}, \(line)"
     let set = try Documents().stack(file(service, network: "ipam: {config: [{subnet: 172.28.0.0/24}]}"))
     #expect(set.unsupported.map { $0.message.contains(text) } == [true], "\(set.unsupported)")
@@ -100,7 +100,7 @@ struct ComposeBehaviourTests {
     ("", "driver_opts: {com.docker.network.bridge.host_binding_ipv4: localhost}", "not an IP address"),
     ("post_start: [{user: root}]", "", "has no command"),
     ("command: a \"b", "", "no closing \""),
-  ]) func malformedValueIsAnError(_ service: String, _ network: String, _ text: String) {
+  ]) func aMalformedComposeValueIsAnError(_ service: String, _ network: String, _ text: String) {
     let error = #expect(throws: DocumentError.self) { try Documents().stack(file(service, network: network)) }
     #expect(error?.message.contains(text) == true)
   }

@@ -4,8 +4,8 @@ import Testing
 
 @testable import Manifests
 
-/// Compares the keys that no plan shows with Docker Compose's reading of the forms. test/compose/corpus.py compares
-/// the others.
+/// Compares Warren's reading of test/compose/forms with Docker Compose's, for the keys that a plan does not show.
+/// test/compose/corpus.py compares the other keys.
 struct ComposeFormsTests {
   private typealias Object = [String: Any]
 
@@ -30,7 +30,7 @@ struct ComposeFormsTests {
     (object["labels"] as? [String: String] ?? [:]).merging([ServiceSpec.stackLabel: "p"]) { $1 }
   }
 
-  @Test func networks() throws {
+  @Test func networksAreReadAsDockerComposeReadsThem() throws {
     let (set, config) = try read("keys-networks")
     let expected = try declared("networks", in: config)
     #expect(set.networks.map(\.name).sorted() == expected.keys.sorted())
@@ -41,11 +41,12 @@ struct ComposeFormsTests {
     }
   }
 
-  @Test(arguments: [ClusterSecret.Kind.secret, .config]) func values(of kind: ClusterSecret.Kind) throws {
+  @Test(arguments: [ClusterSecret.Kind.secret, .config])
+  func secretsAndConfigsAreReadAsDockerComposeReadsThem(of kind: ClusterSecret.Kind) throws {
     let (set, config) = try read("keys-secrets")
     let expected = try declared("\(kind)s", in: config)
     let secrets = set.secrets.filter { $0.kind == kind }
-    // The form's .env. Compose prints only the variable's name.
+    // These values are from the fixture's .env, since Compose prints only a variable's name.
     let variables = ["TOKEN": "abc", "SETTING": "debug"]
     #expect(secrets.map(\.name).sorted() == expected.keys.sorted())
     for secret in secrets {
@@ -58,7 +59,7 @@ struct ComposeFormsTests {
     }
   }
 
-  @Test(arguments: ["a", "b"]) func build(of key: String) throws {
+  @Test(arguments: ["a", "b"]) func buildSettingsAreReadAsDockerComposeReadsThem(of key: String) throws {
     let (set, config) = try read("keys-build")
     let build = try #require(set.services.first { $0.spec.name == "p_\(key)" }?.build)
     let expected = try #require((config["services"] as? [String: Object])?[key]?["build"] as? Object)

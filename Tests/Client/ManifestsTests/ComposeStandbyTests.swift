@@ -5,7 +5,7 @@ import Testing
 @testable import ManifestTestKit
 
 @Suite struct ComposeStandbyTests {
-  @Test func volumesAndMountsHavePolicies() throws {
+  @Test func standbyPoliciesAreReadFromVolumesAndMounts() throws {
     let file = """
       services:
         app:
@@ -32,12 +32,13 @@ import Testing
     "maybe", "null", "[n2]", "{evry: 1m}", "{every: 0s}", "{every: soon}", "{failover: always}",
     "{failover: auto, every: 1h}",
   ])
-  func mistakesAreRefused(value: String) {
+  func anInvalidStandbySettingIsRefused(value: String) {
     let file = "{services: {app: {image: app, volumes: ['db:/db']}}, volumes: {db: {x-warren: {standby: \(value)}}}}"
     #expect(throws: DocumentError.self) { try Documents().stack(file) }
   }
 
-  @Test(arguments: ["type: bind, source: /srv", "type: tmpfs"]) func otherMountsAreRefused(mount: String) {
+  @Test(arguments: ["type: bind, source: /srv", "type: tmpfs"])
+  func aStandbyOnAnAbsolutePathOrATmpfsIsRefused(mount: String) {
     let file = "{services: {app: {image: app, volumes: [{\(mount), target: /d, x-warren: {standby: true}}]}}}"
     #expect(throws: DocumentError.self) { try Documents().stack(file) }
   }

@@ -5,7 +5,7 @@ import Testing
 @testable import Manifests
 
 @Suite struct ComposeTests {
-  /// A service `web` with these lines, four blanks in.
+  /// Returns a Compose file whose service `web` has these lines, indented by four spaces.
   private func compose(_ lines: String) -> String {
     "services:\n  web:\n    image: nginx\n"
       + lines.split(separator: "\n", omittingEmptySubsequences: false).map { "    \($0)\n" }.joined()
@@ -15,7 +15,7 @@ import Testing
     try documents.spec(compose(lines))
   }
 
-  @Test func `Everything that maps`() throws {
+  @Test func `The common Compose keys map to their fields of the service spec`() throws {
     let spec = try spec(
       """
       command: run --it "with blanks" 'and $$more'
@@ -92,7 +92,7 @@ import Testing
     #expect(spec == expected)
   }
 
-  @Test func `A health check counts as both, with Docker's times`() throws {
+  @Test func `A Compose health check sets readiness and liveness, with Docker's default timings`() throws {
     var check = HealthCheck(.exec(["/bin/sh", "-c", "curl -f localhost"]))
     (check.interval, check.timeout, check.startInterval) = (.seconds(30), .seconds(30), .seconds(5))
     let plain = try spec("healthcheck: {test: curl -f localhost}").task
@@ -121,12 +121,15 @@ import Testing
     ("no", RestartPolicy.Condition.none, 0), ("\"no\"", .none, 0), ("always", .any, 0), ("unless-stopped", .any, 0),
     ("on-failure", .onFailure, 0),
     ("on-failure:4", .onFailure, 4),
-  ]) func `restart`(_ text: String, _ condition: RestartPolicy.Condition, _ attempts: Int) throws {
+  ])
+  func `The restart key sets the restart condition and the attempts`(
+    _ text: String, _ condition: RestartPolicy.Condition, _ attempts: Int
+  ) throws {
     let policy = try spec("restart: \(text)").task.restart
     #expect(policy.condition == condition && policy.maxAttempts == attempts)
   }
 
-  @Test func `Modes and numbers`() throws {
+  @Test func `The mode, replica and limit keys are read, and contradictory ones are refused`() throws {
     #expect(try spec("deploy: {mode: global}").mode == .global)
     #expect(try spec("scale: 4").mode == .replicated(replicas: 4))
     #expect(try spec("deploy: {replicas: 0}").mode == .replicated(replicas: 0))
@@ -139,7 +142,7 @@ import Testing
         && task.reservations.memoryBytes == 32 << 20 && task.pidsLimit == 5)
   }
 
-  @Test func `What one depends on comes first`() throws {
+  @Test func `A service starts after the services in its depends_on`() throws {
     let set = try Documents().read(
       (
         "compose.yaml",
@@ -167,7 +170,7 @@ import Testing
     #expect(try Documents().refusal(compose("depends_on: {web: {condition: x}}")).contains("'x' is invalid for"))
   }
 
-  @Test func `Environments come from files, and what the service says wins`() throws {
+  @Test func `A service's environment overrides the variables of its env files`() throws {
     var documents = Documents(environment: ["HOST": "h", "EMPTY": ""])
     documents.files = [
       "dir/a.env": "A=1\nB=2 # two\nexport C='x y'\nHOST\nGONE\nD=\"a\\nb $HOST\"\nE='$HOST'\nF=${B}3\n",
@@ -189,7 +192,7 @@ import Testing
     #expect(try documents.refusal(compose("env_file: a.env")).contains("dir/a.env:2:1: this is not a variable"))
   }
 
-  @Test func `What is not set is told once, and what is required stops it`() throws {
+  @Test func `An unset variable gets one warning, and an unset required one is an error`() throws {
     let set = try Documents().read(("f.yaml", compose("user: ${WHO}\nhostname: a$WHO")))
     #expect(set.warnings.map(\.description) == ["f.yaml:4:11: the variable WHO is not set; it is taken as empty"])
     #expect(
@@ -205,7 +208,7 @@ import Testing
     "deploy: {resources: {reservations: {devices: [{capabilities: [tpu]}]}}}",
     "deploy: {placement: {constraints: [engine.labels.x==y]}}", "gpus: [{driver: other}]",
     "external_links: ['a:b']",
-  ]) func `What would change behaviour is listed with its place and an alternative`(_ line: String) throws {
+  ]) func `An unsupported Compose key is reported with its position and an alternative`(_ line: String) throws {
     let unsupported = try Documents().read(("f.yaml", compose(line))).unsupported
     #expect(unsupported.map(\.place.line) == [4] && unsupported[0].message.contains("has no counterpart in Warren; "))
   }
@@ -214,9 +217,12 @@ import Testing
     "cpu_shares: 512", "runtime: runc", "userns_mode: host", "oom_kill_disable: False", "ipc: shareable", "x-own: 1",
     "logging: {options: {tag: x}}", "security_opt: ['label:disable']",
     "deploy: {placement: {preferences: [{spread: node.id}]}}",
-  ]) func `What has no effect is accepted`(_ line: String) throws { #expect(try spec(line) == spec("")) }
+  ])
+  func `A harmless Compose key is accepted and leaves the spec unchanged`(_ line: String) throws {
+    #expect(try spec(line) == spec(""))
+  }
 
-  @Test func `Options mean what the native keys mean`() throws {
+  @Test func `Compose's container options give the same spec as the native keys`() throws {
     let compose = try spec(
       """
       privileged: yes
@@ -257,7 +263,7 @@ import Testing
     ("services:\n  web:\n    image:\u{A0}nginx\n    user: a\n", "line 3 has a no-break space"),
     ("services:\n  web:\n\u{A0}\u{A0}\u{A0}\u{A0}image: nginx\n", "line 3 has a no-break space"),
     ("services:\n  web:\n\timage: nginx\n", "line 3 has a tab"),
-  ]) func `An invisible character is named`(_ text: String, _ words: String) throws {
+  ]) func `A YAML error names the invisible character that caused it`(_ text: String, _ words: String) throws {
     #expect(try Documents().refusal(text).contains(words))
   }
 
@@ -285,7 +291,7 @@ import Testing
     ("volumes_from: [a]", "is not a service of this file"),
     ("volumes: [{type: nfs}]", "'nfs' is invalid for"), ("tmpfs: relative", "must be an absolute path"),
     ("privileged: true\nimage: nginx", "given twice"),
-  ]) func `What is wrong is named with where it is`(_ lines: String, _ words: String) throws {
+  ]) func `An invalid service key is refused with a specific message`(_ lines: String, _ words: String) throws {
     let text =
       lines.contains("image")
       ? compose(lines).replacing("    image: nginx\n    image", with: "    image") : compose(lines)
@@ -299,7 +305,8 @@ import Testing
     ("services: {web: {image: x}}\nservice: 1\n", "f.yaml:2:1: unknown key 'service'; did you mean services?"),
     ("services: {'a b': {image: x}}\n", "service name \"a b\" is not valid"),
     ("services: {web: {user: a}}\n", "service web has no image"),
-  ]) func `The file as a whole`(_ text: String, _ words: String) throws {
+  ])
+  func `A malformed Compose file is refused with a specific message`(_ text: String, _ words: String) throws {
     let said = try Documents().refusal(text)
     #expect(said.contains(words), "\(said)")
   }

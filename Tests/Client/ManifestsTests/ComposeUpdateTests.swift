@@ -5,7 +5,7 @@ import Testing
 @testable import Manifests
 
 @Suite struct ComposeUpdateTests {
-  @Test func aServiceOverridesItsStack() throws {
+  @Test func aServicesUpdatePolicyOverridesItsStacks() throws {
     let file = """
       x-warren: {update: notify}
       services:
@@ -20,7 +20,7 @@ import Testing
   }
 
   @Test(arguments: ["true", "notfy", "{min_age: 1d}", "{schedule: '@daily', age: 1d}", "[notify]", "''"])
-  func otherValuesAreRefused(value: String) {
+  func anInvalidUpdatePolicyIsRefused(value: String) {
     #expect(throws: (any Error).self) {
       try Documents().stack("services: {a: {image: a, x-warren: {update: \(value)}}}")
     }

@@ -21,12 +21,12 @@ import Testing
     ("${A:+yes}", "yes"),
     ("${EMPTY:+yes}", ""), ("${EMPTY+yes}", "yes"), ("${X+yes}", ""), ("${A?m}", "a"), ("${A:?m}", "a"),
     ("${EMPTY?m}", ""), ("${X:-a:b?c}", "a:b?c"), ("${X:-$$x}", "$x"), ("$B", "${A}"), ("ü${A}日", "üa日"),
-  ]) func isExpanded(_ text: String, _ result: String) throws {
+  ]) func eachVariableSyntaxExpandsAsInCompose(_ text: String, _ result: String) throws {
     #expect(try Self.expand(text).0 == result)
     #expect(try Self.expand(text).missing.isEmpty)
   }
 
-  @Test func whatIsNotSetIsEmptyAndTold() throws {
+  @Test func anUnsetVariableExpandsToNothingAndIsReported() throws {
     let (result, missing) = try Self.expand("[$X${Y}${X:-$Z}]")
     #expect(result == "[]" && missing == ["X", "Y", "Z"])
   }
@@ -34,9 +34,11 @@ import Testing
   @Test(arguments: [
     "${", "${}", "${A", "${A!}", "${A:}", "${A:x}", "${5}", "${X:?}", "${X?no}", "${EMPTY:?no}", "${X:-${", "${A b}",
   ])
-  func isRefused(_ text: String) { #expect(throws: ValueError.self) { try Self.expand(text) } }
+  func aMalformedOrMissingRequiredVariableIsRefused(_ text: String) {
+    #expect(throws: ValueError.self) { try Self.expand(text) }
+  }
 
-  @Test func whatIsNestedTooDeeplyIsRefused() {
+  @Test func variablesThatAreNestedTooDeeplyAreRefused() {
     let text = String(repeating: "${X:-", count: 5000) + String(repeating: "}", count: 5000)
     #expect(throws: ValueError.self) { try Self.expand(text) }
   }
@@ -48,9 +50,12 @@ import Testing
     ("'' \"\"", ["", ""]),
     ("a'b'\"c\"", ["abc"]),
     ("\"a\\\"b\\x\"", ["a\"b\\x"]), ("'a\\'", ["a\\"]), ("sh -c 'echo \"$HOME\"'", ["sh", "-c", "echo \"$HOME\""]),
-  ]) func areSplit(_ line: String, _ words: [String]) throws { #expect(try ShellWords.split(line) == words) }
+  ])
+  func aLineIsSplitIntoWordsAsAShellSplitsIt(_ line: String, _ words: [String]) throws {
+    #expect(try ShellWords.split(line) == words)
+  }
 
-  @Test(arguments: ["'a", "\"a", "a\\"]) func areRefused(_ line: String) {
+  @Test(arguments: ["'a", "\"a", "a\\"]) func aLineWithAnOpenQuoteOrAFinalBackslashIsRefused(_ line: String) {
     #expect(throws: ValueError.self) { try ShellWords.split(line) }
   }
 }
@@ -62,7 +67,7 @@ import Testing
     }
   }
 
-  @Test func linesAreRead() throws {
+  @Test func anEnvFileIsParsedWithItsCommentsQuotesAndExports() throws {
     let text =
       "# comment\n\nA=1\r\n  export B = two words # not this\nC='lit $x\n second' # c\nD=\"q\\\"\\t\\$x\"\nE\nF=\nG=a#b\nH=x=y"
     #expect(
@@ -75,9 +80,11 @@ import Testing
     "A=#b\nC=d", "A=#b\rC=d\r", "A=#b\r\n\r\nC=d\u{A0}\r\n", "A\t= #b # c\nexport\tC: d",
     "# a: b\nA\u{A0}=#b\nC=\"d\" # e",
   ])
-  func `However it was saved`(_ text: String) throws { #expect(try parse(text) == ["A=<#b>", "C=<d>"]) }
+  func `An env file is read the same with any line endings and blanks`(_ text: String) throws {
+    #expect(try parse(text) == ["A=<#b>", "C=<d>"])
+  }
 
-  @Test func `Raw values are the rest of the line`() throws {
+  @Test func `A value in a raw env file is the rest of its line`() throws {
     let entries = try EnvironmentFile.parseRaw("# c\r\n A=\"b\" # $c \r\nD\n", file: "e")
     #expect(entries.map(\.key) == ["A", "D"] && entries.map(\.value) == ["\"b\" # $c ", nil])
   }
@@ -85,7 +92,7 @@ import Testing
   @Test(arguments: [
     ("A=1\nB C=2", "e:2:1"), ("=x", "e:1:1"), ("A='x\ny\n", "e:1:1: the value's quote is not closed"),
   ])
-  func whatIsWrongIsNamedWithItsLine(_ text: String, _ words: String) throws {
+  func anErrorInAnEnvFileNamesItsLine(_ text: String, _ words: String) throws {
     let error = #expect(throws: DocumentError.self) { try parse(text) }
     #expect(error?.description.hasPrefix(words) == true)
   }

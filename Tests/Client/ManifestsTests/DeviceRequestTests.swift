@@ -8,7 +8,7 @@ import Testing
     ("all", ["all"]), ("2", ["0", "1"]), ("0", []), (#""device=1,GPU-3a",capabilities=compute"#, ["1", "GPU-3a"]),
     ("driver=nvidia", ["0"]),
   ])
-  func theOptionNamesCDIDevices(text: String, ids: [String]) throws {
+  func theGPUsOptionResolvesToCDIDeviceNames(text: String, ids: [String]) throws {
     #expect(try DeviceRequest.parse(text) == ids.map { "nvidia.com/gpu=\($0)" })
   }
 
@@ -25,10 +25,10 @@ import Testing
     #expect(set.services[0].spec.task.container.devices == ids.map { "nvidia.com/gpu=\($0)" })
   }
 
-  @Test func theDriverAMDNamesItsOwnDevices() throws {
+  @Test func aGPURequestWithTheAMDDriverResolvesToAMDDevices() throws {
     #expect(try DeviceRequest.parse("all,driver=amd") == ["amd.com/gpu=all"])
   }
 
   @Test(arguments: ["", "many", "0,1", "count=1,device=0", "driver=other", "driver=cdi", "device=a b"])
-  func otherValuesAreRefused(text: String) { #expect(throws: ValueError.self) { try DeviceRequest.parse(text) } }
+  func anInvalidGPURequestIsRefused(text: String) { #expect(throws: ValueError.self) { try DeviceRequest.parse(text) } }
 }

@@ -11,7 +11,7 @@ import Testing
     "x-0: &a0 [x]\n" + (1...count).map { "x-\($0): &a\($0) \(link("*a\($0 - 1)"))\n" }.joined()
   }
 
-  @Test func aliasesCountAsWhatTheyStandFor() throws {
+  @Test func yamlAliasesCountTowardsTheLimitsAtTheirExpandedSize() throws {
     let nested = chain(40) { "[\($0), \($0), \($0)]" } + "*a40 : 1\n"
     #expect(try Documents().refusal(nested).hasPrefix("f.yaml:11:"))
     #expect(
@@ -25,7 +25,7 @@ import Testing
         "f.yaml:1:65: values are nested too deeply"))
   }
 
-  @Test func variablesThatDoubleAreRefused() throws {
+  @Test func anEnvFileWhoseVariablesGrowExponentiallyIsRefused() throws {
     let doubling = "A=x\n" + String(repeating: "A=$A$A\n", count: 100)
     let refusal = try Documents(files: ["dir/.env": doubling]).refusal("services: {web: {image: nginx}}")
     #expect(refusal.hasPrefix("dir/.env:24:1: variables and env files add up"), "\(refusal)")
@@ -43,7 +43,7 @@ import Testing
     #expect(read > 100)
   }
 
-  @Test func fuzzedInterpolationEndsAndEscapingUndoesIt() throws {
+  @Test func fuzzedInterpolationTerminatesAndEscapedTextExpandsToTheOriginal() throws {
     var expanded = 0
     for text in Fuzzer.texts("$A ${A} $$ ${B:-${A:+x$$}} ${A?é} ${C-}") {
       let variables = ComposeVariables { $0 == "A" ? "${A}" : nil }

@@ -11,7 +11,7 @@ import Testing
   }
 
   @Test(arguments: [("enabled", ""), ("writable", "writable"), ("readonly", "readonly")])
-  func bothFormsAreRead(given: String, stored: String) throws {
+  func theRecursiveMountOptionIsReadFromComposeAndTheCommandLine(given: String, stored: String) throws {
     let spec = try Documents().spec(file(given))
     #expect(spec.task.container.mounts.map(\.recursive) == [stored])
     #expect((spec.requiredFeatureLevel == .dataRecords) == !stored.isEmpty)

@@ -27,7 +27,7 @@ import Testing
     """
   private let documents = Documents(environment: ["KEY": "k"])
 
-  @Test func `Names follow Swarm`() throws {
+  @Test func `A stack's objects are named and labelled as in Swarm`() throws {
     let set = try documents.stack(Self.shop)
     let (web, migrate, db) = (set.services[0].spec, set.services[1].spec, set.services[2].spec)
     #expect(
@@ -73,7 +73,7 @@ import Testing
     }
   }
 
-  @Test func `The name defaults as in Compose`() throws {
+  @Test func `A stack's default name is chosen as in Compose`() throws {
     let text = "services: {a: {image: a}}\n"
     #expect(try Documents().stack(text, name: nil, directory: "/srv/_My App.2").stack == "myapp2")
     #expect(try Documents().stack(text + "name: ${X:-file}", name: nil).stack == "file")
@@ -83,14 +83,14 @@ import Testing
     #expect(throws: WarrenError.self) { try Documents().stack(text, name: "a b") }
   }
 
-  @Test func `The files default as in Compose`() throws {
+  @Test func `The default Compose files are found in parent directories, with their override`() throws {
     var reader = Documents(files: ["../docker-compose.yml": "", "../compose.override.yaml": ""]).reader
     reader.workingDirectory = "/a/b"
     #expect(try reader.defaultComposeFiles() == ["../docker-compose.yml", "../compose.override.yaml"])
     #expect(throws: WarrenError.self) { try Documents().reader.defaultComposeFiles() }
   }
 
-  @Test func `Later files override, add, reset and replace`() throws {
+  @Test func `Later Compose files override, extend, reset and replace earlier values`() throws {
     let base = """
       services:
         a: {image: a, command: [x, y], environment: [A=1, B=1], ports: ["1:1"], volumes: ["/a:/x", "/a:/y"], dns: 10.0.0.1, user: u, cap_add: [CHOWN]}
@@ -132,7 +132,7 @@ import Testing
     }
   }
 
-  /// A service with some of these keys, each in one of its forms, and the variables and mounts that it says.
+  /// Returns a Compose file with random variables and mounts in a random syntax, and the values that it declares.
   private func randomFile(_ random: inout SeededGenerator) -> (
     text: String, env: [String: String], mounts: [String: String]
   ) {
@@ -155,7 +155,7 @@ import Testing
   }
 
   @Test(arguments: 1...100 as ClosedRange<UInt64>)
-  func `Merging keeps the last value of each key, and its output means the same`(seed: UInt64) throws {
+  func `Merging Compose files keeps each key's last value and survives a round trip`(seed: UInt64) throws {
     var random = SeededGenerator(seed: seed)
     let files = (1...3).map { _ in randomFile(&random) }
     let sources = files.map { DocumentSource(name: "f.yaml", directory: "dir", text: $0.text) }

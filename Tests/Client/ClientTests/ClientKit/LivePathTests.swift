@@ -7,7 +7,7 @@ import Testing
 @testable import Manifests
 
 struct LivePathTests {
-  /// A service that mounts `./conf`, which holds the file `site` and the directory `cache`.
+  /// Resolves the paths of a service that mounts `./conf`, which holds the file `site` and the directory `cache`.
   private func resolve(
     besides mount: String = "", home: LocalPaths.Home? = .init(node: "n1", isOnlyWorker: true)
   ) async throws -> DocumentSet {
@@ -19,7 +19,7 @@ struct LivePathTests {
     }
   }
 
-  @Test func onlyItsOwnNodeMountsTheOriginal() async throws {
+  @Test func onlyTheDeployingNodeMountsTheOriginalOfARelativePath() async throws {
     let set = try await resolve(besides: "/c/cache")
     let task = set.services[0].spec.task
     let path = try #require(task.container.livePaths(on: "n1").first)
@@ -30,19 +30,19 @@ struct LivePathTests {
     #expect(set.notes.isEmpty)
   }
 
-  @Test func copyIsAnnounced() async throws {
+  @Test func aNoteSaysWhenARelativePathIsSentAsACopy() async throws {
     for home in [nil, LocalPaths.Home(node: "n1", isOnlyWorker: false)] {
       #expect(try await resolve(home: home).notes.map { $0.message.contains("is sent as a copy") } == [true])
     }
   }
 
-  @Test func missingMountPointKeepsTheCopy() async throws {
+  @Test func aRelativePathThatLacksAnInnerMountPointIsOnlySentAsACopy() async throws {
     let set = try await resolve(besides: "/c/modules")
     #expect(set.services[0].spec.task.container.options.livePaths.isEmpty)
     #expect(set.notes.map { $0.message.hasSuffix("/conf/modules") } == [true])
   }
 
-  @Test func removingTheCopyRemovesTheOriginal() async throws {
+  @Test func removingTheMountOfACopiedPathAlsoUnmountsItsOriginal() async throws {
     var container = try await resolve().services[0].spec.task.container
     container.mounts = []
     #expect(container.livePaths(on: "n1").isEmpty)

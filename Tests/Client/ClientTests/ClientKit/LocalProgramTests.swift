@@ -5,7 +5,7 @@ import Testing
 @testable import ClientKit
 
 @Suite struct LocalProgramTests {
-  @Test func outputReachesItsFileThroughAPipe() async throws {
+  @Test func aProgramsOutputReachesItsFileThroughAPipe() async throws {
     try await LocalProgram.withTemporaryDirectory { directory in
       let script = "test -p /dev/stdout && head -c 300000 /dev/zero"
       try await LocalProgram.writeOutput("sh", ["-c", script], toFile: "\(directory)/out", to: "save")
@@ -16,7 +16,7 @@ import Testing
   @Test(arguments: [
     ("echo no such image >&2; exit 1", "/dev/null", "cannot save; no such image"),
     ("exec cat /dev/zero", "/dev/full", "/dev/full cannot be written"),
-  ]) func aFailureNamesItsCause(script: String, file: String, words: String) async {
+  ]) func aFailureToSaveAProgramsOutputNamesItsCause(script: String, file: String, words: String) async {
     let error = await #expect(throws: WarrenError.self) {
       try await LocalProgram.writeOutput("sh", ["-c", script], toFile: file, to: "save")
     }

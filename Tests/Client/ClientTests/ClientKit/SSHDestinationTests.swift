@@ -5,15 +5,15 @@ import Testing
 
 @Suite struct SSHDestinationTests {
   @Test(arguments: ["ssh://host", "ssh://me@host:2222", "ssh://me@corp@[2001:db8::1]", "ssh://me@host/run/w.sock"])
-  func aURLIsKept(_ url: String) throws { #expect(try SSHDestination(url).url == url) }
+  func anSSHURLSurvivesARoundTrip(_ url: String) throws { #expect(try SSHDestination(url).url == url) }
 
   @Test(arguments: ["", "-oProxyCommand=x", "me@-x", "me:hunter2@host", "host:0", "host:70000", "a b", "host/$(x)"])
-  func nothingElseReachesSSH(_ text: String) {
+  func aMalformedSSHDestinationIsRefusedWithoutShowingAPassword(_ text: String) {
     let error = #expect(throws: WarrenError.self) { try SSHDestination(text) }
     #expect(error?.message.contains("hunter2") == false)
   }
 
-  @Test func aCommandArrivesUnchangedAndHasNothingThatShellsQuoteDifferently() async throws {
+  @Test func aRemoteCommandIsEncodedSoThatAnyLoginShellRunsItUnchanged() async throws {
     let text = "it's $HOME\n\\' !1"
     let arguments = try SSHDestination("me@[::1]:22").arguments(running: ["printf", "%s", text])
     #expect(arguments.dropLast().suffix(2) == ["--", "::1"])

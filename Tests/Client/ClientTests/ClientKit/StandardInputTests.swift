@@ -4,7 +4,7 @@ import Testing
 @testable import ClientKit
 
 struct StandardInputTests {
-  @Test func `No more is read than is sent on`() async throws {
+  @Test func `Reading standard input pauses until earlier chunks have been sent`() async throws {
     var ends: [Int32] = [0, 0]
     let failure = pipe(&ends)
     try #require(failure == 0)

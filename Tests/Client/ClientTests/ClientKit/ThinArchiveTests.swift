@@ -29,7 +29,7 @@ import Testing
     return output + thin.end
   }
 
-  @Test(arguments: [513, 4096, 1 << 20]) func onlyALayerThatTheNodeHasIsLeftOut(chunk: Int) async throws {
+  @Test(arguments: [513, 4096, 1 << 20]) func anImageArchiveOmitsOnlyLayersThatTheNodeHas(chunk: Int) async throws {
     #expect(try await rewritten(archive, chunk: chunk) { _ in false } == archive)
     let digest = Digest(of: Self.known)
     var scanner = TarScanner()
@@ -40,7 +40,7 @@ import Testing
     #expect(omitted?.digest == digest && omitted?.size == 5000)
   }
 
-  @Test func aCompressedArchiveTravelsWhole() async throws {
+  @Test func aCompressedImageArchiveIsSentUnchanged() async throws {
     let gzip: [UInt8] = [0x1f, 0x8b] + Self.known
     #expect(try await rewritten(gzip, chunk: 1024) { _ in true } == gzip)
   }

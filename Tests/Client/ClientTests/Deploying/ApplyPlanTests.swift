@@ -31,7 +31,7 @@ import WarrenProto
     }
   }
 
-  @Test func whatIsNewIsToldWithoutDefaults() throws {
+  @Test func thePlanOfANewServiceOmitsDefaultSettings() throws {
     let text = try planText(
       to: spec {
         $0.task.container.env = ["A=b"]; $0.startsAfter = ["db"]
@@ -43,12 +43,12 @@ import WarrenProto
     )
   }
 
-  @Test func noTextDisturbsTheTerminal() throws {
+  @Test func aPlanReplacesControlCharactersInValues() throws {
     let text = try planText(to: spec { $0.task.container.env = ["A=\u{1B}[2Jx\ny"] }, from: spec())
     #expect(text.contains("A:  [2Jx y\n") && !text.contains("\u{1B}"))
   }
 
-  @Test func whatChangesIsToldWithTheTasks() throws {
+  @Test func thePlanOfAChangedServiceListsItsChangesAndReplacedTasks() throws {
     let text = try planText(
       to: spec {
         $0.task.container.image = "web:2"; $0.mode = .replicated(replicas: 3)
@@ -62,11 +62,11 @@ import WarrenProto
     #expect(text.hasSuffix("  1 would be added.\n"))
   }
 
-  @Test func anUnchangedServiceIsOneLine() throws {
+  @Test func thePlanOfAnUnchangedServiceIsOneLine() throws {
     #expect(try planText(to: spec(), from: spec(), tasks: tasks) == "web stays as it is.\n")
   }
 
-  @Test func theResultIsOneLine() throws {
+  @Test func aDeployReportsItsEffectOnAServiceInOneLine() throws {
     let old = ClusterService(id: "s1", spec: spec())
     var service = old
     func line(_ old: ClusterService?, isOver: Bool = false) throws -> String {
@@ -79,13 +79,13 @@ import WarrenProto
     service.update(to: spec { $0.task.container.image = "web:2" }.task, at: Timestamp(seconds: 5))
     #expect(try line(old) == "Update of web has begun")
     #expect(try line(old, isOver: true) == "✓ Service updated: web")
-    // One that goes on from before is waited for, too.
+    // A rollout that an earlier change began is waited for too.
     #expect(ApplyResult(service: service.wire, effect: .unchanged).isRolling)
   }
 }
 
 @Suite struct ProgressBoardTests {
-  @Test func eachHasItsLine() {
+  @Test func eachProgressPrinterKeepsItsOwnLineOnTheTerminal() {
     let written = NIOLockedValueBox("")
     let board = ProgressBoard(count: 2, terminalWidth: 80) { text in written.withLockedValue { $0 += text } }
     var printers = [0, 1].map { ProgressPrinter(on: board, at: $0) }
@@ -94,7 +94,7 @@ import WarrenProto
     printers[0].change("a.1: failed", matters: true)
     printers[1].change("b.1: preparing")
     for index in printers.indices { printers[index].finish() }
-    // What a terminal shows at the end.
+    // Replay the output to get what a terminal shows at the end.
     var screen = [""]
     var row = 0
     for line in written.withLockedValue({ $0 }).replacing("\r\u{1B}[K", with: "").replacing("\u{1B}[2A", with: "\u{1}")
@@ -113,7 +113,7 @@ import WarrenProto
     #expect(screen.map { $0.split(separator: " ").first ?? "" } == ["a.1:", "a", "b", ""])
   }
 
-  @Test func withoutATerminalEachChangeIsALine() {
+  @Test func withoutATerminalEachChangeOfProgressPrintsOneLine() {
     let written = NIOLockedValueBox("")
     let board = ProgressBoard(count: 2, terminalWidth: nil) { text in written.withLockedValue { $0 += text } }
     var printer = ProgressPrinter(on: board, at: 1)

@@ -7,20 +7,20 @@ import Testing
 
 struct BuildArgumentsTests {
   @Test(arguments: ["HOME", "PATH", "TMPDIR", "DOCKER_HOST", "http_proxy", "LD_LIBRARY_PATH", "XDG_DATA_HOME"])
-  func settingStaysOutOfTheEnvironment(_ name: String) throws {
+  func aBuildArgumentThatWouldConfigureTheBuilderStaysOutOfItsEnvironment(_ name: String) throws {
     let arguments = try BuildArguments([name: "/app"], inherited: ["HOME": "/root"])
     #expect(arguments.flags == ["--build-arg=\(name)=/app"])
     #expect(arguments.environment.isEmpty)
   }
 
   @Test(arguments: ["NPM_TOKEN", "DOCKER_PASSWORD", "LD_SDK_KEY", "LICENCE"])
-  func otherValueStaysOffTheCommandLine(_ name: String) throws {
+  func theValueOfAnOrdinaryBuildArgumentStaysOffTheCommandLine(_ name: String) throws {
     let arguments = try BuildArguments([name: "hunter2"], inherited: [name: "other"])
     #expect(arguments.flags == ["--build-arg=\(name)"])
     #expect(arguments.environment == [name: "hunter2"])
   }
 
-  @Test func proxyWithAPasswordMustBeTheUsersOwn() throws {
+  @Test func aProxyBuildArgumentWithAPasswordIsRefusedUnlessAlreadyExported() throws {
     let proxy = ["HTTPS_PROXY": "http://me:hunter2@proxy.test"]
     let error = #expect(throws: WarrenError.self) { try BuildArguments(proxy, inherited: [:]) }
     #expect(error?.message.contains("hunter2") == false)

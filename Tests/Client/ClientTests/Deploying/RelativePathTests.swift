@@ -10,7 +10,7 @@ import WarrenProto
 @testable import Manifests
 
 @Suite struct RelativePathTests {
-  /// The stack `shop` with one service, in a project that has `conf/site` and an empty directory `empty`.
+  /// Calls `body` with the one-service stack `shop`, in a project that has `conf/site` and the empty directory `empty`.
   private func withStack(_ mounts: [String], _ body: (DocumentSet, String) throws -> Void) async throws {
     try await LocalProgram.withTemporaryDirectory { directory in
       for name in ["conf", "empty"] {
@@ -45,7 +45,7 @@ import WarrenProto
   }
 
   @Test(arguments: [("./empty", "./empty"), ("./data/db", "./data"), ("./conf", "./conf"), ("./conf", "./conf/db")])
-  func `A read-only path that has data in the cluster does not travel`(path: String, recorded: String) async throws {
+  func `A read-only path with data in the cluster stays a mount`(path: String, recorded: String) async throws {
     try await withStack(["\(path):/a:ro"]) { set, _ in
       var records = LocalPaths.Records()
       #expect(LocalPaths(set, records: records).mounted.isEmpty)
@@ -54,7 +54,7 @@ import WarrenProto
     }
   }
 
-  @Test func `A path that already travels goes on doing so`() async throws {
+  @Test func `A path that is deployed as configs stays so even if it has a data record`() async throws {
     try await withStack(["./conf:/a:ro"]) { set, _ in
       var records = LocalPaths.Records()
       records.names = [ClusterVolume.Origin(project: "shop", path: "./conf").name]
@@ -64,7 +64,7 @@ import WarrenProto
     }
   }
 
-  @Test func `A path is named as in the file, or by its absolute path`() async throws {
+  @Test func `A relative mount is found by its path in the file or by its absolute path`() async throws {
     try await withStack(["./conf:/a", "/srv:/b"]) { set, directory in
       for text in ["./conf", "conf", "conf/", "\(directory)/conf"] {
         #expect(set.source(named: text) == "\(directory)/conf")
@@ -73,7 +73,7 @@ import WarrenProto
     }
   }
 
-  @Test func `The first copy has every mount at its subpath`() async throws {
+  @Test func `The first copy to a volume archives each mounted path at its subpath`() async throws {
     try await withStack(["./conf:/a", "./conf/site:/b", "./empty:/c"]) { set, directory in
       var preview = Warren_V1_ApplyServicesResponse()
       preview.resolvedPaths = [("/a", "conf"), ("/b", "conf/site"), ("/c", "empty")].map { target, subpath in
@@ -92,7 +92,7 @@ import WarrenProto
     }
   }
 
-  @Test func `Only names that the file spells out are explicit`() throws {
+  @Test func `Only a volume with a name key is sent as explicitly named`() throws {
     let set = try Documents().stack(
       "{services: {a: {image: x, volumes: ['v:/v', 'w:/w']}}, volumes: {v: {name: shared}, w: {}}}")
     #expect(try plan(set).request.explicitVolumeNames == ["shared"])

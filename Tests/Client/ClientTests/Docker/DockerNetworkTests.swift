@@ -7,18 +7,18 @@ import WarrenProto
 struct DockerNetworkTests {
   private let binding = "com.docker.network.bridge.host_binding_ipv4"
 
-  @Test func optionsWithoutEffectAreWarnedOf() throws {
+  @Test func networkCreateWarnsOfOptionsThatHaveNoEffect() throws {
     let words = ["--subnet=172.30.0.0/24", "--ipv6", "--opt=com.docker.network.bridge.enable_icc=false", "proxy"]
     #expect(try DockerNetworkCreate.parse(words).request().warnings.count == 3)
     #expect(try DockerNetworkCreate.parse(["--attachable", "--opt=encrypted", "proxy"]).request().warnings.isEmpty)
   }
 
   @Test(arguments: ["--driver=macvlan", "--opt=com.docker.network.bridge.host_binding_ipv4=home"])
-  func anImpossibleNetworkIsRefused(option: String) {
+  func networkCreateRefusesAnUnsupportedDriverOrAnInvalidAddress(option: String) {
     #expect(throws: WarrenError.self) { try DockerNetworkCreate.parse([option, "lan"]).request() }
   }
 
-  @Test func runFindsANetworkByIDAndPublishesOnItsAddress() throws {
+  @Test func dockerRunFindsANetworkByIDAndPublishesOnItsAddress() throws {
     var network = Warren_V1_Network()
     network.id = "k3x9abcdef"
     network.name = "private"
@@ -29,7 +29,7 @@ struct DockerNetworkTests {
     #expect(task.ports.map(\.hostIP) == ["127.0.0.1"])
   }
 
-  @Test func connectBringsOnlyTheContainerNameAndTheNewAlias() throws {
+  @Test func networkConnectAddsOnlyTheContainerNameAndTheNewAlias() throws {
     var spec = ServiceSpec(name: "shop_db", task: TaskSpec(container: ContainerSpec(image: "box")))
     spec.labels[ServiceSpec.containerNameLabel] = "shop-data"
     spec.task.networkAliases = ["db", "shop-data"]
@@ -46,7 +46,7 @@ struct DockerNetworkTests {
     #expect(throws: WarrenError.self) { try disconnect.disconnect(&spec, from: "proxy") }
   }
 
-  @Test func portListsAllPortsOrOne() throws {
+  @Test func dockerPortListsAllPortsOrTheNamedOne() throws {
     let ports = try DockerRun.parse(["--publish=127.0.0.1:8080:80", "--publish=53:53/udp", "box"]).spec().task.ports
     let all = try DockerPort.parse(["web"]).lines(for: ports)
     #expect(all == ["53/udp -> 0.0.0.0:53", "80/tcp -> 127.0.0.1:8080"])

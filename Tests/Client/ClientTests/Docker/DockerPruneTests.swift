@@ -8,7 +8,7 @@ import WarrenProto
 @testable import DockerCommands
 
 struct DockerPruneTests {
-  /// Whether a prune removes the exited container of `docker run -d`, after this change to it.
+  /// Whether a prune removes the exited container of `docker run -d`, after `change` is applied to it.
   private func prunes(
     filter: [String] = [], _ change: (inout ClusterService, inout ClusterTask) -> Void = { _, _ in }
   ) throws -> Bool {
@@ -21,23 +21,23 @@ struct DockerPruneTests {
     return !Pruning.exited(among: containers, of: [service.wire], try PruneFilter(filter, for: [.containers])).isEmpty
   }
 
-  @Test func anExitedContainerOfDockerRunIsRemoved() throws {
+  @Test func pruneRemovesAnExitedContainerOfDockerRun() throws {
     #expect(try prunes())
     #expect(try !prunes { $1.status.state = .running })
     #expect(try !prunes { $1.status.state = .pending })
   }
 
-  @Test func aContainerThatMayRunAgainIsKept() throws {
+  @Test func pruneKeepsAContainerThatMayRunAgain() throws {
     #expect(try !prunes { $1.status.state = .orphaned })
     #expect(try !prunes { $1.spec.restart.condition = .any })
   }
 
-  @Test func stoppedServicesOfStacksAndOfServiceCreateAreKept() throws {
+  @Test func pruneKeepsStoppedServicesThatDockerRunDidNotCreate() throws {
     #expect(try !prunes { service, _ in service.spec.labels[ServiceSpec.stackLabel] = "shop" })
     #expect(try !prunes { service, _ in service.spec.task.container.options.keepsFiles = false })
   }
 
-  @Test(arguments: [false, true]) func ofAStacksRunsOnlyOneOffCommandsAreRemoved(isJob: Bool) throws {
+  @Test(arguments: [false, true]) func pruneRemovesAStacksOneOffRunsButNotItsJobRuns(isJob: Bool) throws {
     let isRemoved = try prunes { service, task in
       service.spec.labels[ServiceSpec.stackLabel] = "shop"
       task.run = TaskRun()
@@ -46,7 +46,7 @@ struct DockerPruneTests {
     #expect(isRemoved == !isJob)
   }
 
-  @Test func filtersKeepWhatTheyDoNotSelect() throws {
+  @Test func pruneKeepsContainersThatItsFiltersDoNotSelect() throws {
     #expect(try prunes(filter: ["label=a=b", "label!=keep", "until=24h"]))
     #expect(try !prunes(filter: ["label=a=c"]))
     #expect(try !prunes(filter: ["label!=a"]))
@@ -54,7 +54,7 @@ struct DockerPruneTests {
   }
 
   @Test(arguments: [["-a", "--filter=label!=keep"], ["--volumes", "--filter=until=1h"], ["--filter=until=soon"]])
-  func aFilterThatCannotBeAppliedIsRefused(words: [String]) throws {
+  func pruneRefusesAFilterThatItCannotApply(words: [String]) throws {
     let prune = try DockerSystemPrune.parse(words)
     #expect(throws: WarrenError.self) { try PruneFilter(prune.options.filter, for: prune.kinds) }
   }

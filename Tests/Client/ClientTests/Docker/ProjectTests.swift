@@ -29,14 +29,14 @@ struct ProjectTests {
     return Project(name: outline.name, outline: outline, options: ClientSettings())
   }
 
-  @Test func `A named service brings its dependencies and its profile`() throws {
+  @Test func `Naming a service selects its dependencies and its profile`() throws {
     #expect(try project().keys([]) == ["db", "web", "proxy"])
     #expect(try project(naming: ["tool"]).keys(["tool"], withDependencies: true) == ["tool", "db"])
     #expect(try project().restarting(with: ["db"]) == ["db", "proxy", "web"])
     #expect(throws: WarrenError.self) { try project().keys(["wbe"]) }
   }
 
-  @Test func `The request has the whole file, and names the part to deploy`() throws {
+  @Test func `A partial up sends all services and names the ones to deploy`() throws {
     let set = try Documents().stack(text)
     var deploy = DeployRequest(documents: set)
     deploy.intent.scope = try ComposeUp.parse(["--force-recreate", "web"]).scope(in: project())
@@ -47,7 +47,7 @@ struct ProjectTests {
     #expect(request.changes.isEmpty, "an older manager would deploy them without the scope")
   }
 
-  @Test func `The last build wins, also when it returns to an earlier image or its node is down`() {
+  @Test func `The latest build is chosen even if it repeats an earlier image or its node is down`() {
     var inventory = ImageInventory()
     for (time, id) in ["a", "b", "b", "a", "a"].enumerated() {
       var image = Warren_V1_Image()
@@ -63,7 +63,7 @@ struct ProjectTests {
     #expect(inventory.lastBuild(of: "localhost/web", deployed: deployed) == "localhost/web:c")
   }
 
-  @Test func `The last build follows the records, not the names and times that workers list`() {
+  @Test func `The latest build is found from the cluster's records, not from what workers report`() {
     var inventory = ImageInventory()
     for (time, tag) in ["new", "old", "unrecorded"].enumerated() {
       var image = Warren_V1_Image()
@@ -89,7 +89,7 @@ struct ProjectTests {
     #expect(!takes("shop_data"))
   }
 
-  @Test func `Templates print fields, tables and JSON`() throws {
+  @Test func `Format templates print fields, tables and JSON`() throws {
     let records: [Google_Protobuf_Struct] = [["Name": "a\"", "ExitCode": 3]]
     #expect(try RecordFormat.render(records, template: "{{ .Name }}:{{.ExitCode}}") == "a\":3\n")
     #expect(try RecordFormat.render(records, template: "{{json .}}") == #"{"ExitCode":3,"Name":"a\""}"# + "\n")

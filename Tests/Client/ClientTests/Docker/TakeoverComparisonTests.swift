@@ -7,7 +7,7 @@ import Testing
 struct TakeoverComparisonTests {
   private static let port = #""PortBindings": {"80/tcp": [{"HostIp": "127.0.0.1", "HostPort": "8010"}]}"#
 
-  /// What Docker runs, a file that says the same, a file that does not, and the key that differs.
+  /// Each row has Docker's `Config` and `HostConfig`, a matching file, a differing file, and the key that differs.
   @Test(arguments: [
     (#""Env": ["KEY=s3cret"]"#, "", "environment: [KEY=s3cret]", "environment: [KEY]", "variable KEY"),
     (#""Env": ["KEY=s3cret"]"#, "", "environment: [KEY=s3cret]", "environment: [KEY=other]", "variable KEY"),
@@ -25,7 +25,7 @@ struct TakeoverComparisonTests {
     ("", #""RestartPolicy": {"Name": "always"}"#, "restart: unless-stopped", "restart: 'no'", "restart"),
     ("", #""Tmpfs": {"/scratch": ""}"#, "tmpfs: /scratch", "tmpfs: []", "mount /scratch"),
   ])
-  func `A difference names its key and no value`(row: (String, String, String, String, String)) throws {
+  func `A takeover names a differing key but not its value`(row: (String, String, String, String, String)) throws {
     let (config, host, same, other, key) = row
     let docker = try FakeDockerServer().adding("db", config: config, host: host)
     #expect(try docker.project("db: {image: 'box:1', \(same)}").findings.differences == [])
@@ -34,14 +34,14 @@ struct TakeoverComparisonTests {
         == ["Docker's shop-db-1 differs from the files in: \(key)"])
   }
 
-  @Test func `A read-only source and a network that was connected by hand are differences`() throws {
+  @Test func `A takeover reports a different mount source and a manually connected network`() throws {
     let docker = try FakeDockerServer().adding("db", mounts: ["/srv/a:/conf:ro"], networks: ["shop_default", "web"])
     #expect(
       try docker.project("db: {image: 'box:1', volumes: ['/srv/b:/conf:ro']}").findings.differences
         == ["Docker's shop-db-1 differs from the files in: alias db in web, mount /conf, network web"])
   }
 
-  @Test func `A secret and a network's settings from the owner's shell are differences`() throws {
+  @Test func `A takeover reports a secret and network settings that differ from the files`() throws {
     var docker = try FakeDockerServer().adding("db", networks: ["shop_default"])
     docker.server.files["shop-db-1"] = ["/run/secrets/key": Array("real".utf8)]
     let options = #"{"Internal": true, "Options": {"com.docker.network.bridge.host_binding_ipv4": "127.0.0.1"}}"#
@@ -54,14 +54,14 @@ struct TakeoverComparisonTests {
       ])
   }
 
-  @Test func `A placeholder that Warren would fill in is a difference`() throws {
+  @Test func `A takeover reports a placeholder that Warren would fill in`() throws {
     let docker = try FakeDockerServer().adding("db", config: #""Env": ["A={{.Node.ID}}", "B={{.Name}}"]"#)
     #expect(
       try docker.project("db: {image: 'box:1', environment: ['A={{.Node.ID}}', 'B={{.Name}}']}").findings.differences
         == ["Docker's shop-db-1 differs from the files in: the placeholder in variable A"])
   }
 
-  @Test func `Containers that are tied by a link or a network namespace are refused together`() throws {
+  @Test func `A takeover groups and refuses plain containers tied by a link or a network namespace`() throws {
     let server = try FakeDockerServer().adding("db", of: nil).adding("app", of: nil, host: #""Links": ["/db:/app/db"]"#)
       .adding("tor", of: nil, networks: [], host: #""NetworkMode": "container:db""#).server
     #expect(server.groups(of: ["db"]).map(\.stacks) == [["db", "app", "tor"]])
@@ -72,13 +72,13 @@ struct TakeoverComparisonTests {
   }
 
   @Test(arguments: ["", ", user: app, command: serve, environment: [A=image]"])
-  func `It does not matter whether a file repeats the image's defaults`(keys: String) throws {
+  func `A takeover finds no difference whether or not a file repeats the image's defaults`(keys: String) throws {
     let defaults = #""User": "app", "Cmd": ["serve"], "Env": ["A=image"], "Labels": {"vendor": "x"}"#
     let docker = try FakeDockerServer().withImage(config: defaults).adding("db", config: defaults)
     #expect(try docker.project("db: {image: 'box:1'\(keys)}").findings.differences == [])
   }
 
-  @Test func `The file of a plain container keeps awkward values as text`() throws {
+  @Test func `The Compose file generated for a container preserves values that need quoting`() throws {
     let values = ["A=$HOME ${x}", "B=no", "C=a: b #c", "D=two\nlines \"ü\""]
     let server = try FakeDockerServer().adding(
       "Notes", of: nil, mounts: ["old:/data", "\(FakeDockerServer.anonymous):/cache"], networks: ["bridge", "web"],
@@ -95,13 +95,13 @@ struct TakeoverComparisonTests {
     #expect(plan.findings.differences.isEmpty && plan.findings.obstacles.isEmpty && plan.volumes.count == 2)
   }
 
-  @Test func `A setting that Warren lacks is not dropped silently`() throws {
+  @Test func `A takeover reports a container setting that Warren does not support`() throws {
     let server = try FakeDockerServer().adding("gpu", of: nil, host: #""Runtime": "runsc""#).server
     let source = try ProjectSource(finding: "gpu", in: server, orIn: "/nowhere")
     #expect(source.request.documents.unsupported.count == 1)
   }
 
-  @Test func `A container keeps its GPUs`() throws {
+  @Test func `A container keeps its GPUs in a takeover`() throws {
     let server = try FakeDockerServer().adding("gpu", of: nil, host: #""DeviceRequests": [{"Count": -1}]"#).server
     let source = try ProjectSource(finding: "gpu", in: server, orIn: "/nowhere")
     #expect(source.request.documents.services.map(\.spec.task.container.devices) == [["nvidia.com/gpu=all"]])

@@ -12,7 +12,7 @@ struct TakeoverPlanTests {
   private static let anonymous = FakeDockerServer.anonymous
   private let docker = FakeDockerServer()
 
-  @Test func `It copies named and anonymous volumes, and stops an application before its database`() throws {
+  @Test func `A takeover copies named and anonymous volumes, and stops an application before its database`() throws {
     let services = "db: {image: 'box:1', volumes: ['data:/data']}, app: {image: 'box:1', depends_on: [db]}"
     let docker = try docker.adding("db", mounts: ["shop_data:/data", "\(Self.anonymous):/cache"]).adding("app")
     let plan = try docker.plan(services)
@@ -35,12 +35,12 @@ struct TakeoverPlanTests {
     ("volumes: ['/srv/db:/data']", "\(anonymous):/data/rows", "inside another mount"),
     ("volumes: ['data:/data']", "\(anonymous):/data", "is the volume aaaa"),
   ])
-  func `Data that the files would not mount is an obstacle`(keys: String, mount: String, words: String) throws {
+  func `Data that the files would not mount blocks a takeover`(keys: String, mount: String, words: String) throws {
     let obstacles = try docker.adding("db", mounts: [mount]).plan("db: {image: 'box:1', \(keys)}").findings.obstacles
     #expect(obstacles.count == 1 && obstacles.first?.contains(words) == true)
   }
 
-  @Test func `Other images, services and writers are obstacles`() throws {
+  @Test func `An unexpected image, container or writer blocks a takeover`() throws {
     let services = "db: {image: 'box:1', volumes: ['data:/data']}, app: {image: 'box:1'}"
     let shared = ["\(Self.anonymous):/cache"]
     let cases = [
@@ -58,14 +58,14 @@ struct TakeoverPlanTests {
     }
   }
 
-  @Test func `A container that reads Docker's volume directory is named`() throws {
+  @Test func `A takeover warns of a container that reads Docker's volume directory`() throws {
     let docker = try docker.adding("db", mounts: ["shop_data:/data"])
       .adding("backup", of: nil, mounts: ["/docker/volumes:/source:ro"])
     let warnings = try docker.plan("db: {image: 'box:1', volumes: ['data:/data']}").findings.warnings
     #expect(warnings.count == 1 && warnings[0].hasPrefix("backup reads Docker's volumes"))
   }
 
-  @Test func `Stopped services stay stopped, and nothing waits for them or for failing ones`() throws {
+  @Test func `A takeover leaves stopped services stopped, and drops dependencies on stopped or failing ones`() throws {
     let docker = try docker.adding("db").adding("app").adding("old", state: #""Running": false"#)
       .adding("sick", state: #""Health": {"Status": "unhealthy"}"#).adding("loop", state: #""Restarting": true"#)
     let others = ["db", "old", "sick", "loop", "new"]
@@ -77,7 +77,7 @@ struct TakeoverPlanTests {
     #expect(request.documents.services.first { $0.spec.name == "shop_app" }?.spec.startsAfter == ["shop_db"])
   }
 
-  @Test func `Stacks move together if they share a network or a volume, also through others`() throws {
+  @Test func `Stacks that share a network or a volume, even indirectly, are taken over together`() throws {
     let server = try docker.adding("nginx", of: "proxy", networks: ["web"])
       .adding("app", mounts: ["old:/data"], networks: ["web"]).adding("Cron.1", of: nil, mounts: ["old:/data:ro"])
       .adding("alone", of: nil).adding("idle", of: nil, networks: ["web"], state: #""Running": false"#).server
@@ -88,7 +88,7 @@ struct TakeoverPlanTests {
     #expect(try server.stack(named: "Cron.1") == "cron-1" && server.stack(named: "shop-app-1") == "shop")
   }
 
-  @Test func `A writer of the same path is a conflict under any project name`() throws {
+  @Test func `A Docker container that writes to the same path conflicts under any project name`() throws {
     let plan = try docker.adding("db", of: "prod", mounts: ["/srv/db:/data"])
       .project("db: {image: 'box:1', volumes: ['/srv/db:/data']}")
     #expect(plan.project.conflicts(with: []) == ["Docker runs prod-db-1"])
@@ -100,7 +100,7 @@ struct TakeoverPlanTests {
     }
   }
 
-  @Test func `The record of version 1 is read`() throws {
+  @Test func `A takeover record of version 1 can be decoded`() throws {
     let json = """
       {"version": 1, "stage": "deploying", "volumes": ["a"], "networks": [], "builtImages": {}, "hasDeployed": true,
        "renamedImages": {"web": "localhost/from-docker:1"}, "startedAtSeconds": 1, "containers": [

@@ -45,7 +45,7 @@ final class TakeoverSurroundingsTests {
     ("extra_hosts: ['db:172.17.0.9']", "172.17.0.9 in extra_hosts; write the container's name"),
     ("ports: ['172.17.0.1:80:80']", "172.17.0.1 in ports; publish on another address"),
   ])
-  func `An address of Docker's is named with its place`(keys: String, words: String) throws {
+  func `A takeover reports each setting that names a Docker address`(keys: String, words: String) throws {
     let findings = try addressFindings(keys)
     #expect(findings.count == 1 && findings.first?.contains(words) == true, "\(findings)")
     #expect(!findings.joined().contains("s3cret"))
@@ -56,11 +56,11 @@ final class TakeoverSurroundingsTests {
     "environment: [A=192.168.1.7, B=172.20.0.1, C=1.172.17.0.1, D=172.17.0.1000, E=172.17]",
     "environment: [A=172.17.0.5], networks: {default: {ipv4_address: 172.17.0.5}}",
   ])
-  func `An address that keeps working is not reported`(keys: String) throws {
+  func `A takeover does not report an address that keeps working`(keys: String) throws {
     #expect(try addressFindings(keys) == [])
   }
 
-  @Test func `Mounted configuration is searched, and logs and comments are not`() throws {
+  @Test func `A takeover finds Docker addresses in mounted configuration, but not in logs or comments`() throws {
     try write("allow 172.16.0.0/12;\nallow 10.0.0.0/8;\n# 172.17.0.2\nproxy_pass 172.17.0.1;", to: "sites/a.conf")
     for name in ["access.log", "logs/day.json", "upload.txt"] { try write("172.17.0.3", to: name) }
     let findings = try addressFindings("init: false", mounts: ["\(directory):/conf"])
@@ -73,19 +73,19 @@ final class TakeoverSurroundingsTests {
     ("allow 172.16.0.0/12;\n  allow 10.72.0.0/13; # Warren", 0),
     ("[\n\"172.16.0.0/12\",\n\"10.72.0.0/13\"\n]", 0),
   ])
-  func `A range on another line counts only with the same words`(text: String, count: Int) throws {
+  func `A Docker range is reported unless a matching line admits Warren's`(text: String, count: Int) throws {
     try write(text, to: "a.conf")
     #expect(try addressFindings("init: false", mounts: ["\(directory):/conf"]).count == count)
   }
 
-  @Test func `A short file without an extension is searched in a writable path`() throws {
+  @Test func `A takeover finds Docker addresses in a short writable file without an extension`() throws {
     try write("allow 172.16.0.0/12;", to: "default")
     try write(String(repeating: "172.17.0.3\n", count: 2000), to: "visitors")
     let findings = try addressFindings("init: false", mounts: ["\(directory):/sites"])
     #expect(findings.count == 1 && findings.first?.contains("\(directory)/default:1;") == true)
   }
 
-  @Test func `The plan names the labelled files if one was not found`() throws {
+  @Test func `A takeover's plan lists the Compose files in Docker's labels if one is missing`() throws {
     let config = labels(["project.working_dir": "\(directory)/base", "project.config_files": "../base/a.yml,b.yml"])
     let server = try FakeDockerServer().adding("db", config: config).server
     let line = try ProjectSource(finding: "shop", in: server, orIn: "/nowhere").newFileLine(in: server)
@@ -105,14 +105,14 @@ final class TakeoverSurroundingsTests {
   }
 
   @Test(arguments: ["docker-compose.yml", "compose.override.yaml", "docker-compose.prod.yml"])
-  func `No file is written beside another`(name: String) throws {
+  func `A takeover refuses to generate a Compose file beside an unrelated one`(name: String) throws {
     try write("services: {other: {image: x}}", to: "shop/\(name)")
     let server = try FakeDockerServer().adding("db").server
     let error = #expect(throws: WarrenError.self) { try ProjectSource(finding: "shop", in: server, orIn: directory) }
     #expect(error?.message.contains("shop/\(name) exists") == true)
   }
 
-  @Test func `The home directory is the one that Docker's mounts show`() throws {
+  @Test func `A takeover infers the owner's home directory from Docker's mounts`() throws {
     try write("services: {db: {image: 'box:1', env_file: ~/db.env, volumes: ['~/app:/d']}}", to: "shop/compose.yaml")
     try write("", to: "alice/db.env")
     let config = labels(["project.working_dir": "\(directory)/shop", "project.config_files": "compose.yaml"])
@@ -122,7 +122,7 @@ final class TakeoverSurroundingsTests {
     #expect(plan.source.foreignHome == "\(directory)/alice")
   }
 
-  @Test func `A project without files keeps the order of its starts`() throws {
+  @Test func `A project that is taken over without its files keeps its start order`() throws {
     let config = labels(["depends_on": "db:service_healthy:false,gone:service_started:false"])
     let server = try FakeDockerServer().adding("app", config: config).adding("db").server
     let plan = try ProjectPlan(ProjectSource(finding: "shop", in: server, orIn: "/nowhere"), in: server)
@@ -130,7 +130,7 @@ final class TakeoverSurroundingsTests {
     #expect(plan.containers.filter { $0.isAwaitedHealthy == true }.map(\.name) == ["shop-db-1"])
   }
 
-  @Test func `A chosen MAC address that only the daemon's files have is not dropped silently`() throws {
+  @Test func `A takeover reports a chosen MAC address that only the daemon's files record`() throws {
     var server = try FakeDockerServer().adding("pi", of: nil).server
     let json = #"{"NetworkSettings": {"Networks": {"bridge": {"DesiredMacAddress": "02:00:00:00:00:01"}}}}"#
     server.storedConfigs["pi"] = try DockerObject(json: Array(json.utf8))
@@ -139,7 +139,7 @@ final class TakeoverSurroundingsTests {
   }
 
   @Test(arguments: [([], []), (["NVIDIA_VISIBLE_DEVICES=1"], ["nvidia.com/gpu=1"])])
-  func `NVIDIA's runtime as the default gives only the visible GPUs`(variables: [String], devices: [String]) throws {
+  func `A takeover gives an NVIDIA container only its visible GPUs`(variables: [String], devices: [String]) throws {
     let docker = try FakeDockerServer()
       .adding("app", of: nil, config: #""Env": \#(variables)"#, host: #""Runtime": "nvidia""#)
     let source = try ProjectSource(finding: "app", in: docker.server, orIn: "/nowhere")

@@ -6,7 +6,7 @@ import Testing
 @testable import ManifestTestKit
 @testable import Manifests
 
-/// `volumes_from` of a Compose file, and `docker run --volumes-from`.
+/// Tests `volumes_from` in a Compose file, and `docker run --volumes-from`.
 struct VolumesFromTests {
   private func texts(_ mounts: [Mount]) -> [String] {
     mounts.map { "\($0.source):\($0.target)\($0.readOnly ? ":ro" : "")" }.sorted()
@@ -18,7 +18,7 @@ struct VolumesFromTests {
     try #require(try Documents().stack(file(services)).services.last)
   }
 
-  @Test func aServiceGetsVolumesAndPathsButNoTmpfs() throws {
+  @Test func volumesFromSharesVolumesAndPathsButNoTmpfs() throws {
     let service = try lastService(
       "a: {image: x, volumes: ['data:/d', '/srv:/s:ro', './conf:/c'], tmpfs: /t}, b: {image: x, volumes_from: ['a:rw']}"
     )
@@ -29,14 +29,15 @@ struct VolumesFromTests {
     #expect(service.spec.startsAfterStart == ["shop_a"])
   }
 
-  @Test func ownMountsWinAndThenTheLastSource() throws {
+  @Test func volumesFromPrefersTheServicesOwnMountsAndThenTheLastSource() throws {
     let service = try lastService(
       "a: {image: x, volumes: ['data:/d', 'data:/e']}, b: {image: x, volumes: ['other:/d']}, "
         + "c: {image: x, volumes: ['/own:/e'], volumes_from: [a, 'b:ro']}")
     #expect(texts(service.spec.task.container.mounts) == ["/own:/e", "shop_other:/d:ro"])
   }
 
-  @Test(arguments: ["container:named", "container:shop-a-1", "b"]) func sharingPassesThroughAChain(item: String) throws
+  @Test(arguments: ["container:named", "container:shop-a-1", "b"])
+  func volumesFromSharesMountsThroughAChainOfServices(item: String) throws
   {
     let service = try lastService(
       "b: {image: x, container_name: named, volumes_from: [a]}, "
@@ -51,7 +52,7 @@ struct VolumesFromTests {
     ("volumes: ['data:/d'], deploy: {mode: global}", "a", "cannot share /d"),
     ("user: app", "a", "cannot share a VOLUME of its image"), ("volumes_from: [b]", "a", "forms a cycle"),
     ("user: app", "container:elsewhere", "external: true"), ("user: app", "a:fast", "use NAME, NAME:ro or NAME:rw"),
-  ]) func dataThatWouldNotBeSharedIsRefused(source: String, item: String, advice: String) throws {
+  ]) func volumesFromIsRefusedIfTheDataCannotBeShared(source: String, item: String, advice: String) throws {
     let said = try Documents().refusal(file("a: {image: x, \(source)}, b: {image: x, volumes_from: ['\(item)']}"))
     #expect(said.contains(advice), "\(said)")
   }
@@ -74,7 +75,7 @@ struct VolumesFromTests {
     return spec
   }
 
-  @Test func runSharesAnonymousVolumesByNameAndPathsOnTheirNode() throws {
+  @Test func dockerRunSharesAnonymousVolumesByNameAndPathsOnTheirNode() throws {
     let task = try source()
     let anonymous = task.newAnonymousVolume(at: "/image").name
     let spec = try run(["-v", "/image"], from: task)
@@ -85,7 +86,7 @@ struct VolumesFromTests {
     #expect(readOnly.placement.constraints.isEmpty)
   }
 
-  @Test func runRefusesVolumesThatDoNotExistYetOrEndWithACommand() throws {
+  @Test func dockerRunRefusesToShareTheVolumesOfAnUnstartedOrOneOffContainer() throws {
     var pending = try source()
     pending.status = TaskStatus(state: .pending)
     var oneOff = try source()

@@ -20,26 +20,26 @@ import Testing
     return try SetupPlan(machines, managers: managers, cluster: nil, packages: [package], network: network).nodes
   }
 
-  @Test func managersAreAnOddNumber() throws {
+  @Test func aNewClusterGetsAnOddNumberOfManagers() throws {
     let counts = try (1...6).map { try plan((1...$0).map { try machine($0) }).count(where: \.isManager) }
     #expect(counts == [1, 1, 3, 3, 5, 5])
   }
 
-  @Test func nodesDialTheAddressOfTheLoginOrThatInTheNetwork() throws {
+  @Test func aNewNodeUsesItsSSHAddressUnlessANetworkIsGiven() throws {
     #expect(try plan([machine(1)]).map(\.name) == ["host1 (203.0.113.1)"])
     #expect(try plan([machine(1)], network: IPv4Subnet("10.0.0.0/24")).map(\.name) == ["host1 (10.0.0.1)"])
   }
 
-  @Test func machinesWithOneHostNameAreNamedAsTheUserNamedThem() throws {
+  @Test func machinesThatShareAHostNameAreNamedAfterTheirSSHDestinations() throws {
     #expect(try plan([machine(1), machine(2, "hostname=host1"), machine(3)]).map(\.id) == ["m1", "m2", "host3"])
   }
 
-  @Test func onlyAMachineWithoutThisVersionGetsThePackage() throws {
+  @Test func setupInstallsThePackageOnlyOnMachinesThatLackItsVersion() throws {
     let machines = try [machine(1), machine(2, "version=1.0.0", "package=installed"), machine(3, "version=0.3.0")]
     #expect(try plan(machines).map(\.package) == [package, nil, package])
   }
 
-  @Test func ubuntu2204IsAccepted() throws {
+  @Test func setupAcceptsUbuntu2204() throws {
     #expect(try plan([machine(1, "glibc=2.35")]).map(\.id) == ["host1"])
   }
 
@@ -48,7 +48,7 @@ import Testing
     ("system=fedora", "Debian 12"), ("glibc=2.31", "Ubuntu 22.04"),
     ("addresses=203.0.113.1", "would both be 203.0.113.1"),
   ])
-  func oneUnsuitableMachineStopsAll(fact: String, words: String) throws {
+  func oneUnsuitableMachineStopsTheWholeSetup(fact: String, words: String) throws {
     let error = #expect(throws: WarrenError.self) { try plan([machine(1), machine(2, fact)]) }
     #expect(error?.message.contains(words) == true && error?.message.contains("nothing was changed") == true)
   }

@@ -17,12 +17,12 @@ import WarrenProto
     progress = UpgradeProgress(nodes: nodes, info: .with { $0.leaderID = "b" })
   }
 
-  @Test func theLeaderIsTheLastManagerAndWorkersFollow() {
+  @Test func anUpgradeTakesTheFollowersThenTheLeaderThenTheWorkers() {
     #expect(progress.order(of: ["a-worker", "b", "c", "d"]).map(\.id) == ["c", "d", "b", "a-worker"])
     #expect(progress.order(of: ["b"]).map(\.id) == ["b"])
   }
 
-  @Test mutating func noNodeRestartsWhileAnotherIsNotHealthy() {
+  @Test mutating func anUpgradeRestartsNoNodeWhileAnotherIsUnhealthy() {
     #expect(progress.obstacle == nil)
     progress.info.servers = [.with { $0.id = "c" }]
     #expect(progress.obstacle == "manager c does not answer")
@@ -31,7 +31,7 @@ import WarrenProto
     #expect(progress.onlyCasualty == nil)
   }
 
-  @Test mutating func aWorkerThatIsOffCanBeSkippedButNoManager() {
+  @Test mutating func anUpgradeCanSkipAWorkerThatIsDownButNotAManager() {
     progress.nodes[0].state = .down
     #expect(progress.absentWorkers.map(\.id) == ["a-worker"] && progress.without(["a-worker"]).obstacle == nil)
     progress.nodes[0].orderedRestart = OrderedRestart(.upgrade, orderedAt: .epoch)
@@ -39,14 +39,14 @@ import WarrenProto
     #expect(progress.absentWorkers.map(\.id) == ["a-worker"])
   }
 
-  @Test mutating func aNodeWhoseUpgradeWasInterruptedComesFirstThoughItCountsAsReady() {
+  @Test mutating func aHalfUpgradedNodeIsUpgradedFirstEvenIfItLooksReady() {
     progress.nodes[3].orderedRestart = OrderedRestart(.upgrade, orderedAt: .epoch)
     progress.info.servers = [.with { $0.id = "d" }]
     #expect(progress.onlyCasualty?.id == "d")
     #expect(progress.order(of: ["b", "c", "d"]).map(\.id) == ["d", "c", "b"])
   }
 
-  @Test mutating func aNodeThatAnUpgradeHasLeftDownComesFirst() {
+  @Test mutating func theOnlyNodeThatIsDownIsUpgradedFirst() {
     progress.nodes[3].state = .down
     progress.info.servers = [.with { $0.id = "d" }]
     #expect(progress.onlyCasualty?.id == "d")
