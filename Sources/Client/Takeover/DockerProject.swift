@@ -35,13 +35,15 @@ struct DockerProject {
     let directory = documents.sourceFiles.directory.realPath
     // A container under another project name may still be this project's, if the user forgot a -p.
     let rivals = server.containers.filter { container in
-      let writes = container.mounts.compactMap(\.writtenPath).contains { paths.contains($0.realPath) }
+      let writesSamePath = container.mounts.compactMap(\.writtenPath).contains { paths.contains($0.realPath) }
       let isThisProject = container.project == name || container.projectDirectory?.realPath == directory
-      return container.isActive && (isThisProject || writes || service(of: container) != nil)
+      var runsOwnService: Bool { service(of: container) != nil }
+      return container.isActive && (isThisProject || writesSamePath || runsOwnService)
     }
     var volumes = namedVolumes.filter { volume in
       let isShared = documents.volumes.contains { $0.name == volume.name && !$0.options.isEmpty }
-      return !isShared && volume.mayHaveData && !own.contains { $0.name == volume.name }
+      var isInWarren: Bool { own.contains { $0.name == volume.name } }
+      return !isShared && volume.mayHaveData && !isInWarren
     }.map { "the volume \($0.name)" }
     for container in containers where service(of: container) != nil {
       for mount in container.mounts where mount.isAnonymous && server.volume(mount.name)?.mayHaveData == true {

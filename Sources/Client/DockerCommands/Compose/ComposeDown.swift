@@ -28,13 +28,15 @@ struct ComposeDown: AsyncParsableCommand {
     let project = try files?.project ?? Project(withoutFiles: common)
     let options = project.options
     let takesOrphans = try removeOrphans || files?.isOn("COMPOSE_REMOVE_ORPHANS") == true
-    let declared = volumes || rmi != nil ? try files?.declared() : nil
+    let needsDeclarations = volumes || rmi != nil
+    let declared = needsDeclarations ? try files?.declared() : nil
     try await options.withClient { client in
       let all = try await project.deployed(withOrphans: true, client)
       let chosen = Set(try await project.deployed(services, client).map(\.id))
-      let leaving = all.filter {
-        chosen.contains($0.id) || services.isEmpty && $0.wasNeverStarted
-          || takesOrphans && project.outline != nil && project.entry(project.key($0.spec.name)) == nil
+      let leaving = all.filter { service in
+        let isChosen = chosen.contains(service.id) || services.isEmpty && service.wasNeverStarted
+        var isOrphan: Bool { project.outline != nil && project.entry(project.key(service.spec.name)) == nil }
+        return isChosen || takesOrphans && isOrphan
       }
       let isWhole = services.isEmpty && leaving.count == all.count
       var choice = VolumeChoice(stack: project.name, takesAll: files == nil && services.isEmpty)

@@ -43,7 +43,9 @@ struct ComposeUp: AsyncParsableCommand {
       throw ValidationError("--rehearse takes none of --from-docker, --dry-run and --no-start")
     }
     let changesImages = preparing.build || preparing.pull == .always
-    if fromDocker, isAttached && !dryRun || noStart || !services.isEmpty || changesImages || preparing.ignoreDocker {
+    let followsLogs = isAttached && !dryRun
+    let changesWhatRuns = noStart || !services.isEmpty || changesImages
+    if fromDocker, followsLogs || changesWhatRuns || preparing.ignoreDocker {
       throw ValidationError(
         "--from-docker moves the whole project as it runs; use 'warren compose up -d --from-docker'")
     }

@@ -21,16 +21,18 @@ enum ComposeMerge {
     var lower: [DocumentValue] = []
     var top = base
     for over in overrides {
-      let replaces =
-        ["!reset", "!override"].contains(over.tag) || top.tag == "!reset" || top.isNull || replaced.contains(key)
-        || over.isNull && pairs.contains(path.dropFirst(2).dropLast().joined(separator: "."))
+      let isTaggedToReplace = ["!reset", "!override"].contains(over.tag)
+      var hasNoBase: Bool { top.tag == "!reset" || top.isNull }
+      var unsetsPair: Bool { over.isNull && pairs.contains(path.dropFirst(2).dropLast().joined(separator: ".")) }
+      let replaces = isTaggedToReplace || hasNoBase || replaced.contains(key) || unsetsPair
       if try replaces || key == "logging" && changesDriver(over, from: lower + [top]) {
         lower = []
         top = over
       } else if !over.isNull {
         let under = try longForm(of: top, key)
         top = try longForm(of: over, key)
-        if under.isList && top.isList || under.isMapping && top.isMapping { lower.append(under) } else { lower = [] }
+        let haveSameShape = under.isList && top.isList || under.isMapping && top.isMapping
+        if haveSameShape { lower.append(under) } else { lower = [] }
       }
     }
     if lower.isEmpty { return top }

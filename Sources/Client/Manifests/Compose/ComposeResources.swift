@@ -20,7 +20,8 @@ final class ComposeResources {
   func name(of kind: ExternalObject.Kind, _ key: String, at place: Place) throws -> String {
     if let name = names[kind]?[key] { return name }
     let entry = try section(of: kind)[key]
-    guard entry != nil || kind == .network && key == "default" else {
+    let isDefaultNetwork = kind == .network && key == "default"
+    guard entry != nil || isDefaultNetwork else {
       throw DocumentError(place, "the \(kind) '\(key)' is not declared; add it under the top-level \(kind)s")
     }
     let external = try entry?.value.field("external")
@@ -31,7 +32,8 @@ final class ComposeResources {
     reading.set.resourceKeys[kind, default: []].append(key)
     if isExternal {
       // A volume with placeholders is created on first use, and Docker's built-in networks are modes in Warren.
-      let isImplicit = name.contains("{{") || kind == .network && ["host", "bridge", "none"].contains(name)
+      let isBuiltInNetwork = kind == .network && ["host", "bridge", "none"].contains(name)
+      let isImplicit = name.contains("{{") || isBuiltInNetwork
       if !isImplicit { reading.set.externals.append(ExternalObject(kind: kind, name: name)) }
       return name
     }

@@ -18,7 +18,8 @@ extension LocalPaths {
       let isCopy = { (mount: Mount) in mount.kind == .tmpfs && mount.readOnly && isPart(mount.target) }
       let files = container.configs.filter { isPart($0.target) }
       let isDirectory = container.mount(at: path.mount.target).map(isCopy) == true
-      guard isDirectory || files.contains(where: { $0.target == path.mount.target }) else { continue }
+      let isDeployedAsCopy = isDirectory || files.contains { $0.target == path.mount.target }
+      guard isDeployedAsCopy else { continue }
       if files.isEmpty, !path.hasContent { continue }
       let subject = "\(path.origin.path) of \(spec.name)"
       let original = container.options.livePaths.first { $0.target == path.mount.target }
@@ -26,10 +27,12 @@ extension LocalPaths {
       let hasSameSource = files.allSatisfy {
         $0.name == path.origin(of: path.mount.source + $0.target.dropFirst(path.mount.target.count)).name
       }
-      if let original, original.nodeID != newOriginal?.nodeID || original.source != newOriginal?.source {
+      let hasSameOriginal = original?.nodeID == newOriginal?.nodeID && original?.source == newOriginal?.source
+      var fitsInConfigs: Bool { !mounted.contains { $0.mount == path.mount } }
+      if let original, !hasSameOriginal {
         problems.append(
           "\(subject) is not sent from here; its original is \(original.source) on node \(original.nodeID)")
-      } else if !hasSameSource || !path.hasContent || mounted.contains(where: { $0.mount == path.mount }) {
+      } else if !hasSameSource || !path.hasContent || !fitsInConfigs {
         problems.append(
           "\(subject) is not sent: it is another path now, empty or too large; run 'warren compose up -d'")
       } else {

@@ -37,8 +37,7 @@ struct VolumesFromTests {
   }
 
   @Test(arguments: ["container:named", "container:shop-a-1", "b"])
-  func volumesFromSharesMountsThroughAChainOfServices(item: String) throws
-  {
+  func volumesFromSharesMountsThroughAChainOfServices(item: String) throws {
     let service = try lastService(
       "b: {image: x, container_name: named, volumes_from: [a]}, "
         + "a: {image: x, volumes: ['data:/d', '/var/run/docker.sock:/tmp/docker.sock']}, "
