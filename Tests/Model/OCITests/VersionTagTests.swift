@@ -19,7 +19,7 @@ import Testing
     ("16.3", "16.10 17.2"), ("17.1-alpine", "17.2-alpine -"), ("16", "- 17"), ("17.2", "- -"), ("v16.3", "v16.11 -"),
     ("0.7-pg16", "0.8-pg16 -"),
   ])
-  func aNewerTagHasTheSameShape(tag: String, expected: String) throws {
+  func aTagsSuccessorsAreNewerTagsOfTheSameShape(tag: String, expected: String) throws {
     #expect(try successors(of: tag, among: tags) == expected)
   }
 
@@ -33,16 +33,16 @@ import Testing
     ("bookworm-20260101", "bookworm-20260301 trixie-20260401", "bookworm-20260301 -"),
     ("2019-latest", "2022-latest", "- 2022-latest"),
   ])
-  func commonShapesAreCompared(tag: String, others: String, expected: String) throws {
+  func versionTagsInCommonFormatsAreOrderedCorrectly(tag: String, others: String, expected: String) throws {
     #expect(try successors(of: tag, among: others.split(separator: " ").map(String.init)) == expected)
   }
 
-  @Test func aShapeThatNoOtherVersionHasIsNotCompared() throws {
+  @Test func aTagWhoseShapeNoOtherTagHasIsNotCompared() throws {
     #expect(try successors(of: "1.2-build5", among: ["1.2-build5", "1.3-build6"]) == nil)
     #expect(try successors(of: "1.2", among: ["1.2", "latest"]) == "- -")
   }
 
-  @Test(arguments: ["latest", "v", "", "sha-1234", "1."]) func otherTagsHaveNoVersion(tag: String) {
+  @Test(arguments: ["latest", "v", "", "sha-1234", "1."]) func aTagWithoutAVersionIsNotAVersionTag(tag: String) {
     #expect(VersionTag(tag) == nil)
   }
 }

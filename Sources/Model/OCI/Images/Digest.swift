@@ -1,6 +1,6 @@
 /// The SHA-256 of some content, written `sha256:<64 lower-case hex digits>`.
 ///
-/// Only SHA-256: containerd's content store names everything by it, and registries use nothing else in practice.
+/// No other algorithm is supported, because containerd's content store and, in practice, registries use only SHA-256.
 package struct Digest: Hashable, Sendable, CustomStringConvertible {
   /// 64 lower-case hexadecimal digits.
   package let hex: String
@@ -26,7 +26,7 @@ package struct Digest: Hashable, Sendable, CustomStringConvertible {
     self.hex = hex
   }
 
-  /// From the 32 bytes of a finished hash.
+  /// Creates a digest from the 32 bytes of a finished hash.
   package init(bytes: some Sequence<UInt8>) {
     let digits = Array("0123456789abcdef".utf8)
     hex = String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)

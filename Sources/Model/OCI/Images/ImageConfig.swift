@@ -1,24 +1,24 @@
-/// How an image wants to be run, and what its layers unpack to.
+/// An image's default settings for containers, and the digests of its unpacked layers.
 /// https://github.com/opencontainers/image-spec/blob/main/config.md
 ///
 /// The document's `config` object is flattened into this type; absent and `null` lists read as empty.
 package struct ImageConfig: Hashable, Sendable {
   package var platform: Platform
-  /// RFC 3339, as written.
+  /// The creation time in RFC 3339, as the image wrote it.
   package var created: String?
 
-  /// `NAME=value`, in order.
+  /// The environment as `NAME=value`, in order.
   package var env: [String] = []
   package var entrypoint: [String] = []
   package var command: [String] = []
-  /// `user`, `uid`, `user:group`, `uid:gid`…; empty means root.
+  /// The user as `user`, `uid`, `user:group` or `uid:gid`; empty means root.
   package var user = ""
   package var workingDirectory = ""
   /// A name or number such as `SIGQUIT`; nil means SIGTERM.
   package var stopSignal: String?
-  /// `80/tcp`, sorted.
+  /// The exposed ports, such as `80/tcp`, sorted.
   package var exposedPorts: [String] = []
-  /// Paths, sorted.
+  /// The paths of the image's `VOLUME` instructions, sorted.
   package var volumes: [String] = []
   package var labels: [String: String] = [:]
   package var healthcheck: ImageHealthcheck?
@@ -30,7 +30,7 @@ package struct ImageConfig: Hashable, Sendable {
 }
 
 extension ImageConfig: Decodable {
-  /// A JSON object whose values carry nothing: `{"80/tcp": {}}`.
+  /// The empty value in a JSON object that serves as a set, such as `{"80/tcp": {}}`.
   private struct Empty: Decodable {}
 
   private struct RootFS: Decodable {
@@ -70,7 +70,7 @@ extension ImageConfig: Decodable {
     volumes = (execution.Volumes ?? [:]).keys.sorted()
     labels = execution.Labels ?? [:]
     healthcheck = execution.Healthcheck
-    // Nothing else of an image needs its shell once it is built.
+    // Only the health check needs a built image's shell, so expand it here and keep no `Shell` field.
     if let shell = execution.Shell, !shell.isEmpty, let test = healthcheck?.test, test.first == "CMD-SHELL" {
       healthcheck?.test = ["CMD"] + shell + Array(test.dropFirst())
     }

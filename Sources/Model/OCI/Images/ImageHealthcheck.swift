@@ -1,7 +1,7 @@
-/// Docker's extension to the image configuration: how the image wants to be checked. Durations are nanoseconds, 0 or
-/// nil meaning the default.
+/// An image's health check, which is Docker's extension to the image configuration. Durations are in nanoseconds, and 0
+/// or nil means the default.
 package struct ImageHealthcheck: Hashable, Sendable, Codable {
-  /// `["NONE"]`, `["CMD", args…]` or `["CMD-SHELL", line]` for `/bin/sh`; empty inherits.
+  /// The check: `["NONE"]`, `["CMD", args…]`, or `["CMD-SHELL", line]` for `/bin/sh`. Empty inherits the base image's.
   package var test: [String]?
   package var interval: Int64?
   package var timeout: Int64?

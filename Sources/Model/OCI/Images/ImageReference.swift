@@ -6,7 +6,7 @@ package struct ImageReference: Hashable, Sendable, CustomStringConvertible {
   package let registry: String
   /// The path below the registry: `library/nginx`.
   package let repository: String
-  /// `latest` where neither tag nor digest was written; nil where only a digest was.
+  /// The tag: `latest` if neither a tag nor a digest was written, and nil if only a digest was.
   package let tag: String?
   package let digest: Digest?
 
@@ -23,19 +23,19 @@ package struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     (self.registry, self.repository, self.tag, self.digest) = (registry, repository, tag, digest)
   }
 
-  /// `registry/repository`.
+  /// The name without tag or digest: `registry/repository`.
   package var name: String { "\(registry)/\(repository)" }
 
-  /// The name under which a login for its registry is stored.
+  /// The name under which a login for the image's registry is stored.
   package var loginName: String { Self.loginName(of: registry) }
 
-  /// Lower case, and `docker.io` for each of Docker Hub's names.
+  /// Normalises a registry's name: lower case, and `docker.io` for each of Docker Hub's names.
   package static func loginName(of registry: String) -> String {
     let host = registry.lowercased()
     return ["index.docker.io", "registry-1.docker.io"].contains(host) ? defaultRegistry : host
   }
 
-  /// What to ask the registry for: the digest if there is one (it says more than a tag), else the tag.
+  /// What to ask the registry for: the digest if there is one, since it is more exact, or else the tag.
   package var identifier: String { digest?.description ?? tag ?? Self.defaultTag }
 
   /// The whole normalised reference: the name of the image in containerd.
@@ -43,10 +43,10 @@ package struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     name + (tag.map { ":" + $0 } ?? "") + (digest.map { "@\($0)" } ?? "")
   }
 
-  /// The names under which a node may have it: a pinned reference is also satisfied by its tag.
+  /// The names under which a node may store the image. A pinned reference also matches its plain tag.
   package var storedNames: Set<String> { Set([description] + (tag.map { ["\(name):\($0)"] } ?? [])) }
 
-  /// The same image pinned to the bytes a tag meant at some moment.
+  /// The same reference, pinned to the content with this digest.
   package func pinned(to digest: Digest) -> ImageReference {
     ImageReference(registry: registry, repository: repository, tag: tag, digest: digest)
   }

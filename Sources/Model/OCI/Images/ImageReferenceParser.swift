@@ -1,6 +1,6 @@
 /// Splits and checks the text of an image reference; works on bytes, since every valid reference is ASCII.
 struct ImageReferenceParser {
-  /// Longest `registry/repository`, and longest tag, that Docker's tools accept.
+  /// The longest `registry/repository` and the longest tag that Docker's tools accept.
   static let maximumName = 255
   static let maximumTag = 128
   private static let maximumText = 1024
@@ -122,7 +122,7 @@ struct ImageReferenceParser {
     }
   }
 
-  /// `[a-z0-9]+(([_.]|__|-+)[a-z0-9]+)*`
+  /// Whether the text matches `[a-z0-9]+(([_.]|__|-+)[a-z0-9]+)*`.
   private func isPathComponent(_ component: Substring) -> Bool {
     var separator: [UInt8] = []
     var hadLetter = false

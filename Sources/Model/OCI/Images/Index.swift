@@ -12,9 +12,9 @@ package struct Index: Hashable, Sendable, Codable {
     self.manifests = manifests
   }
 
-  /// The manifest that runs best on `host`. An entry that names no platform is taken only when none that does fits;
-  /// the caller then compares the image's configuration.
-  /// - Throws: `OCIError` naming the platforms there are.
+  /// The manifest that runs best on `host`. An entry without a platform is the fallback, and the caller must then check
+  /// the platform in the image's configuration.
+  /// - Throws: an `OCIError` that lists the available platforms.
   package func manifest(for host: Platform) throws(OCIError) -> Descriptor {
     let images = manifests.filter { MediaType.isManifest($0.mediaType) || MediaType.isIndex($0.mediaType) }
     let ranked = images.compactMap { entry in entry.platform.flatMap { host.rank(of: $0) }.map { (entry, $0) } }

@@ -2,7 +2,7 @@
 /// https://github.com/opencontainers/image-spec/blob/main/manifest.md
 package struct Manifest: Hashable, Sendable, Codable {
   package var schemaVersion: Int
-  /// Docker requires it, OCI makes it optional.
+  /// Docker requires the media type, and OCI makes it optional.
   package var mediaType: String?
   package var config: Descriptor
   package var layers: [Descriptor]
@@ -15,11 +15,11 @@ package struct Manifest: Hashable, Sendable, Codable {
     self.layers = layers
   }
 
-  /// Of all parts together: a pebibyte.
+  /// The limit for the total size of the layers and the configuration: one pebibyte.
   private static let mostBytes: Int64 = 1 << 50
 
-  /// - Throws: `OCIError` if this is not an image Warren can run (an artifact, an unknown layer type, sizes that cannot
-  ///   be).
+  /// - Throws: `OCIError` if Warren cannot run this image: it is an artifact, or has an unknown layer type or an
+  ///   impossible size.
   package func validate() throws(OCIError) {
     guard schemaVersion == 2 else {
       throw OCIError("the image manifest has schema version \(schemaVersion); only version 2 is supported")
@@ -27,7 +27,7 @@ package struct Manifest: Hashable, Sendable, Codable {
     guard MediaType.isConfig(config.mediaType) else {
       throw OCIError("it is not a container image: its configuration is of type \"\(config.mediaType.clipped)\"")
     }
-    // Whoever adds them up has room to spare.
+    // Bound the total, so that code which adds up the sizes cannot overflow.
     var room = Self.mostBytes
     for descriptor in layers + [config] {
       guard 0...room ~= descriptor.size else {

@@ -1,4 +1,4 @@
-/// The names of what a registry serves: OCI's and the older ones of Docker, which mean the same.
+/// The media types that a registry serves: OCI's, and Docker's older equivalents.
 /// https://github.com/opencontainers/image-spec/blob/main/media-types.md
 package enum MediaType {
   package static let ociIndex = "application/vnd.oci.image.index.v1+json"
@@ -14,7 +14,7 @@ package enum MediaType {
   package static func isManifest(_ type: String) -> Bool { type == ociManifest || type == dockerManifest }
   package static func isConfig(_ type: String) -> Bool { type == ociConfig || type == dockerConfig }
 
-  /// Layers that containerd can unpack: tar, plain or compressed with gzip or zstd.
+  /// Whether containerd can unpack a layer of this type: tar, plain or compressed with gzip or zstd.
   package static func isLayer(_ type: String) -> Bool {
     let base = [
       ociLayer, dockerLayer, "application/vnd.oci.image.layer.nondistributable.v1.tar",

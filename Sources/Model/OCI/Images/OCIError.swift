@@ -8,6 +8,6 @@ package struct OCIError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension String {
-  /// At most 80 characters of text that came from outside, so that an error stays readable.
+  /// The text cut to 80 characters, so that an error which quotes outside input stays readable.
   var clipped: String { count <= 80 ? self : prefix(77) + "..." }
 }

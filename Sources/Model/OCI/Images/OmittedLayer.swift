@@ -1,10 +1,10 @@
-/// Stands in an archive for a layer that the receiving node has: the target of a hard link with the layer's name.
+/// A placeholder in an archive for a layer that the receiving node already has. It is a hard link's target.
 package struct OmittedLayer: Sendable {
   package static let magicBytes = 4
 
   package let digest: Digest
   package let size: Int64
-  /// Its first bytes, which tell its compression.
+  /// The layer's first bytes, which identify its compression.
   package let magic: UInt32
 
   package init(digest: Digest, size: Int64, head: some Sequence<UInt8>) {

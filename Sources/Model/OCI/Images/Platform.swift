@@ -1,4 +1,4 @@
-/// What an image runs on, in Go's words: `linux/amd64`, `linux/arm64/v8`, `linux/arm/v7`.
+/// The platform that an image runs on, in Go's notation: `linux/amd64`, `linux/arm64/v8`, `linux/arm/v7`.
 package struct Platform: Hashable, Sendable, CustomStringConvertible {
   package var os: String
   package var architecture: String
@@ -28,7 +28,7 @@ package struct Platform: Hashable, Sendable, CustomStringConvertible {
 
   package var description: String { [os, architecture, variant].compactMap { $0 }.joined(separator: "/") }
 
-  /// The one spelling of each platform, as containerd normalises them:
+  /// The platform's canonical spelling, as containerd normalises it:
   /// https://github.com/containerd/platforms/blob/main/database.go
   package var normalized: Platform {
     var result = self
@@ -48,8 +48,8 @@ package struct Platform: Hashable, Sendable, CustomStringConvertible {
     return result
   }
 
-  /// How well an image for `image` runs on this host: 0 best, nil not at all. Later variants of a processor run images
-  /// of earlier ones.
+  /// Ranks an image's platform for this host: 0 is best, and nil means that it cannot run. A later variant of a
+  /// processor runs the images of earlier ones.
   package func rank(of image: Platform) -> Int? {
     let wanted = image.normalized
     return runnable.firstIndex {
@@ -57,7 +57,7 @@ package struct Platform: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Everything this host runs, best first.
+  /// The platforms that this host can run, best first.
   private var runnable: [Platform] {
     let host = normalized
     func variants(_ architecture: String, _ numbers: [Int]) -> [Platform] {

@@ -1,12 +1,12 @@
 /// A tag that has a version, such as `16.3`, `v1.27.2-alpine`, `version-6.4.16`, `4.0.1-ls220` or `2025-06-03`.
 package struct VersionTag: Sendable {
-  /// What two tags have in common if their versions can be compared.
+  /// The form of a tag. Two tags' versions can be compared only if their shapes are equal.
   private struct Shape: Equatable {
     var prefix: Substring
     var numberCount: Int
     var isDate: Bool
-    /// The parts after the version, without build numbers and commit ids. Any other text names a variant, also where it
-    /// has digits, as `pg16` does.
+    /// The parts after the version, with build numbers and commit ids masked. Any other text names a variant, even if
+    /// it has digits, as `pg16` does.
     var suffix: [Substring] = []
   }
 
@@ -15,7 +15,7 @@ package struct VersionTag: Sendable {
   /// The version, followed by the build numbers.
   private var numbers: [Int]
 
-  /// Nil for a tag such as `latest`.
+  /// Returns nil for a tag without a version, such as `latest`.
   package init?(_ text: String) {
     let prefix = text.prefix { !$0.isNumber }
     let rest = text.dropFirst(prefix.count)
@@ -63,7 +63,7 @@ package struct VersionTag: Sendable {
   private func precedes(_ other: Self) -> Bool { numbers.lexicographicallyPrecedes(other.numbers) }
 
   private func hasShape(of other: Self) -> Bool {
-    // A repository may also have build numbers or commit ids as tags, which are no later major version of `16`.
+    // A much longer number is a build number or a commit id, not a later major version of a tag such as `16`.
     other.shape == shape && String(other.numbers[0]).count <= String(numbers[0]).count + 1
   }
 }

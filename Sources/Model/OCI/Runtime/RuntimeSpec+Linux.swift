@@ -9,7 +9,7 @@ extension RuntimeSpec {
     package var seccomp: Seccomp?
     package var maskedPaths: [String] = []
     package var readonlyPaths: [String] = []
-    /// Kernel settings by name, of the container's own namespaces.
+    /// Kernel settings for the container's own namespaces, by name.
     package var sysctl: [String: String]?
 
     package init() {}
@@ -30,7 +30,7 @@ extension RuntimeSpec {
 
   package struct Device: Codable, Hashable, Sendable {
     package var path: String
-    /// `c` or `b`.
+    /// The device type: `c` for a character device, or `b` for a block device.
     package var type: String
     package var major: Int64
     package var minor: Int64
@@ -65,11 +65,11 @@ extension RuntimeSpec {
 
   package struct DeviceRule: Codable, Hashable, Sendable {
     package var allow: Bool
-    /// `a`, `c` or `b`; nil means all.
+    /// The device type: `a` (all), `c` or `b`; nil means all.
     package var type: String?
     package var major: Int64?
     package var minor: Int64?
-    /// Of `r`, `w` and `m`.
+    /// A combination of `r` (read), `w` (write) and `m` (mknod).
     package var access: String
 
     package init(allow: Bool, type: String? = nil, major: Int64? = nil, minor: Int64? = nil, access: String = "rwm") {
@@ -82,10 +82,10 @@ extension RuntimeSpec {
   }
 
   package struct Memory: Codable, Hashable, Sendable {
-    /// Bytes.
+    /// The memory limit in bytes.
     package var limit: Int64?
     package var reservation: Int64?
-    /// Memory and swap together; equal to `limit` means no swap.
+    /// The limit for memory and swap together. A value equal to `limit` means no swap.
     package var swap: Int64?
 
     package init(limit: Int64? = nil, reservation: Int64? = nil, swap: Int64? = nil) {
@@ -96,7 +96,7 @@ extension RuntimeSpec {
   }
 
   package struct CPU: Codable, Hashable, Sendable {
-    /// Weight against other containers; 1024 is one core's worth.
+    /// The CPU weight relative to other containers; 1024 is one core's worth.
     package var shares: UInt64?
     /// Microseconds of CPU time in each `period`.
     package var quota: Int64?

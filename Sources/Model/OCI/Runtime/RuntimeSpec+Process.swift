@@ -44,7 +44,7 @@ extension RuntimeSpec {
     }
   }
 
-  /// Names with the `CAP_` prefix.
+  /// A process's capability sets. Each name has the `CAP_` prefix.
   package struct Capabilities: Codable, Hashable, Sendable {
     package var bounding: [String]
     package var effective: [String]
@@ -58,7 +58,7 @@ extension RuntimeSpec {
   }
 
   package struct ResourceLimit: Codable, Hashable, Sendable {
-    /// `RLIMIT_NOFILE`.
+    /// The limit's name, such as `RLIMIT_NOFILE`.
     package var type: String
     package var hard: UInt64
     package var soft: UInt64

@@ -42,7 +42,7 @@ extension RuntimeSpec {
     }
 
     package var defaultAction: Action
-    /// `SCMP_ARCH_X86_64`…
+    /// The architectures that the filter covers, such as `SCMP_ARCH_X86_64`.
     package var architectures: [String]
     package var syscalls: [Rule]
 

@@ -1,6 +1,6 @@
 /// What an OCI runtime is told about a container: its `config.json`.
 ///
-/// Only the parts Warren writes. https://github.com/opencontainers/runtime-spec/blob/main/config.md
+/// The type has only the parts that Warren writes. https://github.com/opencontainers/runtime-spec/blob/main/config.md
 package struct RuntimeSpec: Codable, Hashable, Sendable {
   package var ociVersion = "1.0.2"
   package var process: Process
@@ -17,7 +17,7 @@ package struct RuntimeSpec: Codable, Hashable, Sendable {
   }
 
   package struct Root: Codable, Hashable, Sendable {
-    /// Relative to the bundle, which the shim makes.
+    /// The root file system's path, relative to the bundle that the shim creates.
     package var path = "rootfs"
     package var readonly: Bool
 
@@ -28,7 +28,7 @@ package struct RuntimeSpec: Codable, Hashable, Sendable {
     package var path: String
     package var args: [String]?
     package var env: [String]?
-    /// In seconds.
+    /// The hook's time limit in seconds.
     package var timeout: Int?
   }
 

@@ -5,7 +5,7 @@ import Testing
 @Suite struct ImageDocumentTests {
   private static let digest = "sha256:" + String(repeating: "0f", count: 32)
 
-  @Test func readsADockerConfiguration() throws {
+  @Test func aDockerImageConfigurationIsDecoded() throws {
     let text = """
       {"architecture":"arm","variant":"v7","os":"linux","created":"2026-01-02T03:04:05Z",
        "config":{"Env":["PATH=/bin","A=b=c"],"Entrypoint":["/e"],"Cmd":null,"User":"web","WorkingDir":"/srv","StopSignal":"SIGQUIT",
@@ -34,18 +34,18 @@ import Testing
     #expect(config.healthcheck?.test == ["CMD", "/bin/bash", "-ec", "[[ a ]]"])
   }
 
-  @Test func readsAMinimalConfiguration() throws {
+  @Test func aMinimalImageConfigurationIsDecodedWithDefaults() throws {
     let config = try JSONDecoder().decode(
       ImageConfig.self, from: Data(#"{"architecture":"amd64","os":"linux","config":null}"#.utf8))
     #expect(config == ImageConfig(platform: Platform(os: "linux", architecture: "amd64")))
   }
 
-  @Test(arguments: ["sha256:0F", "sha512:00", "0f", ""]) func refusesMalformedDigests(text: String) {
+  @Test(arguments: ["sha256:0F", "sha512:00", "0f", ""]) func aMalformedDigestIsRefused(text: String) {
     #expect(throws: OCIError.self) { try Digest(text) }
     #expect(throws: DecodingError.self) { try JSONDecoder().decode([Digest].self, from: Data("[\"\(text)\"]".utf8)) }
   }
 
-  @Test func validatesAManifestsMediaTypesAndSizes() throws {
+  @Test func aManifestWithAnUnknownMediaTypeOrImpossibleSizeIsRefused() throws {
     let digest = try Digest(Self.digest)
     let config = Descriptor(mediaType: MediaType.dockerConfig, digest: digest, size: 1)
     func manifest(layer: String, size: Int64 = 1, config: Descriptor = config) -> Manifest {

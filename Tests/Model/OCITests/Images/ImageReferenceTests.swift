@@ -23,7 +23,7 @@ import Testing
     ("nginx:1@\(digest)", "docker.io/library/nginx:1@\(digest)"),
     ("nginx:_x.Y-9", "docker.io/library/nginx:_x.Y-9"),
   ])
-  func normalisesValidReferences(text: String, full: String) throws {
+  func aValidImageReferenceIsNormalised(text: String, full: String) throws {
     let reference = try ImageReference(text)
     #expect(reference.description == full)
     #expect(try ImageReference(full) == reference)
@@ -66,7 +66,7 @@ import Testing
     #expect(error?.message.contains(reason) == true, "\(error?.message ?? "accepted")")
   }
 
-  @Test func theIdentifierIsTheDigestIfPresentAndOtherwiseTheTag() throws {
+  @Test func aReferencesIdentifierIsItsDigestOrElseItsTag() throws {
     #expect(try ImageReference("nginx:1").identifier == "1")
     #expect(try ImageReference("nginx:1@\(Self.digest)").identifier == Self.digest)
     #expect(

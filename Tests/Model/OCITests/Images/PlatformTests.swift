@@ -38,7 +38,7 @@ import Testing
     #expect((host.rank(of: image) != nil) == expected)
   }
 
-  @Test func choosesTheBestVariant() throws {
+  @Test func anImageIndexYieldsTheBestVariantForTheHost() throws {
     let index = Index(manifests: [
       try Self.entry(Platform(os: "linux", architecture: "arm", variant: "v6"), "1"),
       try Self.entry(Platform(os: "linux", architecture: "arm", variant: "v7"), "2"),
@@ -54,7 +54,7 @@ import Testing
         == "the image has no variant for linux/amd64; available: linux/arm/v6, linux/arm/v7, linux/arm64/v8")
   }
 
-  @Test func takesAnEntryWithoutPlatformOnlyWhenNoOtherFits() throws {
+  @Test func anIndexEntryWithoutAPlatformIsUsedOnlyIfNoOtherFits() throws {
     let host = Platform(os: "linux", architecture: "amd64")
     let index = Index(manifests: [try Self.entry(nil, "1"), try Self.entry(host, "2")])
     #expect(try index.manifest(for: host).digest.hex.first == "2")
