@@ -1,6 +1,6 @@
 import ClusterModel
 
 extension [Finding] {
-  /// The texts of those of this kind, a line each.
+  /// The texts of the findings of this kind, one per line.
   func text(_ kind: Finding.Kind) -> String { filter { $0.kind == kind }.map(\.text).joined(separator: "\n") }
 }

@@ -6,7 +6,7 @@ import Testing
 /// Reads texts as if they were files in a directory.
 struct Documents {
   var environment: [String: String] = [:]
-  /// By path.
+  /// The text of each file, by path.
   var files: [String: String] = [:]
 
   var reader: DocumentReader {
@@ -19,7 +19,7 @@ struct Documents {
     try reader.read(texts.map { DocumentSource(name: $0.name, directory: "dir", text: $0.text) })
   }
 
-  /// The texts as the files of the stack `shop`.
+  /// Reads the texts as the Compose files of a stack, by default `shop`.
   func stack(_ texts: String..., name: String? = "shop", directory: String = "dir", profiles: [String] = []) throws
     -> DocumentSet
   {
@@ -29,14 +29,14 @@ struct Documents {
       name, from: texts.enumerated().map { DocumentSource(name: "f\($0).yaml", directory: directory, text: $1) })
   }
 
-  /// The only service.
+  /// Reads a text that declares exactly one service, and returns its spec.
   func spec(_ text: String) throws -> ServiceSpec {
     let set = try read(("f.yaml", text))
     #expect(set.unsupported.isEmpty && set.warnings.isEmpty && set.services.count == 1, "\(set)")
     return try #require(set.services.first).spec
   }
 
-  /// What is said of a text that is refused.
+  /// The error message for a text that must be refused.
   func refusal(_ text: String, name: String = "f.yaml") throws -> String {
     let error = #expect(throws: DocumentError.self) { try read((name, text)) }
     return try #require(error).description

@@ -1,6 +1,6 @@
 import FoundationEssentials
 
-/// Programs of this package as `swift build` made them, beside the running test bundle.
+/// Finds the programs that `swift build` made, next to the running test bundle.
 package enum BuiltProgram {
   package static func path(_ name: String) -> String {
     let bundle = CommandLine.arguments.first { $0.contains(".xctest") } ?? CommandLine.arguments[0]

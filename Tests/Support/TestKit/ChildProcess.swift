@@ -3,17 +3,17 @@ import Containerd
 import Glibc
 import Synchronization
 
-/// A program that a test starts, which ends with the test.
+/// A program that a test starts, and that ends with the test.
 ///
-/// Foundation's `Process` lets a program inherit what another thread opens at the same time. A daemon that one test
-/// leaves running then holds the pipes of another, which waits for their end as long as the daemon runs.
+/// Foundation's `Process` is not used, because its child inherits the descriptors that other threads have open. One
+/// test's daemon would then hold another test's pipes open, and block that test for as long as it runs.
 package final class ChildProcess: Sendable {
-  /// How it ended.
+  /// How the process ended.
   package enum Exit: Equatable, Sendable {
     case code(Int32)
     case signal(Int32)
 
-    /// The code, or the number of the signal.
+    /// The exit code, or the number of the signal.
     package var status: Int32 {
       switch self {
       case .code(let number), .signal(let number): number
@@ -27,9 +27,9 @@ package final class ChildProcess: Sendable {
   private let ended = Mutex<Exit?>(nil)
 
   /// - Parameters:
-  ///   - program: its path.
-  ///   - environment: nothing is inherited.
-  /// - Throws: `.internalError` when it cannot be started.
+  ///   - program: the executable's path.
+  ///   - environment: the whole environment; nothing is inherited.
+  /// - Throws: `.internalError` if the program cannot be started.
   package init(_ program: String, _ arguments: [String], environment: [String: String] = [:]) throws(WarrenError) {
     let output = try Pipe()
     let errors = try Pipe()
@@ -50,22 +50,22 @@ package final class ChildProcess: Sendable {
 
   package var isRunning: Bool { collected() == nil }
 
-  /// Nothing when it has ended.
+  /// Sends a signal, unless the process has ended.
   package func send(_ signal: Int32) {
     ended.withLock { if $0 == nil { kill(pid, signal) } }
   }
 
-  /// Blocks until it has ended. It is not to be called while it would block on a pipe that nobody reads.
+  /// Blocks until the process has ended. Do not call this while the process may block on a pipe that nobody reads.
   package func wait() -> Exit {
     while true {
       if let exit = collected() { return exit }
-      // Only collected under the lock, so that the number is not another's when a signal is sent.
+      // Wait without reaping. Only `collected` reaps, under the lock, so that `send` never signals a reused pid.
       var information = siginfo_t()
       waitid(P_PID, id_t(pid), &information, WEXITED | WNOWAIT)
     }
   }
 
-  /// Nil while it runs.
+  /// Reaps the process, and returns its exit; nil while it runs.
   private func collected() -> Exit? {
     ended.withLock { ended in
       if let ended { return ended }
@@ -93,7 +93,7 @@ package final class ChildProcess: Sendable {
       }
     }
 
-    /// Blocks until there is something. Empty at the end.
+    /// Blocks until bytes are available. Returns none at the end of the stream.
     package func read() -> [UInt8] {
       var bytes = [UInt8](repeating: 0, count: 65536)
       while true {
@@ -103,7 +103,7 @@ package final class ChildProcess: Sendable {
       }
     }
 
-    /// Blocks until the end.
+    /// Blocks until the end of the stream, and returns its text.
     package func readToEnd() -> String {
       var all: [UInt8] = []
       while case let bytes = read(), !bytes.isEmpty { all += bytes }

@@ -1,6 +1,6 @@
 package import Logging
 
-/// Hands every event of a log to a closure, in the thread that logs it.
+/// A log handler that passes every event to a closure, on the thread that logs it.
 package struct EventLog: LogHandler {
   private let take: @Sendable (LogEvent) -> Void
   package var logLevel: Logger.Level {

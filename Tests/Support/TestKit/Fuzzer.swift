@@ -1,6 +1,6 @@
 import Foundation
 
-/// Seeded mutations of valid input, for parsers. `WARREN_FUZZ_RUNS` makes a longer run.
+/// Generates seeded mutations of valid input, to test parsers. Set `WARREN_FUZZ_RUNS` for a longer run.
 package struct Fuzzer: Sequence, IteratorProtocol {
   private let corpus: [[UInt8]]
   private var random: SeededGenerator

@@ -1,4 +1,4 @@
-/// Random numbers that a seed repeats: SplitMix64, https://prng.di.unimi.it/splitmix64.c
+/// A random number generator that is reproducible from its seed: SplitMix64, https://prng.di.unimi.it/splitmix64.c
 package struct SeededGenerator: RandomNumberGenerator, Sendable {
   private var state: UInt64
 

@@ -4,7 +4,7 @@ import SystemPackage
 
 /// Loopback ports for the servers of a test.
 package enum TemporaryPorts {
-  /// Below the ports that the kernel gives to outgoing connections.
+  /// The range lies below the ports that the kernel gives to outgoing connections.
   private static let range = 10_000..<32_000
   /// Ports are handed out in turn, because a test may leave its port closed for a while and then listen on it.
   private static let cursor = Mutex(Int.random(in: range))
@@ -28,7 +28,8 @@ package enum TemporaryPorts {
     let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
     guard descriptor >= 0 else { return false }
     defer { close(descriptor) }
-    // A child that another test starts now holds this socket until its exec. With this option it blocks no server.
+    // A child process that another test forks now holds this socket until its exec. With this option it blocks no
+    // server.
     var on: CInt = 1
     setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<CInt>.size))
     var address = sockaddr_in(loopback: UInt16(port))

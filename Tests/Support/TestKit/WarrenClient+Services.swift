@@ -2,7 +2,7 @@ package import ClusterModel
 package import WarrenAPI
 import WarrenProto
 
-/// Each call carries a request id of its own, so that a retry cannot do it twice.
+/// Each call carries its own request id, so that a retry cannot apply it twice.
 extension WarrenClient {
   package func createService(_ spec: ServiceSpec) async throws -> ClusterService {
     var request = Warren_V1_CreateServiceRequest()
@@ -12,8 +12,8 @@ extension WarrenClient {
     return try ClusterService(wire: response.service)
   }
 
-  /// - Parameter version: the version `spec` was derived from; a different one by now is a conflict.
-  ///   0 means whatever it is now.
+  /// - Parameter version: the version that `spec` was derived from. If the service has changed since, the call fails
+  ///   with a conflict. 0 skips the check.
   package func updateService(
     _ service: String, to spec: ServiceSpec, version: UInt64 = 0
   ) async throws -> ClusterService {

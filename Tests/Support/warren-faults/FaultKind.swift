@@ -1,30 +1,30 @@
-/// What can be done to a machine, in the words of `run.sh`.
+/// The faults that can be injected, named as in `run.sh`.
 enum FaultKind: String, CaseIterable, Sendable {
-  /// The daemon: SIGKILL, until it is started again.
+  /// The daemon is killed with SIGKILL, and started again later.
   case kill
-  /// The daemon: SIGSTOP, until SIGCONT.
+  /// The daemon is paused with SIGSTOP, and resumed with SIGCONT.
   case pause
-  /// The machine: everything in it ends at once, until it boots and the daemon is started; its disk stays.
+  /// The machine loses power: all its processes end at once, and its disk stays. Later it boots and starts the daemon.
   case power
-  /// The machine's link, in both directions, or only what comes to it, or only what it sends.
+  /// The machine's link is cut in both directions. `cutIn` and `cutOut` cut only incoming or outgoing traffic.
   case cut
   case cutIn = "cut-in"
   case cutOut = "cut-out"
-  /// 256 kbit/s with a queue of 400 ms each way.
+  /// The link is limited to 256 kbit/s, with a queue of 400 ms in each direction.
   case slow
   /// Every fifth packet is lost each way.
   case lossy
-  /// containerd: SIGKILL; the daemon has to start it again.
+  /// containerd is killed with SIGKILL, and the daemon must restart it.
   case containerd
-  /// All managers' daemons: SIGKILL, then all are started at once.
+  /// All managers' daemons are killed with SIGKILL, and then started at once.
   case restartAll = "restart-all"
-  /// A further machine joins.
+  /// The spare machine joins as a manager or a worker.
   case joinManager = "join-manager"
   case joinWorker = "join-worker"
-  /// It goes again: by itself when what runs there runs elsewhere, or because a manager is told so.
+  /// The spare machine leaves by itself after a drain, or is removed through a manager.
   case leave, remove
 
-  /// How long it lasts, in milliseconds; nil when it is over at once.
+  /// How long the fault lasts, in milliseconds; nil if it is instantaneous.
   var duration: ClosedRange<Int>? {
     switch self {
     case .kill: 300...4000

@@ -1,24 +1,24 @@
 import SimulationEngine
 
-/// Which faults happen when: all of it follows from the seed. At the end nothing is wrong any more.
+/// The schedule of faults, derived entirely from the seed. Every fault is over by the end.
 ///
-/// Managers and workers have a lane each. A manager's fault may begin before the one before it is over, on another
-/// manager: then there is no quorum for a while. One worker is never touched: what runs there must not notice anything.
+/// Managers and workers each have their own lane of faults. Faults on different managers may overlap, which costs the
+/// quorum for a while. One worker is never touched, and its containers must not notice anything.
 struct FaultPlan: Sendable {
-  /// What faults happen to; the first `managers` are the cluster's.
+  /// The machines that faults can hit.
   struct Machines: Sendable {
     var managers = ["h1", "h2", "h3"]
     var workers = ["h4", "h5"]
-    /// Joins and goes.
+    /// The machine that joins the cluster and leaves again.
     var spare = "h6"
-    /// Stands for the manager that leads when the fault begins, or another one when that one has a fault already.
+    /// A placeholder for the manager that leads when a fault begins, or for another if that one already has a fault.
     static let leader = "leader"
   }
 
   struct Step: Equatable, Sendable, CustomStringConvertible {
-    /// Milliseconds from the beginning.
+    /// Milliseconds since the start of the round.
     var at: Int
-    /// Of the fault; its beginning and its end share it.
+    /// The fault's number, which its beginning and its end share.
     var number: Int
     var begins: Bool
     var kind: FaultKind
@@ -42,7 +42,7 @@ struct FaultPlan: Sendable {
     steps.sort { ($0.at, $0.number, $0.begins ? 0 : 1) < ($1.at, $1.number, $1.begins ? 0 : 1) }
   }
 
-  /// Each kind happens once before one happens again.
+  /// Adds a lane of faults. Every kind is drawn once before any kind repeats.
   private mutating func addLane(_ kinds: [FaultKind], on targets: [String], until end: Int, mayOverlap: Bool) {
     var bag: [FaultKind] = []
     var active: [(target: String, end: Int, alone: Bool)] = []
@@ -60,7 +60,7 @@ struct FaultPlan: Sendable {
       guard let target = random.pick(targets.filter { !busy.contains($0) }) else { break }
       let over = at + (kind.duration.map { random.int(in: $0) } ?? 0)
       guard over < end else {
-        // A shorter one may still fit.
+        // A shorter fault may still fit.
         at += 1000
         continue
       }

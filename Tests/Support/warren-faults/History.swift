@@ -1,39 +1,39 @@
 import RaftSimulator
 
-/// What clients asked and were told in one round, in the order in which the calls began; what the oracle judges.
+/// The clients' calls and their answers in one round, in the order in which the calls began. The oracle judges these.
 struct History: Codable, Sendable {
-  /// A register is a service: its marks (a label to which each change adds a mark of its own), or its number of
-  /// replicas plus one. Nothing and 0 are a service that is not there.
+  /// How a service is read as a register: by its marks (a label to which each change appends a unique mark), or by its
+  /// number of replicas plus one. No marks, or 0, means that the service does not exist.
   enum Register: String, Codable, Sendable { case marks, replicas }
 
   enum Action: Codable, Sendable, Equatable {
-    /// Adds a mark; the first one creates the service.
+    /// Adds a mark. The first mark creates the service.
     case add(UInt64)
-    /// Creates, scales or (0) deletes.
+    /// Creates or scales the service, or deletes it with 0.
     case set(UInt64)
     case read
   }
 
   struct Call: Codable, Sendable {
     var client: Int
-    /// Who was asked, in turn, with the same request id.
+    /// The managers that were asked, in order, with the same request id.
     var managers: [String]
     var service: String
     var register: Register
     var action: Action
-    /// Moments on one counter that no two share.
+    /// `invoked` and `returned` are unique positions on one logical clock.
     var invoked: Int
     var returned: Int?
-    /// What the register held, as a read was told.
+    /// The register's value, as a read returned it.
     var seen: [UInt64]?
-    /// Milliseconds since 1970.
+    /// `began` and `ended` are in milliseconds since 1970.
     var began: Int64
     var ended: Int64?
     /// Why there was no answer.
     var error: String?
   }
 
-  /// A task that should run and does, as the store has it when all has settled.
+  /// A task that should run and does, according to the store once the cluster has settled.
   struct Placement: Codable, Sendable, Hashable, Comparable {
     var node: String
     var container: String
@@ -46,15 +46,15 @@ struct History: Codable, Sendable {
   var calls: [Call] = []
   /// Answers that no fault explains.
   var unexpected: [String] = []
-  /// Milliseconds from the last fault's end until everything was as it should be; nil when it was not in time.
+  /// Milliseconds from the end of the last fault until the cluster settled; nil if it did not settle in time.
   var settledAfter: Int?
-  /// What was still missing.
+  /// What had not settled when the time ran out.
   var missing = ""
   var placements: [Placement] = []
   /// The services at the end, as each manager lists them.
   var services: [String: [String]] = [:]
 
-  /// The calls as the checker of linearizability takes them. Each service's name is one key.
+  /// The calls as input for the linearizability checker, with one key for each service.
   var operations: [Operation] {
     var keys: [String: Int] = [:]
     return calls.map { call in

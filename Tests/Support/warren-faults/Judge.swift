@@ -1,7 +1,7 @@
 import ArgumentParser
 import FoundationEssentials
 
-/// Judges the directory of a run, which `run.sh` describes.
+/// Checks the records in a run's directory, whose layout `run.sh` describes.
 struct Judge: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Judge what was written down in a run, or in one round of it.")
@@ -36,7 +36,7 @@ struct Judge: AsyncParsableCommand {
       String.init)
   }
 
-  /// By machine.
+  /// Each machine's log, by the machine's name.
   private func logs() throws -> [String: String] {
     let files = try FileManager.default.contentsOfDirectory(atPath: "\(directory)/log").filter { $0.hasSuffix(".log") }
     return try Dictionary(

@@ -4,8 +4,8 @@ import RaftSimulator
 import SimulationEngine
 import WarrenAPI
 
-/// Clients for as long as faults happen; then waits until everything is as it should be, and reads everything from
-/// every manager.
+/// Runs clients for as long as faults happen. Then waits for the cluster to settle, and reads all services from every
+/// manager.
 struct Load: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Call managers while faults happen, and write down what was asked and answered.")

@@ -5,15 +5,14 @@ import SimulationEngine
 import WarrenAPI
 import WarrenProto
 
-/// One caller: creates services, adds marks to them or scales them, reads them and deletes them, one call after the
-/// other. Its home manager is asked first; when that gives no answer, often another one is asked the same with the same
-/// request id.
+/// A client that creates, marks, scales, reads and deletes services, one call at a time. It asks its home manager
+/// first. If that gives no answer, it often repeats the call at another manager with the same request id.
 struct LoadClient: Sendable {
   let number: Int
-  /// Its home first.
+  /// The managers, with the client's home manager first.
   let managers: [Manager]
   let recorder: Recorder
-  /// Whether its services run containers.
+  /// Whether the client's services run containers.
   let scales: Bool
   var random: SimulationRandom
   private var own: String?
@@ -26,11 +25,11 @@ struct LoadClient: Sendable {
     self.random = random
   }
 
-  /// - Parameter file: it goes on until this one appears.
+  /// - Parameter file: the client stops once this file exists.
   mutating func run(until file: String) async {
     while access(file, F_OK) != 0 {
       await act()
-      // People's pace, not a wait: it decides how many calls overlap.
+      // The pause imitates a user's pace, and decides how many calls overlap.
       try? await Task.sleep(for: .milliseconds(scales ? random.int(in: 300...1500) : random.int(in: 20...150)))
     }
   }
@@ -76,7 +75,7 @@ struct LoadClient: Sendable {
     let mark = recorder.newMark()
     var spec = known.spec
     spec.labels[Warren_V1_Service.marksLabel, default: ""] += ".\(mark)"
-    // Refused when somebody else changed it since it was read: no mark is ever overwritten.
+    // The version makes the update fail if the service has changed since the read, so no mark is overwritten.
     let request = Warren_V1_UpdateServiceRequest.with {
       $0.id = service
       $0.version = known.meta.version
@@ -110,7 +109,7 @@ struct LoadClient: Sendable {
     }
   }
 
-  /// - Returns: the service, when it is there.
+  /// - Returns: the service, if it exists.
   private mutating func read(_ service: String, _ register: History.Register) async -> Warren_V1_Service? {
     let manager = random.pick(managers) ?? managers[0]
     let call = recorder.begin(client: number, service, register, .read)
@@ -129,13 +128,13 @@ struct LoadClient: Sendable {
     return nil
   }
 
-  /// One look at everything is a read of each service.
+  /// Lists all services, which counts as a read of each.
   private mutating func list() async {
     let manager = random.pick(managers) ?? managers[0]
     await Self.list(manager, recorder.current, by: number, recorder)
   }
 
-  /// - Returns: whether there was an answer.
+  /// - Returns: the names of the listed services; nil if the manager gave no answer.
   @discardableResult
   static func list(
     _ manager: Manager, _ asked: [(name: String, register: History.Register)], by client: Int, _ recorder: Recorder
@@ -168,10 +167,10 @@ struct LoadClient: Sendable {
       } catch let error as WarrenError
         where attempt > 0 && [.conflict, .notFound, .failedPrecondition].contains(error.code)
       {
-        // The manager before may have made the change; somebody else has made another since, or deleted the service.
+        // The outcome is unknown: the previous manager may have made the change before another client's change.
         return recorder.lose(call, "\(error)")
       } catch let error as WarrenError where error.code == .conflict {
-        // It changed nothing, and says nothing of what is there.
+        // The call changed nothing, and reveals nothing about the service's value.
         return recorder.end(call, as: .read)
       } catch let error as WarrenError where error.code == .notFound || error.code == .failedPrecondition {
         return recorder.end(call, as: .read, seen: [])

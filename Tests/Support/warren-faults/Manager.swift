@@ -2,9 +2,9 @@ import GRPCCore
 import WarrenAPI
 import WarrenProto
 
-/// A manager as clients here reach it: over its own socket, whatever happens to its machine's network.
+/// A manager that the load's clients reach over its unix socket, whatever happens to its machine's network.
 struct Manager: Sendable {
-  /// Of its machine.
+  /// The name of the manager's machine.
   let name: String
   let client: WarrenClient
 
@@ -14,7 +14,7 @@ struct Manager: Sendable {
     return options
   }
 
-  /// All of `next`, page after page.
+  /// Collects the items of all pages that `next` returns.
   static func pages<Item>(_ next: (Warren_V1_Page) async throws -> (items: [Item], token: String)) async throws
     -> [Item]
   {
@@ -57,7 +57,7 @@ struct Manager: Sendable {
 extension Warren_V1_Service {
   static let marksLabel = "marks"
 
-  /// What its register holds.
+  /// The service's value as this kind of register.
   func value(_ register: History.Register) -> [UInt64] {
     if deleting { return [] }
     return switch register {

@@ -1,10 +1,10 @@
 import RaftSimulator
 
-/// Judges what was seen in a run. Each promise is a function of what was written down, so that a kept directory can be
-/// judged again.
+/// Checks a run's promises. Each check is a pure function of the run's records, so a kept directory can be judged
+/// again.
 enum Oracle {
-  /// Every acknowledged change is there, exactly once, for every read that began after it; and each read shows what
-  /// could be there.
+  /// Checks that every read sees each change that was acknowledged before it exactly once, and sees no impossible
+  /// value.
   static func linearizability(_ history: History) -> [Violation] {
     do {
       let undecided = try LinearizabilityChecker.check(history.operations)
@@ -80,10 +80,9 @@ enum Oracle {
     }
   }
 
-  /// A fault ends a daemon with SIGKILL. Only the one that joins and goes may also exit: when it is not taken in, and
-  /// when it has gone.
-  /// - Parameter logs: each machine's log by its name, with a line `ended with STATUS` for each end; above 128 a status
-  ///   is that of a signal.
+  /// Checks that daemons end only by a fault's SIGKILL. The spare may also exit, when it is refused or has left.
+  /// - Parameter logs: each machine's log by its name, with a line `ended with STATUS` for each exit. A status above
+  ///   128 means a signal.
   static func endings(_ logs: [String: String], spare: String) -> [Violation] {
     let killed = 128 + 9
     return logs.sorted { $0.key < $1.key }.flatMap { machine, log in
@@ -100,7 +99,7 @@ enum Oracle {
     }
   }
 
-  /// - Parameters: containers on machines that no fault touched, `NAME PROCESS`.
+  /// Checks that containers on machines without a fault kept running. Each line has the form `NAME PROCESS`.
   static func untouched(before: [String], after: [String]) -> [Violation] {
     if before.isEmpty {
       return [Violation(promise: "containers that no fault touched run on", evidence: "none was running before")]
@@ -115,8 +114,8 @@ enum Oracle {
   }
 
   /// - Parameters:
-  ///   - nodes: whose containers were looked at.
-  ///   - found: what containerd has, `NODE KIND NAME`: a `container`, a `task` and a `snapshot` for each container.
+  ///   - nodes: the nodes whose containers were inspected.
+  ///   - found: containerd's objects as `NODE KIND NAME`: a `container`, a `task` and a `snapshot` for each container.
   static func inventory(_ history: History, nodes: [String], found: [String]) -> [Violation] {
     let wanted = history.placements.filter { nodes.contains($0.node) }.flatMap {
       let (node, container) = ($0.node, $0.container)
@@ -133,14 +132,14 @@ enum Oracle {
       ? [] : [Violation(promise: "containerd has what the store says", evidence: wrong.joined(separator: "\n"))]
   }
 
-  /// - Parameter left: a line for each thing that is there although no service is.
+  /// - Parameter left: a line for each object that still exists although its service is deleted.
   static func leftovers(_ left: [String]) -> [Violation] {
     left.isEmpty
       ? [] : [Violation(promise: "nothing is left of deleted services", evidence: left.joined(separator: "\n"))]
   }
 
-  /// At most a fifth more than before.
-  /// - Parameters: of each daemon, `NAME KIB DESCRIPTORS`.
+  /// Checks that no daemon's memory or descriptors have grown by more than a fifth. Each line has the form `NAME KIB
+  /// DESCRIPTORS`.
   static func processes(before: [String], after: [String]) -> [Violation] {
     let later = Dictionary(after.compactMap(size)) { one, _ in one }
     return before.compactMap(size).compactMap { name, old -> Violation? in

@@ -2,14 +2,14 @@ import ClusterModel
 import Glibc
 import Synchronization
 
-/// Collects the history while clients make it, and knows the services they may ask for.
+/// Records the history of the clients' calls, and tracks the services that they may use.
 final class Recorder: Sendable {
   private struct State {
     var history = History()
     var moment = 0
     var lastMark: UInt64 = 0
     var lastName = 0
-    /// Services that were asked to be created and not yet to be deleted.
+    /// The services whose creation was requested, and whose deletion was not yet.
     var current: [String: History.Register] = [:]
     var retired: [String: History.Register] = [:]
   }
@@ -17,12 +17,12 @@ final class Recorder: Sendable {
   private let prefix: String
   private let state = Mutex(State())
 
-  /// - Parameter prefix: what services are called, without their number.
+  /// - Parameter prefix: the services' name before their number.
   init(prefix: String) { self.prefix = prefix }
 
   var history: History { state.withLock { $0.history } }
   var current: [(name: String, register: History.Register)] { Self.sorted(state.withLock { $0.current }) }
-  /// All that there ever were.
+  /// All services of the round, including deleted ones.
   var all: [(name: String, register: History.Register)] {
     Self.sorted(state.withLock { $0.current.merging($0.retired) { one, _ in one } })
   }
@@ -31,7 +31,7 @@ final class Recorder: Sendable {
     services.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
   }
 
-  /// A name that no service had.
+  /// Registers a new service, and returns its unique name.
   func newService(_ register: History.Register) -> String {
     state.withLock {
       $0.lastName += 1
@@ -52,8 +52,7 @@ final class Recorder: Sendable {
     }
   }
 
-  /// Writes down that a call begins.
-  /// - Returns: its number.
+  /// Records the start of a call, and returns the call's number.
   func begin(client: Int, _ service: String, _ register: History.Register, _ action: History.Action) -> Int {
     let now = Self.milliseconds
     return state.withLock {
@@ -68,8 +67,8 @@ final class Recorder: Sendable {
 
   func asks(_ call: Int, _ manager: String) { state.withLock { $0.history.calls[call].managers.append(manager) } }
 
-  /// The call was answered. `action` is what the answer made of it: a change of something that is not there is a read
-  /// that found nothing.
+  /// Records a call's answer. `action` reclassifies the call: a change of a missing service counts as a read that found
+  /// nothing.
   func end(_ call: Int, as action: History.Action? = nil, seen: [UInt64]? = nil) {
     let now = Self.milliseconds
     state.withLock {
@@ -81,7 +80,7 @@ final class Recorder: Sendable {
     }
   }
 
-  /// What became of the call is not known.
+  /// Records that the call's outcome is unknown.
   func lose(_ call: Int, _ error: String) {
     let now = Self.milliseconds
     state.withLock {

@@ -2,10 +2,10 @@ import FoundationEssentials
 import WarrenAPI
 import WarrenProto
 
-/// Whether everything is as was asked for, as each manager sees it.
+/// Waits until the cluster has one leader, healthy nodes, and all of its desired tasks running.
 struct Settling: Sendable {
   struct Outcome: Sendable {
-    /// Nil: not in time.
+    /// The time that the cluster took to settle; nil if it did not settle in time.
     var milliseconds: Int?
     var missing = ""
     var placements: [History.Placement] = []
@@ -35,7 +35,7 @@ struct Settling: Sendable {
     let description: String
   }
 
-  /// - Throws: what is not yet as it should be.
+  /// - Throws: a description of what has not settled yet.
   private func look() async throws -> [History.Placement] {
     var leaders: Set<String> = []
     for manager in managers {

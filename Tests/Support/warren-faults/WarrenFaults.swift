@@ -1,7 +1,7 @@
 import ArgumentParser
 
-/// The parts of the fault suite that `run.sh` puts together: what happens when, what is asked meanwhile, and whether
-/// all promises were kept.
+/// The parts of the fault suite that `run.sh` combines: the plan of faults, the load during them, and the judge of
+/// whether all promises were kept.
 @main
 struct WarrenFaults: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -9,7 +9,7 @@ struct WarrenFaults: AsyncParsableCommand {
     subcommands: [Plan.self, Load.self, Judge.self])
 }
 
-/// The first line is the worker that is left alone; the others are steps.
+/// Prints the name of the worker that is left alone, and then a line for each step.
 struct Plan: AsyncParsableCommand {
   static let configuration = CommandConfiguration(abstract: "Print which faults happen when.")
 

@@ -11,7 +11,7 @@ import WarrenAPI
 @testable import ManagerAPI
 @testable import ManagerCore
 
-/// The real server on a socket of its own, a store in memory behind it, and a client connected to it.
+/// The real API server on its own socket, with an in-memory store and a connected client.
 struct APIFixture: Sendable {
   let directory: String
   let store: ClusterStore
@@ -21,7 +21,7 @@ struct APIFixture: Sendable {
   let client: WarrenClient
   private let lines: LogLines
 
-  /// What the server logged at the level error.
+  /// The lines that the server logged as errors.
   var logLines: [String] { lines.texts.withLockedValue { $0 } }
 
   var socketPath: String { "\(directory)/warren.sock" }
@@ -74,7 +74,7 @@ struct APIFixture: Sendable {
 }
 
 extension APIFixture {
-  /// Serves another store, on a socket of its own.
+  /// Serves the given store on its own socket while `body` runs.
   static func withServer<Result: Sendable>(
     _ store: ClusterStore, _ log: any ReplicatedLog, workers: ConnectedWorkers = ConnectedWorkers(),
     overview: RaftOverview = .alone,
@@ -97,7 +97,7 @@ extension APIFixture {
       name: name, mode: .replicated(replicas: replicas), task: TaskSpec(container: ContainerSpec(image: "nginx")))
   }
 
-  /// Puts a task of the service as the loops would.
+  /// Stores a task of the service, as the control loops would.
   @discardableResult
   func addTask(
     _ id: TaskID, of service: ClusterService, slot: Int = 1, state: TaskState = .running,
@@ -134,7 +134,7 @@ extension APIFixture {
     try await store.update { try $0.put(new) }
   }
 
-  /// Waits for a condition that other tasks bring about; the test's time limit is the bound.
+  /// Polls a condition that other tasks bring about. Only the test's time limit ends the wait.
   func until(_ condition: () -> Bool) async throws {
     while !condition() {
       try Task.checkCancellation()
@@ -143,7 +143,7 @@ extension APIFixture {
   }
 }
 
-/// What `body` fails with.
+/// The error that `body` throws; nil if it succeeds.
 func failure(_ body: () async throws -> Void) async -> WarrenError? {
   do {
     try await body()
@@ -156,7 +156,7 @@ func failure(_ body: () async throws -> Void) async -> WarrenError? {
   }
 }
 
-/// Keeps what is logged at the level error, one text a line: `message key=value …`.
+/// Records each logged error as one line: `message key=value …`.
 private struct LogLines: LogHandler {
   let texts = NIOLockedValueBox<[String]>([])
   var metadata: Logger.Metadata = [:]

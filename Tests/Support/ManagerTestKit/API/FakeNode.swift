@@ -2,7 +2,7 @@ import ClusterModel
 import NIOConcurrencyHelpers
 import TestKit
 
-/// A worker that runs nothing: logs, images and shells are what the test says, and what it was asked is kept.
+/// A worker that runs nothing. The test sets its logs and images, and it records the calls that it receives.
 final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
   struct State {
     var logs: [TaskID: [LogLine]] = [:]
@@ -13,7 +13,7 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
     var commands: [(task: TaskID, command: ExecCommand)] = []
   }
 
-  /// What it reports after any load.
+  /// The image that the node reports after any load.
   static let image = TestImage(name: "docker.io/library/web:latest", layers: [[1]], command: ["web"])
 
   let state = NIOLockedValueBox(State())
@@ -42,7 +42,7 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
     return stream
   }
 
-  /// An echo: what comes in goes out; ends with the number of bytes when the input is closed.
+  /// Echoes the input. When the input is closed, it exits with the number of bytes as its code.
   func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<
     ExecOutput, any Error
   > {

@@ -19,14 +19,14 @@ import WarrenProto
 @testable import ManagerAPI
 @testable import NodeMembership
 
-/// A manager's API on a TCP port of the loopback, with a cluster's authority in a store in memory behind it.
+/// A manager's API on a loopback TCP port, with an in-memory store that holds a cluster's authority.
 struct NetworkFixture: Sendable {
   typealias Stub = Warren_V1_WarrenAPI.Client<HTTP2ClientTransport.Posix>
 
   static let cluster: ClusterID = "c1"
   static let start = Timestamp(seconds: 1_800_000_000)
 
-  /// A machine under load is slow, not hostile.
+  /// A generous timeout, so that a slow test machine is not taken for a hostile peer.
   static let patience = Duration.seconds(600)
   static let patientLimits: ConnectionGate.Limits = {
     var limits = ConnectionGate.Limits()
@@ -42,7 +42,7 @@ struct NetworkFixture: Sendable {
   let keys: SealingKeyring
   let gate: ConnectionGate
   let admission: NodeAdmission
-  /// What the manager shows.
+  /// The credentials that the manager presents.
   let serverCredentials: CurrentCredentials
   let socketPath: String
   let port: Int
@@ -97,7 +97,7 @@ struct NetworkFixture: Sendable {
     }
   }
 
-  /// Time passes, whatever becomes of the clock.
+  /// Advances the monotonic uptime, and leaves the wall clock alone.
   func pass(_ time: Duration) { uptime.withLockedValue { $0 += time } }
 
   var authority: CertificateAuthority {
@@ -106,7 +106,7 @@ struct NetworkFixture: Sendable {
     }
   }
 
-  /// Somebody with a certificate of the cluster; for a node, one that the store knows.
+  /// Issues credentials for this role, and stores the node or the limited context that they need.
   func member(_ role: NodeIdentity.Role, _ name: NodeID, validity: Duration = CertificateAuthority.nodeValidity)
     async throws -> NodeCredentials
   {
@@ -134,7 +134,7 @@ struct NetworkFixture: Sendable {
     return credentials
   }
 
-  /// What the node gets when it renews what it has, by the authority of now.
+  /// Issues and stores a manager's renewed credentials, signed by the current authority.
   func renewed(_ name: NodeID) async throws -> NodeCredentials {
     let new = try Self.credentials(.manager, name, by: authority, now: clock.now)
     let pin = try authority.pin.text
@@ -162,7 +162,7 @@ struct NetworkFixture: Sendable {
     try await admission.token(for: role, life: life, rotate: rotate).secret.text
   }
 
-  /// - Parameter lead: of the joining machine's clock.
+  /// - Parameter lead: how far the joining machine's clock is ahead.
   func join(
     _ node: NodeID, _ role: ClusterNode.Role = .worker, token: String, at addresses: [String]? = nil,
     apiVersions: ClosedRange<UInt32> = APIVersion.spoken, lead: Duration = .zero
@@ -186,7 +186,7 @@ struct NetworkFixture: Sendable {
       now: { [clock] in clock.now + lead })
   }
 
-  /// A connection with these credentials; nil: none.
+  /// Runs `body` on a connection with these credentials; nil connects without a certificate.
   func connected<Result: Sendable>(
     _ credentials: NodeCredentials?, _ body: @Sendable (Stub) async throws -> Result
   ) async throws -> Result {
@@ -242,7 +242,7 @@ final class TestTime: Sendable {
   }
 }
 
-/// The code and message of the status that a call ends with; nil when it ends well.
+/// The code and message of the error status that a call ends with; nil if it succeeds.
 func status(_ body: () async throws -> Void) async -> (code: RPCError.Code, message: String)? {
   do {
     try await body()

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 
 extension Timestamp {
-  /// `2027-01-01T03:00`.
+  /// Parses a UTC time such as `2027-01-01T03:00`.
   init(utc text: String) throws {
     self.init(seconds: Int64(try Date("\(text):00Z", strategy: .iso8601).timeIntervalSince1970))
   }

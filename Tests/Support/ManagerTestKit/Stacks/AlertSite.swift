@@ -10,7 +10,7 @@ struct AlertSite {
   var cluster = SimulatedCluster(seed: 1)
   var raft = RaftOverview.alone
   var unheard: Set<NodeID> = []
-  /// What the receiver answers.
+  /// The error with which the receiver refuses deliveries; nil accepts them.
   var refusal: DeliveryError?
   var outbox = AlertOutbox(AlertReceiver(id: "a", name: "phone"))
   private(set) var attempts: [Timestamp] = []
@@ -22,13 +22,13 @@ struct AlertSite {
     try cluster.addNode("n1")
   }
 
-  /// Simulated nodes have no WireGuard key, so all are outside the network.
+  /// The current conditions, except `outside-network`, which every simulated node has for want of a WireGuard key.
   var conditions: [Condition] {
     let inputs = ConditionInputs(view: cluster.view, now: cluster.now, raft: raft)
     return Conditions.find(inputs).filter { $0.kind != "outside-network" }
   }
   var kinds: [String] { conditions.map(\.kind) }
-  /// `+kind` when it began, `-kind` when it ended.
+  /// The received notices: `+kind` for a condition that began, and `-kind` for one that ended.
   var messages: [String] { received.map { ($0.endedAt == nil ? "+" : "-") + $0.condition.kind } }
 
   mutating func deploy(_ name: String = "web", _ edit: (inout ServiceSpec) -> Void = { _ in }) throws {
@@ -53,7 +53,7 @@ struct AlertSite {
     try cluster.work()
   }
 
-  /// For each task of the service's revision that a live worker should run.
+  /// Reports an edited status for each task of the service's current revision that a live worker should run.
   mutating func report(_ name: String = "web", slot: Int? = nil, _ edit: (inout TaskStatus) -> Void) throws {
     let revision = cluster.view.service(named: name)?.revision
     for task in cluster.view.tasksAndRuns(ofService: ServiceID(name)) where task.desiredState == .running {
@@ -73,7 +73,7 @@ struct AlertSite {
     }
   }
 
-  /// It leaves the container running.
+  /// Crashes and restarts the container this many times, and leaves it running.
   mutating func crash(
     times: Int, after seconds: Int = 2, code: Int32 = 1, cause: ClusterModel.ExitStatus.Cause = .exited
   ) throws {
@@ -102,7 +102,7 @@ struct AlertSite {
     try cluster.update { try AlertRules.silence(target, for: .seconds(seconds), now: now, in: &$0) }
   }
 
-  /// Only what is stored survives.
+  /// Simulates a change of leader, which only the stored state survives.
   mutating func changeLeader() {
     history = ConditionHistory()
     outbox = AlertOutbox(outbox.receiver)

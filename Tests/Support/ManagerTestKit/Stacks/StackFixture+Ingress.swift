@@ -32,7 +32,7 @@ extension StackFixture {
     return findings
   }
 
-  /// Unlike `deploy`, it keeps the services' labels.
+  /// Deploys the services. Unlike `deploy`, this keeps their labels.
   @discardableResult
   mutating func publish(_ specs: ServiceSpec..., stack: String = "shop") throws -> [Finding] {
     var request = self.request(File(name: stack, services: specs), prunes: true)

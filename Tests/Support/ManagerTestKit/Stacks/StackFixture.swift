@@ -110,7 +110,7 @@ struct StackFixture {
     return request
   }
 
-  /// Commits the deploy, and lets nothing else happen yet.
+  /// Commits the deploy without running the control loops.
   @discardableResult
   mutating func commit(_ request: Warren_V1_ApplyServicesRequest) throws -> Deploy.Outcome {
     let context = Deploy.Context(sealer: sealer, now: cluster.now)
@@ -232,6 +232,6 @@ struct StackFixture {
 }
 
 extension [Finding] {
-  /// `deleted network back`, sorted.
+  /// Each finding as its kind and object, such as `deleted network back`, sorted.
   var summary: [String] { map { "\($0.kind) \($0.object)" }.sorted() }
 }

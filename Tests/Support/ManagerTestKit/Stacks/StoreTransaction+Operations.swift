@@ -5,7 +5,7 @@ import ClusterStore
 @testable import Protection
 @testable import Stacks
 
-/// For fixtures that have neither the API nor an `OperationRunner`.
+/// Shortcuts for fixtures that have neither the API nor an `OperationRunner`.
 extension StoreTransaction {
   mutating func startDeletion(ofStack name: String, withVolumes: Bool, skipsTrash: Bool = false) throws -> OperationID {
     let disposal: ClusterVolume.Disposal = skipsTrash ? .delete : .trash

@@ -18,16 +18,16 @@ final class FakeDisks: Sendable {
     var directories: [NodeID: [String: Directory]] = [:]
     var trash: [NodeID: [String: (copy: VolumeCopy, content: String)]] = [:]
     var disconnected: Set<NodeID> = []
-    /// Calls of this name wait until it is changed.
+    /// The name of a call to hold back. Such calls wait until this value changes.
     var held: String?
     var waitingCalls = 0
     var importError: WarrenError?
     var corruptsImports = false
-    /// The content of a snapshot is its id.
+    /// The snapshots in the backup. Each one's content is its id.
     var snapshots: [BackupSnapshot] = []
-    /// Like `n1 install`.
+    /// The steps of path switches so far, such as `n1 install`.
     var pathSteps: [String] = []
-    /// By group.
+    /// The replicas, by standby group.
     var replicas: [String: FakeReplicas.Stored] = [:]
     var syncError: WarrenError?
     var store: ClusterStore?

@@ -7,7 +7,7 @@ import NIOConcurrencyHelpers
 struct FakeReplicas: ReplicaOperations {
   struct Stored {
     var replica: Replica
-    /// By data id on the primary.
+    /// The copied contents, by their data id on the primary.
     var contents: [String: String]
     var promotion: ReplicaPromotion?
   }

@@ -30,7 +30,7 @@ final class StandbySite {
 
   var group: StandbyGroup? { view.standbyGroup(of: "rows") }
 
-  /// Mounts each volume at `/NAME`. The service is in a stack of its name.
+  /// Deploys a service in a stack of the same name, with each volume mounted at `/NAME`.
   /// - Returns: the warnings.
   @discardableResult
   func deploy(
@@ -89,7 +89,7 @@ final class StandbySite {
     try align()
   }
 
-  /// - Parameter report: nil on a follower.
+  /// - Parameter report: the replica's report, which only a leader has; nil simulates a follower.
   func conditions(_ report: ReplicaReport? = nil) -> [Condition] {
     var inputs = ConditionInputs(view: view, now: now)
     inputs.raft.isLeader = report != nil

@@ -22,7 +22,7 @@ extension VolumeFixture {
     }
   }
 
-  /// Node n2 gets a standby of `data` that holds `rows` and is a minute old. The volume then holds `newer rows`.
+  /// Gives n2 a standby of `data` that holds `rows` and is a minute old. The volume itself then holds `newer rows`.
   func addStandby(_ mode: StandbyPolicy.Failover = .manual) async throws {
     try await connectNodes()
     var group = StandbyGroup(id: "g", primary: "n1")
@@ -46,7 +46,7 @@ extension VolumeFixture {
     return try await client.startFailover(ofVolume: "data", confirmed: confirmed, .defaults).operation.id
   }
 
-  /// Empty when the request, or without one the dry run, is accepted.
+  /// The error of this failover request, or of a dry run if it is nil; empty if the request is accepted.
   func refusal(of request: FailoverRequest? = nil) async -> String {
     do {
       _ = try await client.startFailover(ofVolume: "data", confirmed: request?.wire, .defaults)
@@ -65,7 +65,7 @@ extension VolumeFixture {
     }
   }
 
-  /// Carries out the operation, and runs `body` while its call of this name waits.
+  /// Performs the operation, and runs `body` while the operation's node call of this name is held back.
   func finish(_ id: String, holding call: String, _ body: () async throws -> Void) async throws -> ClusterOperation {
     disks.change { $0.held = call }
     return try await leading {
@@ -76,7 +76,7 @@ extension VolumeFixture {
     }
   }
 
-  /// The leader is lost during the call of this name, and the next one finishes the operation.
+  /// Loses the leader during the node call of this name, and lets the next leader finish the operation.
   func finish(_ id: String, changingLeaderAt call: String) async throws -> ClusterOperation {
     disks.change { $0.held = call }
     try await leading { try await disks.awaitHeldCall() }

@@ -57,7 +57,7 @@ struct VolumeFixture: Sendable {
     try await run { fixture in try await fixture.leading { try await body(fixture) } }
   }
 
-  /// One leadership: operations are carried out while `body` runs, and are cut off when it returns.
+  /// Acts as the leader while `body` runs. Operations are performed meanwhile, and are interrupted when it returns.
   @discardableResult
   func leading<Result>(_ body: () async throws -> Result) async throws -> Result {
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -92,7 +92,7 @@ struct VolumeFixture: Sendable {
     try await store.update { try $0.put(volume) }
   }
 
-  /// A service `db` with these volumes, and its running task `t1` on n1.
+  /// Adds a service `db` with these volumes, and its running task `t1` on n1.
   func addUser(of names: [String] = ["data"], constraints: [String] = []) async throws {
     var spec = APIFixture.spec("db")
     spec.task.container.mounts = names.map { Mount(kind: .volume, source: $0, target: "/\($0)") }
@@ -107,7 +107,7 @@ struct VolumeFixture: Sendable {
     }
   }
 
-  /// Reports the task as stopped, once it is told to stop.
+  /// Waits until task `t1` is told to stop, and reports it as stopped.
   func stopUser() async throws {
     try await eventually("the stop of t1") { view.task("t1")?.desiredState == .shutdown }
     try await store.update { transaction in
@@ -126,7 +126,7 @@ struct VolumeFixture: Sendable {
     }
   }
 
-  /// `n1: rows`: where the store says that the volume is, and what that directory holds.
+  /// The volume's node according to the store, and the content of its directory there, such as `n1: rows`.
   func place(of name: String = "data") throws -> String {
     let volume = try view.findVolume(name)
     let node = try #require(volume.nodeID)

@@ -3,7 +3,7 @@ package import Raft
 package import RaftTransport
 
 extension TestAuthority {
-  /// What a member needs to talk to those of the same authority. Certificates name members by `member-ID.raft.test`.
+  /// A Raft member's TLS certificates from this authority. Each names its member as `member-ID.raft.test`.
   package func certificates(for member: MemberID) throws -> TransportCertificates {
     let (certificate, key) = try issue(dnsName: "member-\(member).raft.test")
     return TransportCertificates(chain: [certificate], key: key, roots: [try root], member: Self.member(of:))

@@ -3,11 +3,12 @@ import FoundationEssentials
 import Glibc
 package import Logging
 
-/// A containerd of a test's own: own files, socket and containerd namespace; everything it made is gone afterwards.
+/// A private containerd for one test, with its own files, socket and namespace, all of which are removed afterwards.
 ///
-/// Needs root and Debian's packages containerd, runc and busybox-static, or what `TestedPrograms` names.
+/// It needs root and Debian's packages containerd, runc and busybox-static, or the programs that `TestedPrograms`
+/// names.
 package struct TemporaryContainerd: Sendable {
-  /// Where it is to be found, for another process.
+  /// The paths and the namespace with which another process can use this containerd.
   package struct Place: Sendable, Codable {
     package var directory: String
     package var socketPath: String
@@ -37,14 +38,14 @@ package struct TemporaryContainerd: Sendable {
   }
 
   /// - Parameters:
-  ///   - withoutPlugins: such as `io.containerd.snapshotter.v1.overlayfs`.
-  ///   - body: ends before the containerd is stopped.
+  ///   - withoutPlugins: plugins to disable, such as `io.containerd.snapshotter.v1.overlayfs`.
+  ///   - body: runs while the containerd is up.
   package static func with<Result: Sendable>(
     registry: RegistryConfiguration = RegistryConfiguration(hostDirectories: []), withoutPlugins: [String] = [],
     _ body: @Sendable (TemporaryContainerd) async throws -> Result
   ) async throws -> Result {
     let tag = String(UInt32.random(in: .min ... .max), radix: 36)
-    // Short, because a socket's path may have no more than 107 bytes.
+    // The path is short, because a socket's path may have at most 107 bytes.
     let directory = "/tmp/warren-ctd-\(tag)"
     var configuration = ContainerdDaemon.Configuration(directory: directory, searchPath: TestedPrograms.searchPath)
     configuration.systemSocket = directory + "/none.sock"
@@ -91,7 +92,7 @@ package struct TemporaryContainerd: Sendable {
     return try result.get()
   }
 
-  /// The busybox image, loaded.
+  /// Loads the busybox image, and returns it.
   package func busybox(command: [String] = ["/bin/sleep", "3600"], extra: [String: String] = [:]) async throws
     -> PreparedImage
   {
@@ -100,7 +101,7 @@ package struct TemporaryContainerd: Sendable {
     return try await images.ensure("busybox:test")
   }
 
-  /// containerd's own process.
+  /// The pid of containerd.
   package var daemonProcess: Int32 {
     get throws { Int32(try String(contentsOfFile: directory + "/containerd.pid", encoding: .utf8)) ?? 0 }
   }
@@ -119,7 +120,7 @@ package struct TemporaryContainerd: Sendable {
 }
 
 extension TemporaryContainerd.Place {
-  /// What is left when containerd has ended. Containers should be gone; those that are not are killed with their shims.
+  /// Removes what is left after containerd has ended, and kills the shims of any containers that remain.
   fileprivate func removeFiles() {
     for process in (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? [] {
       guard let pid = Int32(process), let command = FileManager.default.contents(atPath: "/proc/\(pid)/cmdline") else {

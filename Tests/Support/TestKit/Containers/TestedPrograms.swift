@@ -2,7 +2,7 @@ import FoundationEssentials
 
 /// Which containerd and OCI runtime the tests use: the machine's, unless environment variables name others.
 package enum TestedPrograms {
-  /// `WARREN_TEST_CONTAINERD` is the path of a containerd whose shim lies beside it.
+  /// The directories to search. `WARREN_TEST_CONTAINERD` may name a containerd that has its shim next to it.
   package static var searchPath: [String] {
     let usual = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"]
     guard let containerd = environment["WARREN_TEST_CONTAINERD"] else { return usual }

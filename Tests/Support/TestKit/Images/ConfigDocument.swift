@@ -1,6 +1,6 @@
 import OCI
 
-/// An `ImageConfig` as an image has it. Warren itself only reads these.
+/// Encodes an `ImageConfig` as an image's JSON document. Warren itself only decodes these.
 struct ConfigDocument: Encodable {
   let config: ImageConfig
 

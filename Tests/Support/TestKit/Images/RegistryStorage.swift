@@ -19,7 +19,7 @@ package struct RegistryStorage: Sendable {
     try self.tag(image.descriptor.digest, repository: repository, tag: tag)
   }
 
-  /// An index over images that are in the repository already.
+  /// Stores an index of images that are already in the repository.
   package func put(index: [TestImage], repository: String, tag: String) throws -> Digest {
     let bytes = TestImage.json(Index(manifests: index.map(\.descriptor)))
     let digest = Digest(of: bytes)

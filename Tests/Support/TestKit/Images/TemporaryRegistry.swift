@@ -6,11 +6,11 @@ import SystemPackage
 /// Debian's `docker-registry` on a free loopback port, for the duration of a test. Needs the packages docker-registry
 /// and, for passwords, apache2-utils.
 package struct TemporaryRegistry: Sendable {
-  /// `127.0.0.1:port`
+  /// The registry's address, as `127.0.0.1:PORT`.
   package let address: String
   package let storage: RegistryStorage
 
-  /// - Parameter login: ask for this user and password.
+  /// - Parameter login: the user and password that the registry requires, if any.
   package static func with<R: Sendable>(
     login: (user: String, password: String)? = nil, _ body: @Sendable (TemporaryRegistry) async throws -> R
   ) async throws -> R {

@@ -4,9 +4,9 @@ package import OCI
 
 /// A small container image made in memory, to be loaded from an archive or served by a registry.
 package struct TestImage: Sendable {
-  /// The name it is given in archives.
+  /// The image's name in archives.
   package var name: String
-  /// One uncompressed tar a layer, lowest first.
+  /// An uncompressed tar archive for each layer, lowest first.
   package var layers: [[UInt8]]
   package var config: ImageConfig
 
@@ -21,9 +21,9 @@ package struct TestImage: Sendable {
     config.diffIDs = layers.map { Digest(of: $0) }
   }
 
-  /// Debian's static busybox (package busybox-static) with `sh`, `sleep` and the other usual names, a passwd and a
-  /// group file.
-  /// - Parameter extra: files of a second layer, which makes the image's digest a test's own.
+  /// An image of Debian's static busybox (package busybox-static), with `sh`, `sleep` and other common applets, and
+  /// with passwd and group files.
+  /// - Parameter extra: files for a second layer, which gives the image a digest that is unique to the test.
   package static func busybox(name: String, command: [String] = ["/bin/sleep", "3600"], extra: [String: String] = [:])
     throws -> TestImage
   {
@@ -69,7 +69,7 @@ package struct TestImage: Sendable {
       mediaType: MediaType.ociManifest, digest: Digest(of: bytes), size: Int64(bytes.count), platform: config.platform)
   }
 
-  /// Everything of the image by digest.
+  /// The image's layers, configuration and manifest, with their digests.
   package var blobs: [(digest: Digest, bytes: [UInt8])] {
     (layers + [configBytes, manifestBytes]).map { (Digest(of: $0), $0) }
   }
@@ -85,7 +85,7 @@ package struct TestImage: Sendable {
     return tar.finish()
   }
 
-  /// What `docker save` wrote before it wrote OCI layouts: a directory a layer, repeated layers as links.
+  /// The image in the legacy format of `docker save`: a directory for each layer, and links for repeated layers.
   package func dockerArchive() -> [UInt8] {
     var tar = TarWriter()
     let config = configBytes

@@ -1,7 +1,6 @@
 import Foundation
 
-/// Makes `fdatasync` and `fsync` of a child process fail with EIO from some moment on. Needs the clang that comes with
-/// Swift.
+/// Makes a child process's `fdatasync` and `fsync` fail with EIO on demand. It needs the clang that comes with Swift.
 package final class FailingSyncs: Sendable {
   private let directory = NSTemporaryDirectory() + "warren-syncs-" + UUID().uuidString
   private var trigger: String { directory + "/fail" }
@@ -22,10 +21,10 @@ package final class FailingSyncs: Sendable {
 
   deinit { try? FileManager.default.removeItem(atPath: directory) }
 
-  /// Of the process whose syncs are to fail.
+  /// The environment to give the process whose syncs should fail.
   package var environment: [String: String] { ["LD_PRELOAD": library, "SYNCS_FAIL_ONCE_EXISTS": trigger] }
 
-  /// From now on.
+  /// Makes all further syncs fail.
   package func fail() { _ = FileManager.default.createFile(atPath: trigger, contents: nil) }
 
   private static let source = """

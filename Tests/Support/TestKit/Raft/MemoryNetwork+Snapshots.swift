@@ -3,8 +3,7 @@ import Raft
 import RaftTransport
 
 extension MemoryNetwork {
-  /// Carries the snapshot that a `.snapshot` message stands for, chunk by chunk. Ends when the way there is cut or
-  /// somebody is gone.
+  /// Transfers the snapshot of a `.snapshot` message in chunks. The transfer fails if the link is cut or a member dies.
   func transfer(_ message: Message, from member: MemberID) async {
     let sender = state.withLockedValue { $0.members[member]?.user }
     let isFirst = state.withLockedValue { $0.members[member]?.transfers.insert(message.to).inserted ?? false }
@@ -29,7 +28,7 @@ extension MemoryNetwork {
     try await receiver(of: message, from: member).receiveSnapshot(last, offer)
   }
 
-  /// Looked up anew for each step: it may be cut off or gone by now.
+  /// Looks the receiver up again for each step, because it may have been cut off or killed meanwhile.
   private func receiver(of message: Message, from member: MemberID) throws -> any RaftTransportUser {
     try state.withLockedValue { state in
       guard !state.wire.isCut(member, message.to), state.members[member]?.peers.contains(message.to) == true,

@@ -4,15 +4,15 @@ import NIOConcurrencyHelpers
 package import Raft
 package import RaftTransport
 
-/// Carries messages between members of one process. What is lost, repeated and delayed is decided by a seed, for each
-/// direction of each pair by itself: it does not depend on which member sends first. Time stands still until `advance`;
-/// what is not delayed needs none.
+/// Carries Raft messages between members in one process. A seed decides which messages are lost, duplicated or delayed,
+/// separately for each direction of each pair, so the result does not depend on which member sends first. Delayed
+/// messages arrive only when `advance` moves the time.
 ///
-/// Users are called from one serial queue.
+/// The transports' users are called from one serial queue.
 package final class MemoryNetwork: Sendable {
-  /// What happens to messages on their way. Delays of different lengths change their order.
+  /// The faults that messages suffer in transit. Different delays reorder messages.
   package struct Faults: Sendable {
-    /// Probabilities, 0 to 1.
+    /// `drop` and `duplicate` are probabilities from 0 to 1.
     package var drop: Double
     package var duplicate: Double
     package var delay: ClosedRange<Duration>
@@ -27,7 +27,7 @@ package final class MemoryNetwork: Sendable {
   struct Member {
     weak var user: (any RaftTransportUser)?
     var peers: Set<MemberID> = []
-    /// Those that are sent a snapshot.
+    /// The members to which this one is sending a snapshot.
     var transfers: Set<MemberID> = []
   }
 
@@ -44,7 +44,7 @@ package final class MemoryNetwork: Sendable {
     state = NIOLockedValueBox(State(wire: MessageSchedule(seed: seed, faults: faults)))
   }
 
-  /// The transport of a member that starts now; an earlier one of the same member ends.
+  /// Creates the transport of a member that starts now, which replaces any earlier transport of that member.
   package func transport(of member: MemberID) -> MemoryTransport {
     state.withLockedValue { $0.members[member] = Member() }
     return MemoryTransport(member: member, network: self)
@@ -52,8 +52,7 @@ package final class MemoryNetwork: Sendable {
 
   package func setFaults(_ faults: Faults) { state.withLockedValue { $0.wire.faults = faults } }
 
-  /// Nothing gets from one member to the other any more, also not what is under way. Nobody is told, as with a cable
-  /// that is pulled.
+  /// Silently drops all messages from one member to the other, including those in transit, like a pulled cable.
   package func cut(_ from: MemberID, to: MemberID) { state.withLockedValue { $0.wire.cut(from, to: to) } }
 
   /// Cuts both directions between the two sides.
@@ -66,10 +65,10 @@ package final class MemoryNetwork: Sendable {
     }
   }
 
-  /// Ends all cuts.
+  /// Restores all cut links.
   package func heal() { state.withLockedValue { $0.wire.heal() } }
 
-  /// The member's process dies: its sockets close, and everyone who was connected with it is told.
+  /// Simulates the death of a member's process: its sockets close, and the members connected to it are told.
   package func kill(_ member: MemberID) {
     let mourners = state.withLockedValue { state -> [any RaftTransportUser] in
       guard state.members.removeValue(forKey: member) != nil else { return [] }
@@ -80,10 +79,10 @@ package final class MemoryNetwork: Sendable {
     queue.async { for mourner in mourners { mourner.lost(member) } }
   }
 
-  /// How much time has gone by.
+  /// The virtual time that has passed.
   package var now: Duration { state.withLockedValue { $0.now } }
 
-  /// Lets time go by, and delivers what was due.
+  /// Advances the virtual time, and delivers the messages that are due.
   package func advance(by duration: Duration) {
     state.withLockedValue { $0.now += duration }
     deliver()

@@ -1,6 +1,6 @@
 import Raft
 
-/// What is under way in a `MemoryNetwork`, and when it arrives, if it does.
+/// The messages in transit in a `MemoryNetwork`, with their arrival times.
 struct MessageSchedule: Sendable {
   private struct Link: Hashable {
     var from: MemberID
@@ -18,7 +18,7 @@ struct MessageSchedule: Sendable {
   private let seed: UInt64
   private var dice: [Link: SeededGenerator] = [:]
   private var cuts: Set<Link> = []
-  /// By the moment they are due, then as they were sent.
+  /// The messages in transit, sorted by due time and then by the order in which they were sent.
   private var items: [Item] = []
   private var count = 0
 
@@ -36,7 +36,7 @@ struct MessageSchedule: Sendable {
 
   func isCut(_ from: MemberID, _ to: MemberID) -> Bool { cuts.contains(Link(from: from, to: to)) }
 
-  /// Drops what comes from a member or goes to it.
+  /// Drops all messages from or to a member.
   mutating func forget(_ member: MemberID) { items.removeAll { $0.from == member || $0.message.to == member } }
 
   mutating func add(_ message: Message, from: MemberID, at now: Duration) {
@@ -54,7 +54,7 @@ struct MessageSchedule: Sendable {
     }
   }
 
-  /// Takes out what comes next of what is due: everything that one member sent another until something else is due.
+  /// Removes and returns the next batch of due messages: a consecutive run from one member to another.
   mutating func next(at now: Duration) -> (from: MemberID, messages: [Message])? {
     guard let first = items.first, first.due <= now else { return nil }
     let messages = items.prefix { $0.due <= now && $0.from == first.from && $0.message.to == first.message.to }.map(

@@ -3,9 +3,9 @@ package struct NeverCame: Error, CustomStringConvertible {
   package var description: String
 }
 
-/// Waits until `condition` holds, as long as it takes a busy machine.
+/// Waits until `condition` holds. The default limit is generous enough for a busy machine.
 ///
-/// - Throws: `NeverCame` after `limit`, and what the condition throws.
+/// - Throws: `NeverCame` after `limit`, or the error of `condition`.
 package func eventually(
   _ what: String, within limit: Duration = .seconds(300), _ condition: () async throws -> Bool
 ) async throws {
@@ -13,7 +13,7 @@ package func eventually(
   while true {
     if try await condition() { return }
     if ContinuousClock.now > deadline { throw NeverCame(description: "not within \(limit): \(what)") }
-    // Other processes bring the condition about: nothing here could be waited for instead of looking again.
+    // Poll, because other processes bring the condition about and there is no event to wait for.
     try await Task.sleep(for: .milliseconds(2))
   }
 }

@@ -1,7 +1,7 @@
 package import ClusterModel
 import NIOConcurrencyHelpers
 
-/// A clock that stands still until it is told to go on.
+/// A clock that moves only when a test advances it.
 package final class ManualClock: Clock {
   package struct Instant: InstantProtocol {
     package var offset: Duration
@@ -30,15 +30,15 @@ package final class ManualClock: Clock {
   package var minimumResolution: Duration { .nanoseconds(1) }
   /// How many tasks sleep on this clock.
   package var sleepers: Int { state.withLockedValue { $0.sleepers.count } }
-  /// How many of them wake after exactly that time.
+  /// How many sleeping tasks will wake after exactly this duration.
   package func sleepers(for time: Duration) -> Int {
     state.withLockedValue { state in state.sleepers.values.count { $0.until.offset - state.now.offset == time } }
   }
-  /// How long until the first of them wakes.
+  /// The time until the first sleeping task wakes.
   package var nextWakeup: Duration? {
     state.withLockedValue { state in state.sleepers.values.map { $0.until.offset - state.now.offset }.min() }
   }
-  /// The same time as a moment of the world.
+  /// The clock's current time as a wall-clock timestamp.
   package var timestamp: Timestamp { Timestamp(seconds: 1_000_000) + now.offset }
 
   package func sleep(until deadline: Instant, tolerance: Duration?) async throws {

@@ -1,6 +1,6 @@
 import NIOConcurrencyHelpers
 
-/// Tells every listener of the moment that something happened.
+/// Notifies all current listeners that something has happened.
 final class Broadcast: Sendable {
   private let listeners = NIOLockedValueBox<[AsyncStream<Void>.Continuation]>([])
 

@@ -4,8 +4,8 @@ package import Worker
 
 extension ContainerImage {
   /// - Parameters:
-  ///   - volumes: its `VOLUME`s.
-  ///   - directory: what it has at every path.
+  ///   - volumes: the image's `VOLUME` paths.
+  ///   - directory: the directory that stands in for the image's content at every path.
   package static func fake(volumes: [String] = [], directory: String? = nil) -> ContainerImage {
     var config = ImageConfig(platform: Platform(os: "linux", architecture: "amd64"))
     config.volumes = volumes

@@ -2,14 +2,13 @@ package import ClusterModel
 import Foundation
 import Worker
 
-/// A container engine with a network, in memory. It outlives the worker that uses it, as containerd does, and goes
-/// wrong where it is told to.
+/// An in-memory container engine with a network, into which tests inject faults. Like containerd, it outlives workers.
 ///
-/// A worker reaches it through the `FakeRuntime` of its life; that of an earlier life has no effect any more, like a
+/// Each start of a worker (a "life") gets its own `FakeRuntime`. The runtime of an earlier life has no effect, like a
 /// process that was killed.
 package actor FakeEngine {
-  /// Where a call can be made to fail or to get stuck: before its first effect, between two, or after the last and
-  /// before its answer.
+  /// The points at which a call can be made to fail or hang: before its first effect, between two effects, or after the
+  /// last effect and before its answer.
   package enum Step: String, CaseIterable, Sendable {
     case version, fetching, connecting, creating, created, starting, started, stopping, stopped, removing,
       disconnecting, removed, forgetting,
@@ -18,7 +17,7 @@ package actor FakeEngine {
 
   package enum Fault: Sendable {
     case error(WarrenError)
-    /// Until the caller is cancelled or dead.
+    /// The call hangs until it is cancelled.
     case stuck
   }
 
@@ -38,34 +37,34 @@ package actor FakeEngine {
   private var logs: Set<TaskID> = []
   private var waiters: [String: [AsyncStream<ExitStatus?>.Continuation]] = [:]
 
-  /// The registry's words for images that it does not have.
+  /// The registry's error message for each image that it does not have.
   private var missing: [String: String] = [:]
-  /// Containers whose process does not heed the stop signal.
+  /// The tasks whose process ignores the stop signal.
   private var stubborn: Set<TaskID> = []
-  /// What is wrong with a task, by what a failing probe says.
+  /// The output of the failing probe of each unhealthy task.
   private var ills: [TaskID: String] = [:]
-  /// What images ask for.
+  /// The health check that each image declares.
   package private(set) var imageChecks: [String: HealthCheck] = [:]
   /// The end of every task's log.
   package let lastLines = ["this is the end"]
-  /// Containers that the published ports lead to.
+  /// The containers that receive the traffic of published ports.
   package private(set) var published: Set<String> = []
-  /// By container: each mounted file's content by its target, each variable by its name, and `login`.
+  /// The inputs of each container: mounted files by target, variables by name, and the registry password as `login`.
   package private(set) var inputs: [String: [String: String]] = [:]
   private let clock: any Clock<Duration>
   private let now: @Sendable () -> Timestamp
 
-  /// Told each time the engine comes back.
+  /// Notifies its listeners each time the engine comes back.
   nonisolated let reconnections = Broadcast()
 
   /// Steps at which a caller got stuck.
   package private(set) var reached: Set<Step> = []
-  /// What must never happen, and did.
+  /// The invariants that were violated.
   package private(set) var violations: [String] = []
   /// How often a process was started, by task.
   package private(set) var starts: [TaskID: Int] = [:]
 
-  /// How often everything was looked through for leftovers.
+  /// How many sweeps for leftovers have finished.
   package private(set) var sweeps = 0
 
   package init(clock: any Clock<Duration>, now: @escaping @Sendable () -> Timestamp) {
@@ -73,7 +72,7 @@ package actor FakeEngine {
     self.now = now
   }
 
-  /// The runtime of a worker that starts now. Those of earlier ones are dead.
+  /// Kills the current worker, and returns the runtime for one that starts now.
   package func newLife() -> FakeRuntime {
     kill()
     return FakeRuntime(engine: self, life: life)
@@ -92,7 +91,7 @@ package actor FakeEngine {
   package func setCheck(_ check: HealthCheck, of image: String) { imageChecks[image] = check }
   package func setStubborn(_ task: TaskID) { stubborn.insert(task) }
 
-  /// containerd is killed: calls fail, containers live on.
+  /// Simulates the death of containerd: calls fail, and containers keep running.
   package func goAway() { isAway = true }
   package func comeBack() {
     isAway = false
@@ -120,14 +119,14 @@ package actor FakeEngine {
     containers.compactMapValues { if case .running(let pid, _)? = $0.process { pid } else { nil } }
   }
 
-  /// Everything that exists because of a task: what a clean node has none of.
+  /// All containers, networks and logs that exist for tasks. A clean node has none.
   package var inventory: Set<String> {
     Set(
       containers.map { "container \($0.key)" } + containers.filter { $0.value.network }.map { "network \($0.key)" }
         + logs.map { "logs \($0)" })
   }
 
-  /// Something of an earlier life that the journal does not know.
+  /// Adds a container from an earlier worker, which the journal does not know.
   package func leaveBehind(_ id: String, running: Bool) {
     containers[id] = Container(
       network: true, process: running ? .running(pid: nextPid(), address: "10.0.0.9") : .created)
@@ -154,13 +153,13 @@ package actor FakeEngine {
     } else if caller == life {
       return
     }
-    // Until it is cancelled.
+    // Hang until the call is cancelled.
     try await Task.sleep(for: .seconds(86400))
     throw CancellationError()
   }
 }
 
-/// What a `FakeRuntime` asks of it, with the number of its life.
+/// The calls of a `FakeRuntime`. `caller` is the number of the worker's life.
 extension FakeEngine {
   func version(_ caller: Int) async throws -> String {
     try await pass(.version, caller)
@@ -229,7 +228,7 @@ extension FakeEngine {
   }
 
   private func never() async throws -> ExitStatus {
-    // Until it is cancelled.
+    // Hang until the call is cancelled.
     try await Task.sleep(for: .seconds(86400))
     throw CancellationError()
   }

@@ -1,8 +1,8 @@
 package import ClusterModel
 import Worker
 
-/// A manager in memory, as a worker's session sees it: assigns tasks, takes reports as the real one does, and goes away
-/// when told to.
+/// An in-memory manager for a worker's session. It assigns tasks, takes reports as the real one does, and disconnects
+/// on demand.
 package actor FakeManager: ManagerSession {
   private var assigned: [TaskID: ClusterTask] = [:]
   private var secrets: [NodeSecret] = []
@@ -11,13 +11,13 @@ package actor FakeManager: ManagerSession {
   private var refusal: WarrenError?
   private var lostReports = 0
 
-  /// The worker's node, as it was told last.
+  /// The worker's node, as it last reported it.
   package private(set) var node: ClusterNode?
   /// How many sessions were opened.
   package private(set) var sessions = 0
-  /// Attempts at opening one, also those refused.
+  /// How many times a session was requested, including refused attempts.
   package private(set) var attempts = 0
-  /// What must never happen, and did.
+  /// The invariants that were violated.
   package private(set) var violations: [String] = []
 
   private var standbys: [StandbyPlan] = []
@@ -86,7 +86,7 @@ package actor FakeManager: ManagerSession {
     if task.desiredState == .remove, task.status.state.isTerminal { drop(task.id) }
   }
 
-  /// All that the worker should have.
+  /// All tasks that are assigned to the worker.
   package var tasks: [ClusterTask] { assigned.values.sorted { $0.id < $1.id } }
   package func status(_ task: TaskID) -> TaskStatus? { assigned[task]?.status }
 
@@ -111,7 +111,7 @@ package actor FakeManager: ManagerSession {
     assign(task)
   }
 
-  /// Forgets the task, whatever its worker makes of it.
+  /// Removes the task from the assignment, without waiting for the worker to stop it.
   package func drop(_ id: TaskID) {
     assigned[id] = nil
     stream?.yield(.change(updated: [], removed: [id]))
@@ -123,7 +123,7 @@ package actor FakeManager: ManagerSession {
     stream = nil
   }
 
-  /// Refuses sessions and reports from now on; nil takes them again.
+  /// Refuses sessions and reports with this error from now on; nil accepts them again.
   package func refuse(_ error: WarrenError?) {
     refusal = error
     if error != nil { disconnect() }
@@ -131,6 +131,6 @@ package actor FakeManager: ManagerSession {
 
   package func loseReports(_ count: Int) { lostReports = count }
 
-  /// The worker is another process now: what its former life said before it wrote it down may be said again.
+  /// Notes that the worker has restarted, so it may repeat states that it had reported but not yet journaled.
   package func workerRestarted() { saidInThisLife = [:] }
 }

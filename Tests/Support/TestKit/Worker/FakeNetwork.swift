@@ -1,7 +1,7 @@
 import ClusterModel
 import Worker
 
-/// One life's way to the network of a `FakeEngine`.
+/// A worker's access to the network of a `FakeEngine`, which works until that worker is killed.
 struct FakeNetwork: NodeReconciler {
   let engine: FakeEngine
   let life: Int

@@ -1,7 +1,7 @@
 package import ClusterModel
 package import Worker
 
-/// One life's way to a `FakeEngine`.
+/// A worker's access to a `FakeEngine`, which works until that worker is killed.
 package struct FakeRuntime: ContainerRuntime {
   let engine: FakeEngine
   let life: Int
@@ -11,7 +11,7 @@ package struct FakeRuntime: ContainerRuntime {
   package func isAbsence(_ error: any Error) -> Bool { (error as? WarrenError)?.code == .unavailable }
   package func isUnsuitable(_ error: any Error) -> Bool { false }
 
-  /// What an agent needs beside this runtime, after `first`.
+  /// The reconcilers that an agent needs with this runtime, placed after `first`.
   package func reconcilers(after first: [any NodeReconciler] = []) -> ReconcilerList {
     ReconcilerList(first + [ImageReconciler(runtime: self), FakeNetwork(engine: engine, life: life)])
   }

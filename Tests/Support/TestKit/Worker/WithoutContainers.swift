@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// For a fake node whose tasks have no files and no processes.
+/// Default implementations for a fake node whose tasks have no files and no processes.
 package protocol WithoutContainers: ContainerOperations, UpdateOperations {}
 
 extension WithoutContainers {

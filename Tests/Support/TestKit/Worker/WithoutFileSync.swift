@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// For a fake node whose volumes have no files to compare.
+/// Default implementations for a fake node whose volumes have no files to compare.
 package protocol WithoutFileSync: VolumeOperations {}
 
 extension WithoutFileSync {

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// For a fake node that reads no backups.
+/// Default implementations for a fake node that reads no backups.
 package protocol WithoutRestores: RestoreOperations {}
 
 extension WithoutRestores {

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// For a fake node that has no volumes, takes none, and shares no image.
+/// Default implementations for a fake node that has no volumes, accepts none, and shares no images.
 package protocol WithoutVolumes: WithoutFileSync, WithoutRestores {}
 
 extension WithoutVolumes {
