@@ -85,7 +85,7 @@ import Testing
     return await address.describe(NodeDescription(hostname: "n")).floatingAddress?.state
   }
 
-  @Test func theAddressLeavesBeforeTheLastProxyStops() async {
+  @Test func theFloatingAddressIsReleasedBeforeTheLastProxyStops() async {
     let address = await daemon(journal: plan())
     await address.transition(proxy("new"), to: .serving)
     await address.transition(proxy(), to: .stopping)
@@ -95,7 +95,7 @@ import Testing
     #expect(await state(address) == .proxyNotReady)
   }
 
-  @Test func aHolderThatIsCutOffYieldsWhileAnotherMachineAnswers() async throws {
+  @Test func anIsolatedHolderYieldsTheFloatingAddressWhileAnotherMachineAnswers() async throws {
     let address = await daemon(journal: plan())
     host.edit { $0.held = $0.running?.ip }
     let watch = Task { await address.watch { .init(hasSession: false, peers: 2, silentPeers: 2, lostServices: 1) } }
@@ -112,7 +112,7 @@ import Testing
     #expect(await state(address) == .backup)
   }
 
-  @Test func newPeersReloadAndANewAddressRestarts() async {
+  @Test func keepalivedIsReloadedForNewPeersAndRestartedForANewAddress() async {
     let address = await daemon(journal: plan())
     var removal = Assignment()
     removal.ingress.removed = plan().ingress.updated.map(\.id)
@@ -146,7 +146,7 @@ import Testing
     #expect(host.heldAddress == nil)
   }
 
-  @Test func aNodeReportsWhyItCannotHoldTheAddress() async {
+  @Test func aNodeReportsWhyItCannotHoldTheFloatingAddress() async {
     host.edit { $0.isInstalled = false }
     let address = await daemon(journal: plan(300))
     #expect(await state(address) == .otherNetwork)

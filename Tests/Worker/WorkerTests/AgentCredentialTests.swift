@@ -18,7 +18,7 @@ import Testing
     return task
   }
 
-  @Test func sealingClearsTheJournalAndRestartsNothing() async throws {
+  @Test func sealingVolumeCredentialsClearsThemFromTheJournalWithoutARestart() async throws {
     try await AgentFixture.with { node in
       let isInClear: @Sendable () throws -> Bool = {
         try FileManager.default.subpathsOfDirectory(atPath: node.directory).contains {
@@ -40,7 +40,7 @@ import Testing
 
   /// A task that is recovered from its container is always sealed, even under a 0.2.0 manager, which sends its
   /// credentials in the binding and not as a secret.
-  @Test(arguments: [true, false]) func aSealedTaskWaitsForItsCredentials(fromOlderManager: Bool) async throws {
+  @Test(arguments: [true, false]) func aTaskWaitsForItsSealedVolumeCredentials(fromOlderManager: Bool) async throws {
     let secrets = SecretReconciler(directory: "/tmp/warren-unused-\(UUID())", logger: Logger(label: "test"))
     let task = withVolume(.sample(), sealed: true)
     let (reasons, report) = AsyncStream.makeStream(of: String.self)

@@ -86,7 +86,7 @@ struct AgentDataTests {
     }
   }
 
-  @Test func pathsAreJournaledWithoutARestartAndOutliveTheJournal() async throws {
+  @Test func newPathBindingsAreJournaledWithoutARestartAndSurviveALostJournal() async throws {
     try await AgentFixture.with { node in
       let journaled = { @Sendable in try await Journal(path: node.journalPath).load().first?.task.paths }
       var task = node.task()

@@ -9,7 +9,7 @@ struct AgentEngineTests {
   private static let silence = WarrenError(.unavailable, "the engine does not answer; start it")
   private static let often: (whileWell: Duration, whileIll: Duration) = (.seconds(5), .seconds(1))
 
-  @Test func anEngineThatIsDownAtStartupIsReportedToTheManager() async throws {
+  @Test func aContainerEngineThatIsDownAtStartupIsReportedToTheManager() async throws {
     try await AgentFixture.with(engineLooks: Self.often) { node in
       await node.engine.goAway()
       try await node.life { agent in
@@ -35,7 +35,7 @@ struct AgentEngineTests {
     }
   }
 
-  @Test func anEngineThatHangsLaterIsReportedAndNoTaskRestarts() async throws {
+  @Test func aContainerEngineThatHangsIsReportedAndNoTaskRestarts() async throws {
     try await AgentFixture.with(engineLooks: Self.often) { node in
       try await node.life { _ in
         await node.manager.assign(node.task("a"))
@@ -52,8 +52,7 @@ struct AgentEngineTests {
             && b?.message == Self.silence.message
         }
         #expect(await node.manager.node?.description.runtimeVersion == "fake 1.0", "what it was is still known")
-        // A task reports `preparing` before it calls the engine. If the engine were healed before that call, b would
-        // start.
+        // A task reports `preparing` before it calls the engine. Healing the engine before that would let b start.
         try await eventually("the pull of b hangs") { await node.engine.reached.contains(.fetching) }
         await node.engine.heal()
         try await eventually("it is well again") {
@@ -67,7 +66,7 @@ struct AgentEngineTests {
     }
   }
 
-  @Test func theFirstErrorMessageIsKeptUntilTheEngineRecovers() {
+  @Test func aFailingEnginesFirstErrorIsKeptUntilItRecovers() {
     struct Silence: Error { let number: Int }
     let words: (any Error) -> String = { "\(($0 as? Silence)?.number ?? 0)" }
     let ill = EngineState.unknown.after(.failure(Silence(number: 1)), words: words)

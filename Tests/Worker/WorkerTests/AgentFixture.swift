@@ -12,7 +12,7 @@ struct AgentFixture: Sendable {
   let clock: ManualClock
   let engine: FakeEngine
   let manager = FakeManager()
-  /// Nil by default, so that the sweep's timer is not among the clock's sleepers.
+  /// The interval of the sweep for leftovers; nil by default, so that its timer is not among the clock's sleepers.
   var sweepInterval: Duration?
   /// Extra reconcilers. They run after the secrets, and before the image and the network.
   var reconcilers: [any NodeReconciler] = []

@@ -55,7 +55,7 @@ struct AgentFuzzTests {
         try await node.life { _ in
           for _ in 0..<strikes {
             try await storm.strike(node)
-            // A random pause, so that the next event hits another moment of the agent's work.
+            // Pause at random, so that the next event hits another moment of the agent's work.
             try await Task.sleep(for: .microseconds(storm.number(0..<1500)))
           }
         }
@@ -91,7 +91,7 @@ struct AgentFuzzTests {
         ])
       }
     }
-    // Logs of a task that ended before it ever ran need not be there.
+    // A task that ended before it ever ran may have no logs.
     let found = await node.engine.inventory
     return found.filter { !$0.hasPrefix("logs") } == inventory
       && found.isSubset(of: inventory.union(tasks.map { "logs \($0.id)" }))

@@ -33,7 +33,7 @@ struct AgentHealthTests {
     }
   }
 
-  /// The journal has no health for a task that was never ready, which a restarted worker must not take for ready.
+  /// The journal has no health for a task that was never ready. A restarted worker must not assume that it is ready.
   @Test func aWorkerRestartDoesNotPublishATaskThatWasNeverReady() async throws {
     try await AgentFixture.with { node in
       let ids: [TaskID] = ["own", "image", "live"]

@@ -6,7 +6,7 @@ import Testing
 
 /// Recovery from the journal after the worker was killed or its machine lost power.
 struct AgentRestartTests {
-  @Test func aRunningContainerIsAdopted() async throws {
+  @Test func aRestartedWorkerAdoptsItsRunningContainer() async throws {
     try await AgentFixture.with { node in
       let before = try await node.life { _ in
         await node.manager.assign(node.task())
@@ -130,7 +130,7 @@ struct AgentRestartTests {
   }
 
   /// A task that the manager has dropped is stopped after a restart too, even when no manager can be reached.
-  @Test func aForgottenTaskDoesNotComeBack() async throws {
+  @Test func aTaskThatTheManagerDroppedDoesNotReturnAfterAWorkerRestart() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task())
@@ -159,7 +159,7 @@ struct AgentRestartTests {
       }
       try await node.life { _ in
         let status = try await node.told(.running)
-        // It is the second attempt if the worker was killed before it had journaled the first.
+        // The container is a second attempt if the worker was killed before it had journaled the first.
         let container = status.containerID
         #expect(["t-0", "t-1"].contains(container))
         #expect(await node.engine.running == [container: status.pid])

@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func variablesAndTheLoginOfTheImagesRegistryArePassedIn() async throws {
+  @Test func aContainerGetsItsSecretVariablesAndOnlyItsOwnRegistrysLogin() async throws {
     try await AgentFixture.with { node in
       let logins = ["docker.io", "other.example"].map {
         NodeSecret(id: .init($0), kind: .registry, name: $0, data: Array($0.utf8))

@@ -49,7 +49,7 @@ struct AgentSessionTests {
     }
   }
 
-  @Test func reportsThatWereLostAreSentAgain() async throws {
+  @Test func lostStatusReportsAreSentAgain() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.loseReports(2)
@@ -75,7 +75,7 @@ struct AgentSessionTests {
   }
 
   /// A manager that accepts a session and drops it at once must not be dialled ten times a second.
-  @Test func sessionsThatEndAtOnceBackOffToo() async throws {
+  @Test func reconnectsBackOffWhenSessionsEndAtOnce() async throws {
     try await AgentFixture.with { node in
       try await node.life { agent in
         for delay in [100, 200, 400] {

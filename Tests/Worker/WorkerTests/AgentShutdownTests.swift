@@ -16,7 +16,7 @@ import Testing
     return Agent.stopOrder(containers).map { $0.map(\.task.serviceName) }
   }
 
-  @Test func dependantsStopFirst() {
+  @Test func aShutdownStopsDependentServicesFirst() {
     #expect(
       order(["db": [], "api": ["DB"], "web": ["api", "elsewhere"], "other": []]) == [
         ["web", "other"], ["api"], ["db"],

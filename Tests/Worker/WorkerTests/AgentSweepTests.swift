@@ -6,7 +6,7 @@ import Testing
 
 /// How a worker removes containers that belong to none of its tasks.
 struct AgentSweepTests {
-  @Test func leftoversAreSweptPeriodically() async throws {
+  @Test func leftoverContainersAreSweptPeriodically() async throws {
     try await AgentFixture.with { original in
       var node = original
       node.sweepInterval = .seconds(600)
@@ -25,7 +25,7 @@ struct AgentSweepTests {
     }
   }
 
-  @Test func leftoversAreSweptWhenTheEngineReconnects() async throws {
+  @Test func leftoverContainersAreSweptWhenTheEngineReconnects() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task())

@@ -76,7 +76,7 @@ struct AgentTests {
     }
   }
 
-  @Test func aProcessThatDoesNotStopIsGivenItsGrace() async throws {
+  @Test func aProcessThatIgnoresTheStopSignalIsKilledAfterItsGracePeriod() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.engine.setStubborn("t")
@@ -124,7 +124,7 @@ struct AgentTests {
     }
   }
 
-  @Test func aStepThatFailsOnceIsRetried() async throws {
+  @Test func aContainerEngineCallThatFailsOnceIsRetried() async throws {
     for step in [
       FakeEngine.Step.connecting, .creating, .created, .starting, .started, .removing, .disconnecting, .removed,
     ] {

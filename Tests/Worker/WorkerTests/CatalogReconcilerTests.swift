@@ -51,7 +51,7 @@ import Testing
     AdoptedContainer(container: TaskContainer(task: task, attempt: 0), isServing: isServing)
   }
 
-  @Test func onlyATaskThatUsesTheAPIGetsTheSocket() async throws {
+  @Test func onlyATaskThatUsesTheDockerAPIGetsItsSocket() async throws {
     try await life(journal: state(["shop"])) { catalog in
       #expect(try await catalog.inputs(for: .sample()).mounts.isEmpty)
       #expect(inode == nil)
@@ -61,7 +61,7 @@ import Testing
     }
   }
 
-  @Test func theAPIReflectsCatalogChanges() async throws {
+  @Test func theDockerAPIReflectsCatalogChanges() async throws {
     try await life(journal: state(["shop"])) { catalog in
       try await catalog.inputs(for: user)
       #expect(try await services().contains(#""Name":"shop""#))
@@ -71,7 +71,7 @@ import Testing
     }
   }
 
-  @Test(arguments: [false, true]) func theNextDaemonServesTheSameSocket(losesJournal: Bool) async throws {
+  @Test(arguments: [false, true]) func aRestartedDaemonServesTheSameDockerSocket(losesJournal: Bool) async throws {
     try await life(journal: state(["shop"])) { try await $0.inputs(for: user) }
     let mounted = try #require(inode)
     try await life(journal: state(losesJournal ? [] : ["shop"])) { catalog in
@@ -85,7 +85,8 @@ import Testing
     }
   }
 
-  @Test(arguments: [true, false]) func usersOfALostSocketCannotBeAdopted(isServing: Bool) async throws {
+  @Test(arguments: [true, false])
+  func containersThatMountALostDockerSocketCannotBeAdopted(isServing: Bool) async throws {
     var stopping = ClusterTask.sample("stopping") { $0 = user.spec.container }
     stopping.status.state = .stopping
     let running = [adopted(user, isServing: isServing), adopted(.sample("other")), adopted(stopping, isServing: false)]
@@ -95,7 +96,7 @@ import Testing
     }
   }
 
-  @Test(arguments: [false, true]) func theSocketIsRemovedWhenTheCatalogIsWithdrawnOrTheNodeLeaves(leaves: Bool)
+  @Test(arguments: [false, true]) func theDockerSocketIsRemovedWithTheCatalogOrWhenTheNodeLeaves(leaves: Bool)
     async throws
   {
     try await life(journal: state(["shop"])) { catalog in

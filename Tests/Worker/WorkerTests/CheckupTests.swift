@@ -130,7 +130,7 @@ struct CheckupTests {
     #expect(!adopted.contains(.publish(true)) && next.record.status.isStandby)
   }
 
-  @Test func theEndOfTheLogIsKeptWithAFailure() {
+  @Test func theLastLogLinesAreKeptWithAFailedProbeOrACrash() {
     var (machine, _) = running { $0.readiness = check() }
     var failure = unwell()
     failure.lastLines = ["cannot reach the database"]
@@ -146,7 +146,7 @@ struct CheckupTests {
     #expect(machine.record.status.state == .waiting && machine.record.status.lastExit?.lastLines == ["bye"])
   }
 
-  @Test func theEndOfTheLogIsNotKeptAfterASuccessfulCompletion() {
+  @Test func theLastLogLinesAreNotKeptAfterASuccessfulCompletion() {
     var (machine, _) = running { $0.restart.condition = .onFailure }
     _ = machine.handle(.exited(ExitStatus(code: 0, reason: "exited with 0", at: at(62))), now: at(62))
     _ = machine.handle(.removed(lastLines: ["bye"]), now: at(62))
@@ -174,7 +174,7 @@ struct CheckupTests {
     #expect(machine.handle(.probed(.liveness, attempt: 0, unwell()), now: at(13)).isEmpty, "of the attempt before")
   }
 
-  @Test func failuresInTheStartPeriodDoNotCount() throws {
+  @Test func probeFailuresInTheStartPeriodDoNotCount() throws {
     let liveness = check {
       ($0.startPeriod, $0.interval, $0.startInterval, $0.retries) = (.seconds(30), .seconds(5), .seconds(1), 3)
     }
@@ -220,7 +220,7 @@ struct CheckupTests {
     #expect(later.last == .stop)
   }
 
-  @Test func timingsChangeTheImagesCheck() {
+  @Test func aServicesHealthTimingsOverrideThoseOfTheImagesCheck() {
     var timings = HealthTimings()
     timings.retries = 9
     let begun = running(imageCheck: check()) { $0.imageCheckTimings = timings }.1

@@ -23,16 +23,16 @@ import Testing
     #expect(users.escapingMount(below: "/srv/data", real: "/mnt/x") == nil)
   }
 
-  @Test func writersIncludeMountsAboveAndBelow() {
+  @Test func aPathsWritersIncludeMountsAboveAndBelowIt() {
     #expect(users.writers(of: ["/srv/db"]) == ["db", "run", "above", "below"])
   }
 
-  @Test func aDumpPrefersAWriterAndAvoidsRuns() {
+  @Test func aDatabaseDumpPrefersAWritingContainerAndAvoidsOneOffRuns() {
     #expect(users.dumpCandidates(for: "/srv/db", service: nil) == ["db", "admin"])
     #expect(users.dumpCandidates(for: "/srv/db", service: "admin") == ["admin"])
   }
 
-  @Test mutating func onlyWritersWaitForAFreeze() {
+  @Test mutating func onlyNewWritersWaitWhileDataIsFrozen() {
     let writer = DataUsers.User(service: "db", written: ["/srv/db"])
     let watch = users.beginWatch(of: ["/srv/db"], blockingWriters: true)
     var added = [users.add(writer, as: "new"), users.add(.init(service: "web", read: ["/srv/db"]), as: "web")]
@@ -41,7 +41,7 @@ import Testing
     #expect(added == [false, true, true])
   }
 
-  @Test mutating func aWatchRemembersAWriterThatHasGone() {
+  @Test mutating func aDataWatchRemembersAWriterThatHasEnded() {
     let watch = users.beginWatch(of: ["/data"], blockingWriters: false)
     #expect(!users.sawWriter(during: watch))
     _ = users.add(.init(service: "job", written: ["/data"]), as: "job")

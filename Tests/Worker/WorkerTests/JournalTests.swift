@@ -14,7 +14,7 @@ struct JournalTests {
     try await body(folder)
   }
 
-  @Test func remembersTheManagers() async throws {
+  @Test func theJournalRemembersTheManagers() async throws {
     try await withFolder { folder in
       let path = "\(folder)/worker.sqlite"
       let managers = [
@@ -49,7 +49,7 @@ struct JournalTests {
   }
 
   /// Earlier versions recorded whether a container was started, but not in which boot.
-  @Test(arguments: [true, false]) func progressOfEarlierVersionsIsRead(_ hasStarted: Bool) async throws {
+  @Test(arguments: [true, false]) func theJournalReadsTaskProgressFromEarlierVersions(_ hasStarted: Bool) async throws {
     try await withFolder { folder in
       let journal = try Journal(path: "\(folder)/worker.sqlite")
       try await journal.save(record)

@@ -21,7 +21,7 @@ import Testing
 
   deinit { try? FileManager.default.removeItem(atPath: directory) }
 
-  /// One record of each kind for each name.
+  /// An assignment with one record of each kind for each name.
   private func assignment(_ names: [String], removing removed: [String] = [], isComplete: Bool = false) -> Assignment {
     var assignment = Assignment()
     assignment.isComplete = isComplete
@@ -36,7 +36,7 @@ import Testing
 
   private func execute(_ sql: String) async throws { try await journal.database.write { try $0.execute(sql: sql) } }
 
-  @Test func changesAddUpAndACompleteStateReplacesThem() async throws {
+  @Test func journaledChangesAccumulateAndACompleteStateReplacesThem() async throws {
     await state.save(assignment(["a", "b"], isComplete: true))
     await state.save(assignment(["c"], removing: ["a"]))
     #expect(try await state.load() == assignment(["b", "c"]))
@@ -44,14 +44,14 @@ import Testing
     #expect(try await state.load() == assignment(["c", "d"]))
   }
 
-  @Test func theSameCompleteStateWritesNothing() async throws {
+  @Test func journalingAnUnchangedCompleteStateWritesNothing() async throws {
     await state.save(assignment(["a"], isComplete: true))
     let before = try await journal.database.read { $0.totalChangesCount }
     await state.save(assignment(["a"], isComplete: true))
     #expect(try await journal.database.read { $0.totalChangesCount } == before)
   }
 
-  @Test(arguments: [false, true]) func failedWritesAreMergedAndRetried(isComplete: Bool) async throws {
+  @Test(arguments: [false, true]) func failedJournalWritesAreMergedAndRetried(isComplete: Bool) async throws {
     await state.save(assignment(["a"], isComplete: true))
     let tables = ["secret", "network", "catalog"]
     for table in tables {

@@ -28,7 +28,7 @@ struct LinkPulseTests {
     #expect(Self.untilLost(&pulse, heardEach: true).0 == .seconds(5))
   }
 
-  @Test func silenceIsNoticedWithinTwoSecondsAndHeartbeatsGoOut() {
+  @Test func aLinkSendsHeartbeatsAndNoticesSilenceWithinTwoSeconds() {
     var pulse = LinkPulse()
     pulse.heard()
     pulse.opened(workerInterval: .seconds(2), managerInterval: .milliseconds(500))
@@ -49,7 +49,8 @@ struct LinkPulseTests {
     return pulse
   }
 
-  /// - Parameter bytes: the connection's total at each tick.
+  /// How long the link lasts; nil if it survives.
+  /// - Parameter bytes: the total that the connection has received at each tick.
   private static func lifetime(_ pulse: LinkPulse, hasOperations: Bool = false, bytes: (Int) -> Int?) -> Duration? {
     var pulse = pulse
     for tick in 1...1000 {
@@ -60,17 +61,17 @@ struct LinkPulseTests {
     return nil
   }
 
-  @Test func dataIsASignOfLifeAndPingsAreNot() {
+  @Test func receivedDataKeepsALinkAliveButPingsDoNot() {
     #expect(Self.lifetime(Self.opened()) { $0 * 1400 } == nil)
     #expect(Self.lifetime(Self.opened()) { $0 * 39 } == .milliseconds(1500))
   }
 
-  @Test func workInProgressExtendsTheSilenceLimit() {
+  @Test func workInProgressExtendsALinksSilenceLimit() {
     #expect(Self.lifetime(Self.opened(), hasOperations: true) { _ in 0 } == .seconds(5))
     #expect(Self.lifetime(Self.opened()) { min($0, 3) * 1400 } == .seconds(6), "a message that stalls after 1 s")
   }
 
-  @Test func theOnlyManagerIsWaitedForOnceItIsConnected() {
+  @Test func aWorkerWaitsLongerForItsOnlyManagerOnceConnected() {
     var open = Self.opened()
     open.hasAlternative = false
     #expect(Self.lifetime(open) { _ in 0 } == .seconds(6))
@@ -80,7 +81,7 @@ struct LinkPulseTests {
     #expect(Self.lifetime(dialing) { _ in nil } == .seconds(2))
   }
 
-  @Test func anUnreasonableIntervalIsClamped() {
+  @Test func anUnreasonableHeartbeatIntervalIsClamped() {
     for interval in [Duration.zero, .seconds(-1), .seconds(1_000_000)] {
       var pulse = LinkPulse()
       pulse.heard()

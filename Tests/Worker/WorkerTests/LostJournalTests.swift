@@ -9,7 +9,7 @@ import Testing
 /// A worker whose journal was lost, damaged or restored from an old copy recovers its tasks from their containers.
 struct LostJournalTests {
   /// Adoption needs no manager.
-  @Test func aRunningContainerIsAdopted() async throws {
+  @Test func aRunningContainerIsAdoptedAfterTheJournalIsLost() async throws {
     try await AgentFixture.with { node in
       let pid = try await node.life { _ in
         await node.manager.assign(node.task())
@@ -34,7 +34,7 @@ struct LostJournalTests {
     }
   }
 
-  @Test func anExitedContainerIsReportedWithItsCode() async throws {
+  @Test func anExitIsReportedWithItsCodeAfterTheJournalIsLost() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task { $0.restart.condition = .none })
@@ -48,7 +48,7 @@ struct LostJournalTests {
     }
   }
 
-  @Test func aContainerThatNeverStartedIsCreatedAgain() async throws {
+  @Test func anUnstartedContainerIsCreatedAgainAfterTheJournalIsLost() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.engine.fail(.created, .stuck)
@@ -62,7 +62,7 @@ struct LostJournalTests {
     }
   }
 
-  @Test func aContainerThatNoManagerWantsIsRemoved() async throws {
+  @Test func anUnwantedContainerIsRemovedAfterTheJournalIsLost() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task())
@@ -74,7 +74,7 @@ struct LostJournalTests {
     }
   }
 
-  @Test func anOlderJournalIsUpdatedFromTheContainers() async throws {
+  @Test func anOutdatedJournalIsUpdatedFromTheRunningContainers() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.manager.assign(node.task())

@@ -16,7 +16,7 @@ struct ManagerDirectoryTests {
     return firsts
   }
 
-  @Test func workersSpreadByWeight() {
+  @Test func workersSpreadOverTheManagersByWeight() {
     var directory = ManagerDirectory(seeds: ["a"])
     _ = directory.learn(Self.managers(["a": 1, "b": 3, "c": 0]))
     let firsts = Self.firsts(directory, of: 4000)
@@ -24,7 +24,7 @@ struct ManagerDirectoryTests {
     #expect((900..<1100).contains(firsts["a"] ?? 0), "a quarter: \(firsts)")
   }
 
-  @Test func everyAddressIsTriedOnceAndSeedsLast() {
+  @Test func everyManagerAddressIsTriedOnceWithSeedsLast() {
     var directory = ManagerDirectory(seeds: ["lb", "b"])
     #expect(directory.order { 0.5 }.sorted() == ["b", "lb"])
     _ = directory.learn(Self.managers(["a": 1, "b": 1]))
@@ -34,7 +34,7 @@ struct ManagerDirectoryTests {
     }
   }
 
-  @Test func aPublicSeedComesBeforePrivateAddressesUntilItFails() {
+  @Test func aPublicSeedAddressIsTriedBeforePrivateOnesUntilItFails() {
     var directory = ManagerDirectory(seeds: ["203.0.113.1:8080", "10.0.0.9:8080"])
     _ = directory.learn(Self.managers(["10.0.0.1:8080": 1]))
     #expect(directory.order { 0.9 } == ["203.0.113.1:8080", "10.0.0.1:8080", "10.0.0.9:8080"])
@@ -58,7 +58,7 @@ struct ManagerDirectoryTests {
     for _ in 0..<10 { #expect(directory.order { .random(in: 0..<1) } == ["d", "a", "b", "c"]) }
   }
 
-  @Test func emptyAndUnchangedListsAreIgnoredAndLongOnesAreCut() {
+  @Test func emptyOrUnchangedManagerListsAreIgnoredAndLongOnesAreCut() {
     var directory = ManagerDirectory(seeds: ["a"])
     let one = Self.managers(["a": 1])
     let many = (0..<1000).map { ManagerAddress(node: NodeID("m\($0)"), address: "m\($0):1") }

@@ -47,7 +47,7 @@ import VolumeStorage
     await #expect(throws: WarrenError.self) { try await self.volumes.inputs(for: task) }?.message ?? ""
   }
 
-  @Test func aPathThatHadDataIsNotCreatedAgain() async throws {
+  @Test func aMissingPathThatHadDataIsNotCreatedAgain() async throws {
     let path = "\(base)/new"
     try await volumes.inputs(for: task(path))
     #expect(rmdir(path) == 0)
@@ -81,7 +81,7 @@ import VolumeStorage
     #expect(await volumes.paths.survey([path]).paths == [path: .empty])
   }
 
-  @Test func theDeviceOfAVolumeIsGuardedToo() async throws {
+  @Test func aBindVolumesDeviceOnAMissingDiskIsRefused() async throws {
     var volume = ClusterVolume(id: "v", name: "data")
     volume.options = VolumeOptions(["type": "none", "o": "bind", "device": disk])
     var task = ClusterTask.sample { $0.mounts = [Mount(kind: .volume, source: "data", target: "/data")] }
@@ -93,7 +93,7 @@ import VolumeStorage
     #expect(await volumes.paths.survey([]).copies.isEmpty)
   }
 
-  @Test func thePathOfATaskThatAlreadyRunsIsNoted() async throws {
+  @Test func thePathOfAnAlreadyRunningTaskIsNotedAsHavingData() async throws {
     try mountDisk()
     var running = task(disk)
     running.status.state = .running
@@ -106,7 +106,7 @@ import VolumeStorage
     #expect(await refusal(of: task(disk)).contains("had data and is empty"))
   }
 
-  @Test func notesAreSurveyedButNotListedAndDeletingKeepsTheFiles() async throws {
+  @Test func pathNotesAreNotListedAsVolumesAndDeletingOneKeepsItsFiles() async throws {
     let path = "\(base)/contents"
     for seconds: Int64 in [300, 200] { try await volumes.inputs(for: task(path, usedAt: seconds)) }
     let notes = await volumes.paths.survey([]).copies

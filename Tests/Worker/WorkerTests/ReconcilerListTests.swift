@@ -65,7 +65,7 @@ import Testing
     }
   }
 
-  @Test func setupIsInOrderAndTeardownInReverse() async throws {
+  @Test func reconcilersAreSetUpInOrderAndTornDownInReverse() async throws {
     try await withNode { node in
       try await node.life { agent in
         try await eventually("it has recovered") { await agent.isConnected }
@@ -85,7 +85,7 @@ import Testing
     }
   }
 
-  @Test func aFailedPrepareUnwindsAndReleasesAllBeforeTheNextAttempt() async throws {
+  @Test func aFailedPrepareReleasesEveryReconcilerBeforeTheNextAttempt() async throws {
     calls.failing.withLockedValue { $0 = ["prepare b"] }
     try await withNode { node in
       try await node.life { _ in
@@ -99,7 +99,7 @@ import Testing
     }
   }
 
-  @Test func releaseWaitsForTheContainerAndForLaterReconcilers() async throws {
+  @Test func aReconcilerIsReleasedOnlyAfterTheContainerAndLaterReconcilers() async throws {
     try await withNode { node in
       try await node.life { _ in
         await node.manager.assign(node.task())
@@ -118,7 +118,7 @@ import Testing
     }
   }
 
-  @Test func aFailedDrainStillStopsTheContainerWithItsSignal() async throws {
+  @Test func aContainerStillGetsItsStopSignalWhenAReconcilerFailsToDrainIt() async throws {
     calls.failing.withLockedValue { $0 = ["stopping b"] }
     try await withNode { node in
       try await node.life { _ in

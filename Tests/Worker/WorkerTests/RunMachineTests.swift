@@ -31,7 +31,7 @@ import Testing
     return !actions.contains(.create) && machine.record.status.state == .failed
   }
 
-  @Test func aProcessThatMayHaveBegunIsNotStartedAgain() {
+  @Test func aRunThatMayHaveBegunIsNotStartedAgain() {
     #expect(fails(starting(), after: .interrupted(message: "containerd is away")))
     #expect(fails(TaskMachine(record: starting().record, boot: BootID(rawValue: "2")), after: .begin(nil)))
     var unjournaled = task()
@@ -39,14 +39,14 @@ import Testing
     #expect(fails(TaskMachine(record: TaskRecord(assigned: unjournaled), boot: boot), after: .begin(nil)))
   }
 
-  @Test func theTimeoutIsAFailureWhateverTheExitStatus() {
+  @Test func aRunThatTimesOutFailsWhateverItsExitStatus() {
     var machine = starting()
     #expect(machine.handle(.started(pid: 7), now: start).contains(.wait(.seconds(60))))
     #expect(machine.handle(.timer, now: start).contains(.stop))
     #expect(fails(machine, after: .stopped(ExitStatus(code: 0, reason: "exited", at: start))))
   }
 
-  @Test(arguments: [true, false]) func aRestartedWorkerKeepsTheTimeoutAndStopsAnAttachedRun(isAttached: Bool) {
+  @Test(arguments: [true, false]) func aRestartedWorkerKeepsARunsTimeoutAndStopsAnAttachedRun(isAttached: Bool) {
     var machine = TaskMachine(record: starting(isAttached: isAttached).record, boot: boot)
     let actions = machine.handle(.begin(.running(pid: 7, address: "")), now: start + .seconds(20))
     #expect(actions.last == (isAttached ? .stop : .wait(.seconds(40))))

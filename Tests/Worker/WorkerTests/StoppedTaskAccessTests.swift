@@ -5,7 +5,7 @@ import Testing
 @testable import Worker
 
 struct StoppedTaskAccessTests {
-  @Test func aStartWaitsUntilTheCopyHasEnded() async throws {
+  @Test func aStoppedTaskDoesNotStartUntilItsFileCopyHasEnded() async throws {
     try await AgentFixture.with { node in
       try await node.life { agent in
         var task = node.task()
@@ -27,7 +27,7 @@ struct StoppedTaskAccessTests {
     }
   }
 
-  @Test func onlyTheWaitForTheClientCountsAsAStall() async throws {
+  @Test func aFileCopyStallsOnlyWhileItWaitsForTheClient() async throws {
     let clock = ManualClock()
     let watch = StallWatch()
     let copy = Task { try await watch.run(clock: clock) { try await Task.sleep(for: .seconds(60)) } }

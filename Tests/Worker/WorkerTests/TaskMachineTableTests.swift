@@ -3,7 +3,7 @@ import Testing
 
 @testable import Worker
 
-/// Every event in every phase, and recovery from the journal record of a machine that was interrupted.
+/// Tests every event in every phase, and the recovery of an interrupted task machine from its journal record.
 struct TaskMachineTableTests {
   private let start = Timestamp(seconds: 1_000_000)
 
@@ -111,7 +111,7 @@ struct TaskMachineTableTests {
     .ended: [.forgotten: "forget"],
   ]
 
-  @Test func everyEventInEveryPhase() {
+  @Test func theTaskMachineTakesTheExpectedActionsForEveryEventInEveryPhase() {
     for phase in Phase.allCases {
       for happening in Happening.allCases {
         var machine = machine(in: phase)
@@ -121,7 +121,7 @@ struct TaskMachineTableTests {
     }
   }
 
-  @Test func aRepeatedForgottenEventIsIgnored() {
+  @Test func theTaskMachineIgnoresARepeatedForgottenEvent() {
     for phase in Phase.allCases where phase != .waiting && phase != .ended {
       var machine = machine(in: phase)
       #expect(machine.handle(.forgotten, now: start).first == .save, "\(phase)")
@@ -136,7 +136,7 @@ struct TaskMachineTableTests {
     #expect(machine.handle(.progress("unpacking web"), now: start).count == 1)
   }
 
-  @Test func anInterruptionDoesNotCountAgainstTheRestartPolicy() {
+  @Test func anEngineInterruptionDoesNotCountAgainstTheRestartPolicy() {
     var machine = TaskMachine(record: TaskRecord(assigned: task { $0.restart.condition = .none }), boot: .unknown)
     _ = machine.handle(.begin(nil), now: start)
     _ = machine.handle(.interrupted(message: "away"), now: start)
@@ -149,7 +149,7 @@ struct TaskMachineTableTests {
   /// The attempt's outcome is in the journal, so a restarted worker neither decides it again nor takes the removed
   /// container for a lost one.
   @Test(arguments: [nil, RuntimeContainer.State.lost, .exited(ExitStatus(code: 3, reason: "", at: .epoch))])
-  func anInterruptedRemovalIsResumed(
+  func aRestartedWorkerResumesAnInterruptedContainerRemoval(
     _ found: RuntimeContainer.State?
   ) {
     let before = machine(in: .removing).record
@@ -169,7 +169,7 @@ struct TaskMachineTableTests {
     #expect(machine.handle(.removed(), now: start).map(name) == ["save", "shutdown"])
   }
 
-  @Test func aRestartedWorkerWaitsOutTheRestOfTheDelay() {
+  @Test func aRestartedWorkerWaitsOutTheRestOfARestartDelay() {
     let record = machine(in: .waiting).record
     var machine = TaskMachine(record: record, boot: .unknown)
     #expect(machine.handle(.begin(nil), now: start + .milliseconds(400)).last == .wait(.milliseconds(600)))
@@ -189,7 +189,7 @@ struct TaskMachineTableTests {
     #expect(machine.phase == .running(since: start))
   }
 
-  @Test func aTaskForgottenDuringItsLastRemovalIsDroppedAfterIt() {
+  @Test func aTaskForgottenWhileItsContainerIsRemovedIsDroppedAfterwards() {
     let record = machine(in: .ended).record
     var machine = TaskMachine(record: record, boot: .unknown)
     #expect(machine.handle(.begin(nil), now: start).map(name) == ["shutdown", "remove"])

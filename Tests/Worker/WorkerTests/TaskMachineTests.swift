@@ -34,7 +34,7 @@ import Testing
     return machine
   }
 
-  /// The container exits, and the next attempt starts.
+  /// Crashes the container, starts the next attempt, and returns the machine's actions.
   private func crash(_ machine: inout TaskMachine) -> [TaskMachine.Action] {
     let events: [TaskMachine.Event] = [
       .exited(ExitStatus(code: 1, reason: "", at: start)), .removed(), .timer, .created(CreatedContainer(address: "")),
@@ -43,7 +43,7 @@ import Testing
     return events.flatMap { machine.handle($0, now: start) }
   }
 
-  @Test func keptFilesAreRemovedOnlyWhenTheTaskIsReplaced() {
+  @Test func aContainersKeptFilesAreRemovedOnlyWhenItsTaskIsReplaced() {
     var machine = running {
       $0.container.options.keepsFiles = true
       $0.restart.condition = .onFailure
@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func postStartRunsAgainAfterAFailureOrWithNewFiles(keepsFiles: Bool) {
+  func aPostStartHookRunsAgainAfterAFailureOrWithNewFiles(keepsFiles: Bool) {
     var machine = running {
       $0.container.options.keepsFiles = keepsFiles
       $0.container.options.postStart = [LifecycleHook(command: ["true"])]
@@ -77,7 +77,7 @@ import Testing
     #expect(states(machine.handle(.removed(), now: start)) == [.waiting])
   }
 
-  @Test func onlyTheCurrentImageRequestIsAnswered() {
+  @Test func onlyTheResultOfTheCurrentImageRequestIsReported() {
     var machine = running()
     let request = ImageRequest(reference: "web:2", revision: 2, at: start)
     var asked = task()
@@ -89,7 +89,7 @@ import Testing
     #expect(machine.handle(.fetched(ImageFetch(request, failure: "late")), now: start).isEmpty)
   }
 
-  @Test func warningsAreReportedOnceAndBounded() {
+  @Test func aTasksWarningsAreReportedOnceAndLimitedInNumber() {
     var machine = running()
     let actions = (0..<100).flatMap { machine.handle(.warning("refused \($0 / 2)"), now: start) }
     #expect(states(actions).count == TaskStatus.mostWarnings)
@@ -109,7 +109,7 @@ import Testing
   }
 
   /// The machine goes down after `step` events of the stop.
-  @Test(arguments: 0...3) func aStopLastsThroughARebootAndKeepsTheFiles(step: Int) {
+  @Test(arguments: 0...3) func aStoppedTaskStaysStoppedThroughARebootAndKeepsItsFiles(step: Int) {
     var machine = running { $0.restart.condition = .none }
     #expect(machine.handle(controlled(.stop), now: start).contains(.stop))
     for event in stopping.prefix(step) { _ = machine.handle(event, now: start) }
@@ -119,7 +119,7 @@ import Testing
     #expect(machine.handle(controlled(.stop, .start), now: start).contains(.create))
   }
 
-  @Test func aRestartHappensOnceWhateverThePolicy() {
+  @Test func aRequestedRestartHappensOnceWhateverTheRestartPolicy() {
     var machine = running { $0.restart.condition = .none }
     let events = [controlled(.restart)] + stopping + [.created(CreatedContainer(address: "")), .started(pid: 8)]
     let actions = (events + [controlled(.restart)]).flatMap { machine.handle($0, now: start) }
@@ -146,7 +146,7 @@ import Testing
     #expect(machine.record.status.pid == 7 && machine.record.status.address == "10.0.0.2")
   }
 
-  @Test func anExitIsRememberedAndRestartedAfterTheDelay() {
+  @Test func anExitedTaskRecordsItsExitAndRestartsAfterTheDelay() {
     var machine = running()
     let later = start + .seconds(5)
     let exit = ExitStatus(code: 3, reason: "exited with 3", at: later)
@@ -159,7 +159,7 @@ import Testing
     #expect(machine.container.id == "t-1")
   }
 
-  @Test func aCrashIsReportedBeforeTheJournalAndTheRemoval() {
+  @Test func aCrashIsReportedBeforeItIsJournaledAndItsContainerRemoved() {
     var machine = running()
     var expected = machine.record.status
     expected.health = TaskHealth(state: .starting, isReady: false, output: "exited with 1")
@@ -168,12 +168,12 @@ import Testing
     #expect(!machine.record.status.isUp)
   }
 
-  @Test func aContainerThatCompletesIsNotReportedAsNotReady() {
+  @Test func aContainerThatCompletesSendsNoUnreadyReport() {
     var machine = running { $0.restart.condition = .onFailure }
     #expect(machine.handle(.exited(ExitStatus(code: 0, reason: "exited", at: start)), now: start) == [.save, .remove])
   }
 
-  /// A journal write may wait for the disk, while nothing answers behind the ports any more.
+  /// A journal write may wait for the disk, and meanwhile the published ports would lead to a dead container.
   @Test func portsAreWithdrawnBeforeTheJournalIsWritten() {
     var machine = running { $0.ports = [PublishedPort(hostPort: 80, containerPort: 80)] }
     let exited = machine.handle(.exited(ExitStatus(code: 3, reason: "", at: start)), now: start)
@@ -209,7 +209,7 @@ import Testing
     #expect(machine.record.status.lastExit?.code == -1)
   }
 
-  @Test func aPolicyOfNoneEndsTheTask() {
+  @Test func aTaskWithTheRestartPolicyNoneEndsWhenItsContainerExits() {
     var machine = running { $0.restart.condition = .none }
     _ = machine.handle(.exited(ExitStatus(code: 0, reason: "exited", at: start)), now: start)
     #expect(states(machine.handle(.removed(), now: start)) == [.complete])
@@ -226,7 +226,7 @@ import Testing
     return task
   }
 
-  @Test func shutdownStopsRemovesAndEnds() {
+  @Test func aTaskShutdownStopsAndRemovesTheContainerAndEndsTheTask() {
     var machine = running()
     #expect(machine.handle(.assigned(unwanted()), now: start).contains(.stop))
     #expect(
@@ -246,7 +246,7 @@ import Testing
     #expect(machine.container.task.lingers)
   }
 
-  @Test func aShutdownDuringCreationCancelsIt() {
+  @Test func aTaskShutdownCancelsTheCreationOfItsContainer() {
     var machine = machine()
     _ = machine.handle(.begin(nil), now: start)
     #expect(machine.handle(.assigned(unwanted()), now: start).contains(.cancelCreate))
@@ -267,7 +267,7 @@ import Testing
     #expect(machine.handle(.timer, now: start).isEmpty)
   }
 
-  @Test func afterARestartOfTheWorkerARunningContainerIsAdopted() {
+  @Test func theTaskMachineAdoptsARunningContainerAfterAWorkerRestart() {
     var machine = TaskMachine(record: running().record, boot: boot)
     let actions = machine.handle(.begin(.running(pid: 7, address: "10.0.0.2")), now: start + .seconds(9))
     #expect(actions.last == .watch && states(actions) == [.running] && !actions.contains(.create))

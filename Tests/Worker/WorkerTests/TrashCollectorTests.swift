@@ -6,7 +6,7 @@ import VolumeStorage
 
 @testable import Worker
 
-/// In virtual time: each tick stands for `TrashPolicy.interval`.
+/// These tests run in virtual time, in which each tick stands for `TrashPolicy.interval`.
 @Suite final class TrashCollectorTests: Sendable {
   private let root = "/tmp/warren-trash-\(UUID().uuidString)"
   private var trash: VolumeTrash { VolumeDirectories(root: root).trash }
@@ -27,7 +27,7 @@ import VolumeStorage
   }
 
   /// By the node's clock, one entry was deleted decades ago and the other decades in the future.
-  @Test func anEntryIsKeptForAWeekOfRunningTimeWhateverTheClockSays() async throws {
+  @Test func aTrashedVolumeIsKeptForAWeekOfRunningTimeWhateverTheClockSays() async throws {
     try await delete("past", at: 0)
     try await delete("future", at: 4_000_000_000)
     await run(for: VolumeCopy.trashPeriod / 2)
@@ -38,7 +38,7 @@ import VolumeStorage
     #expect(trash.ids == ["later"])
   }
 
-  @Test func diskPressureRemovesTheOldestAndOnlyAsManyAsNeeded() async throws {
+  @Test func diskPressureEmptiesTheTrashOldestFirstAndOnlyAsFarAsNeeded() async throws {
     for (id, seconds) in [("a", 3), ("b", 1), ("c", 4), ("d", 2)] { try await delete(id, at: Int64(seconds)) }
     await run(for: TrashPolicy.interval * 2) { true }
     #expect(trash.ids.count == 4, "images go first")

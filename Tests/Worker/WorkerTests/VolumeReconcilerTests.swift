@@ -27,7 +27,7 @@ import Testing
   }
 
   /// A task with the volume `data` at `/data`.
-  /// - Parameter device: makes it a volume with options, which is mounted from there.
+  /// - Parameter device: if set, the volume has driver options that mount this path.
   private func task(device: String? = nil, _ change: (inout Mount) -> Void = { _ in }) -> ClusterTask {
     var volume = ClusterVolume(id: "v", name: "data")
     if let device { volume.options = VolumeOptions(["type": "none", "o": "bind", "device": device]) }
@@ -54,7 +54,7 @@ import Testing
     #expect(inputs.mounts.map { names(in: $0.source) } == [["seed"], ["seed"]])
   }
 
-  @Test func bindSourcesAreCreatedAndCheckedBeforeAnyVolumeIsMade() async throws {
+  @Test func bindSourcesAreCreatedAndCheckedBeforeAnyVolumeIsCreated() async throws {
     var created = Mount(kind: .bind, source: "\(base)/parent/child", target: "/child")
     created.createsSource = true
     var task = task()
@@ -76,7 +76,8 @@ import Testing
     #expect(names(in: "\(base)/volumes").isEmpty)
   }
 
-  @Test(arguments: [false, true]) func aMountPointLastsOnlyWhileTheContainerIsCreated(fails: Bool) async throws {
+  @Test(arguments: [false, true])
+  func aVolumesMountPointExistsOnlyWhileItsContainerIsBeingCreated(fails: Bool) async throws {
     var seen: [String] = []
     let check: (ContainerInputs) throws -> Void = {
       seen = self.names(in: $0.mounts[0].source)

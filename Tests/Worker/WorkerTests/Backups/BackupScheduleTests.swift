@@ -2,7 +2,7 @@ import ClusterModel
 import Orchestration
 import Testing
 
-/// Hours after midnight of Monday, 5 January 2026.
+/// The time this many hours after midnight of Monday, 5 January 2026.
 private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200 + Int64(hours * 3600)) }
 
 @Suite struct BackupTimingTests {
@@ -13,21 +13,21 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
     return BackupTiming(JobSchedule("0 3 * * *"))?.isDue(record, since: at(0), now: at(now)) == true
   }
 
-  @Test func runsOnceAtEachScheduledTime() {
+  @Test func aBackupIsDueOnceAtEachScheduledTime() {
     #expect(!isDue(2.99) && isDue(3))
     #expect(!isDue(26.99, last: 3) && isDue(27, last: 3))
   }
 
-  @Test func missedTimesGiveOneBackup() { #expect(isDue(200, last: 3) && !isDue(201, last: 200)) }
+  @Test func severalMissedBackupTimesCauseOneBackup() { #expect(isDue(200, last: 3) && !isDue(201, last: 200)) }
 
-  @Test func retriesEndAndTheScheduleGoesOn() {
+  @Test func aFailedBackupIsRetriedAFewTimesAndThenOnSchedule() {
     #expect(!isDue(3.01, last: 3, failures: 1) && isDue(3.04, last: 3, failures: 1))
     #expect(!isDue(26, last: 6, failures: 5) && isDue(27, last: 6, failures: 5))
   }
 
   @Test func aClockThatIsSetBackDoesNotStopBackups() { #expect(isDue(5, last: 90000) && !isDue(2.9, last: 3)) }
 
-  @Test func aGroupIsDueAsAWholeUnlessItIsBeingMoved() {
+  @Test func aBackupGroupIsDueAsAWholeUnlessAVolumeIsBeingMoved() {
     var destination = BackupDestination(id: "d", name: "d", repository: "/b")
     destination.meta.createdAt = at(0)
     var plan = BackupPlan(destination: destination, access: .init(repository: "/b", password: "p"), cluster: "c")
@@ -41,8 +41,7 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
 }
 
 @Suite struct BackupRetentionTests {
-  /// Takes the days on which snapshots were made, in the order of creation, and returns the days of those that are
-  /// kept.
+  /// Returns the days whose snapshots are kept. `days` lists the snapshots in the order of their creation.
   private func kept(
     _ keep: String, of days: [Double], now: Double = 1000, change: (Double, inout BackupSnapshot) -> Void = { _, _ in }
   ) throws -> [Double] {
@@ -56,7 +55,7 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
     return days.filter { day in !expired.contains { $0.id == "\(day)" } }
   }
 
-  @Test func keepsTheNewestOfEachPeriod() throws {
+  @Test func backupRetentionKeepsTheNewestSnapshotOfEachPeriod() throws {
     // Days 26 and 54 end January and February; 62 and 69 are Sundays.
     #expect(try kept("2d,3w,3m", of: (0...73).map(Double.init)) == [26, 54, 62, 69, 72, 73])
     #expect(try kept("2y", of: [-400, -20, -10, 1, 2]) == [-10, 2])
@@ -72,12 +71,12 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
     #expect(try kept("2d", of: [1, 2, -9000]) == [1, 2, -9000])
   }
 
-  @Test func emptyAndIncompleteSnapshotsReplaceNoOthers() throws {
+  @Test func emptyOrIncompleteSnapshotsDoNotExpireGoodOnes() throws {
     #expect(try kept("1", of: [1, 2, 3, 4]) { $1.isEmpty = $0 > 2 } == [2, 4])
     #expect(try kept("2", of: [1, 2, 3, 4]) { $1.isIncomplete = $0 == 3 } == [2, 3, 4])
   }
 
-  @Test(arguments: ["", "0d", "7d,", "7d,3d", "-1", "7x", "99999d", "d"]) func refusesAnInvalidRetentionPolicy(
+  @Test(arguments: ["", "0d", "7d,", "7d,3d", "-1", "7x", "99999d", "d"]) func anInvalidRetentionPolicyIsRefused(
     text: String
   ) {
     #expect(throws: WarrenError.self) { try BackupRetention(text) }

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct Poly1305Tests {
   /// Test vectors 5, 6 and 8 of RFC 8439, appendix A.3, whose sums are next to the prime or overflow 128 bits.
-  @Test func sumsAtTheLimitsAreReduced() {
+  @Test func poly1305ReducesSumsAtItsArithmeticLimits() {
     func block(_ first: UInt8, then rest: UInt8) -> [UInt8] { [first] + [UInt8](repeating: rest, count: 15) }
     let zeros = block(0, then: 0)
     let ones = block(0xff, then: 0xff)
@@ -14,7 +14,7 @@ import Testing
     #expect(Poly1305.tag(of: message[...], r: block(1, then: 0), s: zeros) == zeros)
   }
 
-  @Test func theExampleOfTheStandardHasAShortLastBlock() {
+  @Test func poly1305MatchesTheRFCExampleWithAShortLastBlock() {
     func bytes(_ number: UInt128) -> [UInt8] { withUnsafeBytes(of: number.bigEndian) { Array($0) } }
     let tag = Poly1305.tag(
       of: Array("Cryptographic Forum Research Group".utf8)[...], r: bytes(0x85d6_be78_5755_6d33_7f44_52fe_42d5_06a8),

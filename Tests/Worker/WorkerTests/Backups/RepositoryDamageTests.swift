@@ -18,12 +18,12 @@ import Testing
     "Pack ID does not match, want \(pack), got 0567", "pack \(pack) contains 2 errors: [blob 51bc: decrypting blob]",
     "pack \(pack): unexpected file size: got 1000, expected 300212",
   ])
-  func aCorruptPackIsNamed(line: String) {
+  func aCorruptPackIsIdentifiedInResticsOutput(line: String) {
     #expect(read(line).damage.corruptPacks == [Self.pack])
     #expect(read(line).error(status: 1, of: restic).cause is RepositoryDamage)
   }
 
-  @Test func aMissingPackIsNotDeleted() {
+  @Test func aMissingPackIsNotCountedAsCorrupt() {
     let damage = read("pack \(Self.pack): does not exist").damage
     #expect(damage.missingPacks == [Self.pack] && damage.corruptPacks.isEmpty)
   }
@@ -35,16 +35,16 @@ import Testing
     #"  tree 12: file "forbidden \" x509: " blob \#(pack) not found in index"#,
     "Load(<data/99da7c43f8>, 0, 0) failed: open /mnt/access denied/volumes/data/99/99da: no such file or directory",
   ])
-  func theNamesOfFilesDoNotHideDamage(line: String) {
+  func aMisleadingFileNameDoesNotHideRepositoryDamage(line: String) {
     #expect(read(line).error(status: 1, of: restic).cause is RepositoryDamage)
   }
 
-  @Test func aFileNameIsNotMistakenForDamage() {
+  @Test func aFileNameIsNotMistakenForRepositoryDamage() {
     let messages = read("ignoring error for /data/unknown blob: write /t/data/unknown blob: read-only file system")
     #expect(messages.error(status: 1, of: restic).code == .failedPrecondition)
   }
 
-  @Test func aFileWithAColonInItsNameIsNamedWhole() {
+  @Test func anUnrestoredFileWithAColonInItsNameIsReportedInFull() {
     let messages = read(
       "ignoring error for /data/a: b: ciphertext verification failed",
       "ignoring error for /data/a: b: lchown /t/data/a: b: no such file or directory",
@@ -57,12 +57,12 @@ import Testing
   ])
   func indexDamageIsDistinguishedFromLostData(line: String) { #expect(read(line).damage.concernsIndex) }
 
-  @Test func aDamagedKeyIsReportedAsUnrepairable() {
+  @Test func aDamagedRepositoryKeyIsReportedAsUnrepairable() {
     let error = read("Fatal: LoadRaw(<key/d549cb2427>): invalid data returned").error(status: 1, of: restic)
     #expect(error.code == .failedPrecondition && error.message.contains("no repair can heal"))
   }
 
-  @Test func aPackOnBadSectorsIsDamage() {
+  @Test func aPackOnBadSectorsCountsAsRepositoryDamage() {
     let messages = read(
       "Load(<data/99da7c43f8>, 9, 0) returned error, retrying after 5ms: read /b/data/99/99da: input/output error",
       "pack \(Self.pack) failed to download: input/output error")
@@ -70,12 +70,12 @@ import Testing
     #expect(messages.damage.unreadablePacks == ["99da7c43f8"] && !messages.damage.affectsNoFile(besides: []))
   }
 
-  @Test func aLostConnectionIsNoDamage() {
+  @Test func aLostConnectionDoesNotCountAsRepositoryDamage() {
     let messages = read("Load(<data/99da7c43f8>): dial tcp: connection refused", "Fatal: repository contains errors")
     #expect(messages.error(status: 1, of: restic).code == .failedPrecondition)
   }
 
-  @Test func aPasswordInTheURLIsHidden() {
+  @Test func aPasswordInARepositoryURLIsHiddenInErrors() {
     let error = read("Fatal: cannot open rest:http://me:p%40ss@host/").error(status: 1, of: restic)
     #expect(!error.description.contains("p%40ss"))
   }

@@ -11,20 +11,20 @@ import Testing
   ])
   func refusesRepository(text: String) { #expect(throws: WarrenError.self) { try RepositoryLocation(text) } }
 
-  @Test func onlyAVersionBeforeTheOldestIsOutdated() {
+  @Test func onlyAResticOlderThanTheMinimumVersionIsOutdated() {
     let versions = ["0.9.6", "0.12.1", "0.14.0", "0.18.1-dev", "1.0.0", "dev"]
     let outdated = versions.compactMap { Restic.outdatedVersion(in: "restic \($0) compiled with go1.18.1") }
     #expect(outdated == ["0.9.6", "0.12.1"])
   }
 
   @Test(arguments: ["RESTIC_PASSWORD_COMMAND", "LD_PRELOAD", "PATH", "AWS_CONFIG_FILE", "RESTIC_REPOSITORY"])
-  func refusesVariable(name: String) {
+  func anUnsafeEnvironmentVariableForResticIsRefused(name: String) {
     var access = BackupAccess(repository: "/b", password: "p")
     access.environment[name] = "x"
     #expect(throws: WarrenError.self) { try access.validate() }
   }
 
-  @Test func s3NeedsBothKeys() throws {
+  @Test func anS3RepositoryNeedsBothAccessKeys() throws {
     var access = BackupAccess(repository: "s3:http://127.0.0.1:9/bucket", password: "p")
     access.environment["AWS_ACCESS_KEY_ID"] = "id"
     #expect(throws: WarrenError.self) { try access.validate() }
@@ -32,14 +32,14 @@ import Testing
     try access.validate()
   }
 
-  @Test func sshChecksTheHostKeyAndGetsItsKeyFromAFile() throws {
+  @Test func anSFTPBackupChecksTheHostKeyAndReadsItsKeyFromAFile() throws {
     var access = BackupAccess(repository: "sftp://me@[::1]:2222//b", password: "p")
     access.sshKey = "secret"
     let command = try #require(try Restic(access, .volumes).options { "/run/\($1)" }.last)
     #expect(command.contains("StrictHostKeyChecking=yes") && command.hasSuffix("-i /run/key -l me -p 2222 ::1 -s sftp"))
   }
 
-  @Test func deletedFilesAreDistinguishedFromUnreadableOnes() {
+  @Test func aBackupDistinguishesDeletedFilesFromUnreadableOnes() {
     var messages = ResticMessages(of: "/r", directory: "/usr")
     messages.add(#"{"error":{"Op":"lstat","Err":2},"during":"archival","item":"/a"}"#)
     messages.add(#"{"error":{"message":"lstat b: no such file or directory"},"during":"archival","item":"/b"}"#)
@@ -52,7 +52,7 @@ import Testing
   }
 
   @Test(arguments: ["", "[0:00] 100.00%  1 / 1 snapshots, 1 files, 3 B\n", "[0:01]\n\n[0:02]\n"])
-  func progressBeforeTheJSONIsSkipped(progress: String) throws {
+  func resticsProgressLinesBeforeItsJSONAreSkipped(progress: String) throws {
     let restic = Restic(BackupAccess(repository: "/b", password: "p"), .volumes)
     #expect(try restic.decode(Array("\(progress){\n  \"total_size\": 3\n}\n".utf8)) == ["total_size": 3])
     #expect(throws: WarrenError.self) { try restic.decode(Array("\(progress)[1,".utf8)) as [Int] }
@@ -64,7 +64,7 @@ import Testing
     ("Remove(<lock/bca8>) returned error, retrying after 5ms: connection lost", false),
     ("Load(<lock/bca8>, 0, 0) failed: open /b/locks/bca8: no such file or directory", false),
   ])
-  func aRemovedLockIsNoticed(line: String, isLost: Bool) {
+  func aRemovedRepositoryLockIsDetectedInResticsOutput(line: String, isLost: Bool) {
     var messages = ResticMessages(of: "/b")
     messages.add(line)
     #expect(messages.hasLostLock == isLost)
@@ -72,7 +72,7 @@ import Testing
 
   @Test(arguments: [
     "Fatal: server response unexpected: 404 Not Found (404)", "unexpected HTTP response (404): 404 Not Found",
-  ]) func aPathThatIsTooDeepForRestServerIsNamed(cause: String) {
+  ]) func aRepositoryPathTooDeepForRestServerIsExplained(cause: String) {
     let restic = Restic(BackupAccess(repository: "rest:https://host/me/site", password: "p"), .volumes)
     var messages = ResticMessages(of: restic.repository)
     messages.add("Fatal: create repository at \(restic.repository)/ failed: \(cause)")
@@ -80,7 +80,7 @@ import Testing
   }
 
   /// Runs the real restic.
-  @Test func nodesWriteVolumesAndCannotOpenTheState() async throws {
+  @Test func aNodesPasswordOpensTheVolumeBackupsButNotTheClusterState() async throws {
     let owner = BackupAccess(repository: "\(NSTemporaryDirectory())/warren-restic-\(UUID())", password: "owner's")
     defer { try? FileManager.default.removeItem(atPath: owner.repository) }
     var node = owner
@@ -93,7 +93,7 @@ import Testing
     volume.owner = .init(serviceID: "s", serviceName: "db", slot: 2, target: "/d")
     volume.lastUsers = [.init(service: "db", stack: "")]
     volume.labels = ["a=b": ""]
-    // A snapshot has no keys. A restore derives them from the users.
+    // A snapshot stores no data keys. A restore derives them from the volume's users.
     volume.keys = nil
     let time = Timestamp(seconds: 1_767_571_200, nanoseconds: 1200)
     var snapshot = BackupSnapshot(name: volume.backupName, kind: .dump, cluster: "c", time: time)

@@ -9,7 +9,7 @@ import Testing
 @Suite struct IngressReconcilerTests {
   private let certificate = ProxyCertificate(id: "a", chain: "{{{ env \"X\" }}\nchain", key: "private-key")
 
-  @Test func templateSyntaxInValuesIsEscaped() throws {
+  @Test func templateSyntaxIsEscapedInTheTraefikConfiguration() throws {
     let file = try TraefikConfiguration([.certificate(certificate)]).file()
     #expect(!String(decoding: file, as: UTF8.self).contains("{{"))
     let root = try #require(try JSONSerialization.jsonObject(with: file) as? [String: [String: Any]])
@@ -17,7 +17,7 @@ import Testing
     #expect(pairs == [["certFile": certificate.chain, "keyFile": certificate.key]])
   }
 
-  @Test func aLostJournalKeepsTheFileAndACompleteStateReplacesIt() async throws {
+  @Test func theProxyConfigurationSurvivesALostJournalUntilACompleteStateArrives() async throws {
     let directory = ProxyDirectory(root: "/tmp/ingress-\(UUID())")
     defer { directory.remove() }
     try directory.write(try TraefikConfiguration([.certificate(certificate)]).file())
@@ -33,7 +33,7 @@ import Testing
     #expect(!directory.exists)
   }
 
-  @Test func theJournalSealsKeys() async throws {
+  @Test func theJournalSealsCertificateKeys() async throws {
     let root = "/tmp/ingress-\(UUID())"
     try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: root) }

@@ -18,7 +18,7 @@ struct LeaseFixture: Sendable {
   static let volume = ClusterVolume(id: "v", name: "rows")
 
   let node: AgentFixture
-  /// Nil when the leader is out of reach.
+  /// The leader's answer to lease requests; nil while the leader is unreachable.
   let answer = NIOLockedValueBox<LeaseAnswer?>(.granted)
   private let kernels = NIOLockedValueBox<[String: Kernel]>([:])
 

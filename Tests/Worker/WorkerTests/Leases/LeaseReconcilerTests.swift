@@ -7,7 +7,7 @@ import Testing
 @testable import Worker
 
 struct LeaseReconcilerTests {
-  @Test func aWriterStopsWithoutItsLeaseAndReturnsWhateverItsPolicy() async throws {
+  @Test func aWriterStopsWithoutItsLeaseAndReturnsWhateverItsRestartPolicy() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       try await site.life { _ in
@@ -26,7 +26,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func aRestartExtendsNoFenceAndRemovesOneThatIsNotNeeded() async throws {
+  @Test func aWorkerRestartExtendsNoFenceAndRemovesAnUnneededOne() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       try await site.life { _ in try await site.start(.auto) }
@@ -43,7 +43,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func aWriterWhosePlanIsGoneWaitsForTheLeadersConfirmation() async throws {
+  @Test func aWriterWhoseStandbyPlanIsGoneWaitsForTheLeadersConfirmation() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       site.answer.withLockedValue { $0 = nil }
@@ -78,7 +78,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func aPathInsideAMemberNeedsItsLease() {
+  @Test func aPathInsideAStandbyGroupsDataNeedsTheGroupsLease() {
     var plan = LeaseFixture.plan(.auto)
     plan.volumes[0].path = "/srv/db"
     var state = Assignment()

@@ -19,7 +19,7 @@ import Testing
     try await pair.copy()
   }
 
-  @Test(arguments: [false, true]) func anInterruptedTransferLeavesTheEarlierCopy(isRepeated: Bool) async throws {
+  @Test(arguments: [false, true]) func anInterruptedReplicaTransferLeavesTheEarlierCopy(isRepeated: Bool) async throws {
     try await pair.shell("head -c 1M /dev/urandom >source/f; touch -r earlier/f source/f")
     await #expect(throws: Interruption.self) {
       try await pair.copy { done, total in if done == total { throw Interruption() } }
@@ -28,20 +28,20 @@ import Testing
     try await pair.expectPromotion(toEqual: isRepeated ? "source" : "earlier")
   }
 
-  @Test func aFullDiskKeepsTheEarlierCopyAndAllowsItsPromotion() async throws {
+  @Test func aStandbyWithAFullDiskKeepsItsEarlierCopyAndCanPromoteIt() async throws {
     try await pair.shell("head -c 9M /dev/urandom >source/f")
     await pair.expectFailure(.resourceExhausted, "on the receiving node: no room") { try await pair.copy() }
     try await pair.shell("cat /dev/zero >b/filler || true")
     try await pair.expectPromotion(toEqual: "earlier")
   }
 
-  @Test func noRoomForTheSpareTreeIsExplained() async throws {
+  @Test func aStandbyWithoutRoomForItsSpareTreeExplainsWhatItNeeds() async throws {
     try await pair.shell("head -c 6M /dev/zero >b/filler")
     await pair.expectFailure(.resourceExhausted, "twice the size") { try await pair.copy() }
     try await pair.expectPromotion(toEqual: "earlier")
   }
 
-  @Test(arguments: [false, true]) func missingDataDoesNotEmptyTheReplica(hasData: Bool) async throws {
+  @Test(arguments: [false, true]) func missingDataOnThePrimaryDoesNotEmptyTheReplica(hasData: Bool) async throws {
     pair.plan.volumes[0].hasData = hasData
     try await pair.shell("rm -r source")
     await pair.expectFailure(.dataLoss, "mount") { try await pair.copy() }
@@ -49,7 +49,7 @@ import Testing
   }
 
   @Test(arguments: ["epoch", "generation", "primary", "promotion"])
-  func aPrimaryWithAnOldPlanIsRefused(_ change: String) async throws {
+  func aStandbyRefusesAPrimaryWithAnOldPlan(_ change: String) async throws {
     let old = pair.plan
     switch change {
     case "epoch": pair.plan.group.epoch += 1
@@ -86,7 +86,7 @@ import Testing
   @Test(arguments: [
     "rm -r b/g.replica/incoming", "echo x >b/g.replica/manifest.json", "truncate -s 11 a/g.sent", "rm -r a/v.copy",
   ])
-  func lostStateIsSentAgain(_ damage: String) async throws {
+  func aFullCopyIsSentAgainWhenReplicationStateIsLost(_ damage: String) async throws {
     try await pair.shell(damage)
     #expect(try await pair.copy().changedBytes == 1 << 20)
     try await pair.expectPromotion()
@@ -103,7 +103,7 @@ import Testing
     #expect(await pair.replica?.dataIDs == [dataID])
   }
 
-  @Test func onlyAFailoverMayPromoteAMemberThatHasNoCopy() async throws {
+  @Test func onlyAFailoverMayPromoteAVolumeThatHasNoCopy() async throws {
     let volumes = ["v": VolumeCopy(dataID: "new", name: "rows"), "w": VolumeCopy(dataID: "empty", name: "cache")]
     let promotion = ReplicaPromotion(group: "g", epoch: 1, volumes: volumes)
     await pair.expectFailure(.failedPrecondition, "no full copy") {
@@ -115,7 +115,7 @@ import Testing
     #expect(try await pair.shell("cmp earlier/f b/new/data/f; ls -A b/empty/data") == "")
   }
 
-  @Test func aMemberThatIsNotPromotedGoesToTheTrash() async throws {
+  @Test func aReplicatedVolumeThatIsNotPromotedGoesToTheTrash() async throws {
     try await pair.shell("mkdir second; echo kept >second/f")
     var second = ClusterVolume(id: "w", path: "\(pair.base)/second", on: "a")
     second.name = "wal"
@@ -135,7 +135,7 @@ import Testing
     #expect(try await pair.shell("ls b") == "new\n")
   }
 
-  @Test func aReceiverThatWasRolledBackIsComparedAgain() async throws {
+  @Test func aStandbyThatWasRolledBackIsComparedAgainWithThePrimary() async throws {
     try await pair.shell("cp -a b/g.replica saved; head -c 1M /dev/urandom >source/f; touch -r earlier/f source/f")
     try await pair.copy()
     try await pair.shell("rm -r b/g.replica; mv saved b/g.replica")
@@ -145,7 +145,7 @@ import Testing
 
   /// The manifest is a fixture of format 1, as a crash in a promotion leaves it.
   @Test(arguments: ["true", "mkdir new.staged; mv incoming/v/data new.staged", "mv incoming/v ../new"])
-  func anInterruptedPromotionIsFinishedAndCanBeRepeated(_ steps: String) async throws {
+  func anInterruptedReplicaPromotionIsFinishedAndCanBeRepeated(_ steps: String) async throws {
     let manifest = """
       {"version":1,"token":5,"targets":{"v":{"dataID":"new","record":{"version":1,"name":"rows"}}},
       "copy":{"trees":["incoming"],"files":[],"confirmedAt":{"boot":"x","uptimeNanoseconds":1,"dateNanoseconds":2},
@@ -160,7 +160,7 @@ import Testing
     try await pair.expectPromotion(toEqual: "earlier")
   }
 
-  @Test func aCopyInUseByABackupIsNotWaitedForAndAPinnedOneIsKept() async throws {
+  @Test func aLocalCopyInUseByABackupIsNotWaitedForAndAPinnedCopyIsKept() async throws {
     let store = CopyStore(directories: pair.a.directories)
     let original = try await store.locate("v", name: "rows", hostPath: "\(pair.base)/source")
     let during = try await store.withCopy(of: ["v": original]) {

@@ -21,14 +21,13 @@ import Testing
       truncate -s 10M source/sparse; cp -a source earlier
       """)
     try await pair.copy()
-    // Wait until the files are 2 s old. Before that each pass compares them by content, and would repair them
-    // unnoticed.
+    // Wait until the files are 2 s old. Each pass compares newer files by content, and would repair them unnoticed.
     try await Task.sleep(for: .milliseconds(2100))
     try await pair.shell("echo new >source/h")
     try await pair.settle()
   }
 
-  /// Changes one bit, and keeps the size and the mtime.
+  /// A shell command that changes one bit of a file, and keeps its size and mtime.
   private static func flip(_ file: String) -> String {
     """
     python3 -Sc 'import os, sys
@@ -43,7 +42,7 @@ import Testing
     #expect(try await pair.shell(script) == "644\n", sourceLocation: location)
   }
 
-  @Test func anEqualReplicaIsVerified() async throws {
+  @Test func aReplicaThatEqualsItsSourcePassesVerification() async throws {
     #expect(await pair.status?.verification.verifiedAt == nil)
     #expect(try await pair.verify() == [])
     #expect(await pair.status?.verification.verifiedAt != nil)
@@ -54,7 +53,7 @@ import Testing
     ("rm \(incoming)/d/f", "rows/d/f"), ("touch \(incoming)/d/extra", "rows/d"), ("chmod 600 \(incoming)/g", "rows/g"),
     ("ln -sfn d \(incoming)/link", "rows/link"),
   ])
-  func verifyReportsAndRepairsADamagedFile(_ damage: String, _ name: String) async throws {
+  func verifyingAReplicaReportsAndRepairsADamagedFile(_ damage: String, _ name: String) async throws {
     try await pair.shell(damage)
     #expect(try await pair.verify().contains(name))
     #expect(await pair.status?.verification.verifiedAt == nil)
@@ -64,7 +63,7 @@ import Testing
     try await expectEqualData(in: "b/new/data")
   }
 
-  @Test func aWrongLocalCopyIsNotCommitted() async throws {
+  @Test func aCorruptLocalCopyIsNotCommittedToTheReplica() async throws {
     try await pair.shell(Self.flip("a/v.copy/data/d/f"))
     let difference = await #expect(throws: ReplicaCheck.Difference.self) { try await pair.copy() }
     #expect(difference?.names == ["rows/d/f"])
@@ -72,7 +71,7 @@ import Testing
     try await expectEqualData(in: "b/new/data")
   }
 
-  @Test func aWrongSpareTreeNeverBecomesTheOnlyCopy() async throws {
+  @Test func aCorruptSpareTreeNeverBecomesTheStandbysOnlyCopy() async throws {
     try await pair.shell("echo later >source/g; chmod 644 source/g")
     try await pair.copy()
     try await pair.shell(Self.flip("\(Self.spare)/d/f"))
@@ -81,7 +80,7 @@ import Testing
     try await expectEqualData(in: Self.spare)
   }
 
-  /// Leaves a large file whose last transfer the standby's node has notes about.
+  /// Sends a large file twice, so that the standby has notes of the blocks that the last transfer changed.
   private func changeLargeFileTwice() async throws {
     try await pair.shell("head -c 9000001 /dev/urandom >source/big")
     try await pair.copy()
@@ -91,7 +90,7 @@ import Testing
     try await pair.copy()
   }
 
-  @Test func notesFollowALargeFileThatChangesAndIsResized() async throws {
+  @Test func bothReplicaTreesTrackALargeFileThatChangesAndIsResized() async throws {
     try await changeLargeFileTwice()
     let changes = ["printf cd | dd of=big bs=1 seek=9000000 conv=notrunc", "truncate -s 8500000 big", "cat d/f >>big"]
     for change in changes {
@@ -101,7 +100,7 @@ import Testing
     }
   }
 
-  @Test func aSpareFileThatIsWrongOutsideTheNotedBlocksIsFound() async throws {
+  @Test func damageToASpareFileOutsideItsChangedBlocksIsDetected() async throws {
     try await changeLargeFileTwice()
     try await pair.shell(Self.flip("\(Self.spare)/big"))
     await pair.expectFailure(.failedPrecondition, "differs between the standby's two trees") { try await pair.copy() }
@@ -109,7 +108,7 @@ import Testing
     try await expectEqualData(in: Self.spare)
   }
 
-  @Test func aUsersFileWithThePrefixOfARestoreIsCopied() async throws {
+  @Test func aUsersFileNamedLikeARestoresTemporaryFileIsReplicated() async throws {
     try await pair.shell("echo mine >source/.warren-restore-1; mkdir source/.warren-restore-\(VolumeID.random())")
     try await pair.copy()
     #expect(try await pair.shell("cat \(Self.incoming)/.warren-restore-*") == "mine\n")
@@ -126,9 +125,9 @@ import Testing
     try await pair.shell("cmp earlier/d/f b/*.trash/data/f")
   }
 
-  /// At this bandwidth the file of 600 KiB would take 150 s.
+  /// At this bandwidth, sending the file of 600 KiB again would take 150 s.
   @Test(arguments: ["b/g.replica/incoming/v", "b/v", "b/v.trash"])
-  func aNewEpochStartsFromTheDataThatTheNodeHas(_ place: String) async throws {
+  func aReplicaOfANewEpochReusesTheDataThatItsNodeHas(_ place: String) async throws {
     try await pair.shell(
       "rm source/sparse; mv b/g.replica/incoming/v had; rm -r b/g.replica; mkdir -p b/g.replica/incoming")
     try await pair.shell("mv had \(place)")
@@ -165,7 +164,7 @@ import Testing
     try await expectEqualData(in: "b/new/data")
   }
 
-  @Test func aReadOnlyFileSystemIsReported() async throws {
+  @Test func aPathOnAReadOnlyFileSystemIsReportedAsUnwritable() async throws {
     let copies = pair.a.store.copies
     #expect(await !copies.isUnwritable("v", hostPath: "\(pair.base)/source"))
     try await pair.shell("mount -t tmpfs -o ro b b")

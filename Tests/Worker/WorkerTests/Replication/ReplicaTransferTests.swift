@@ -7,7 +7,7 @@ import Testing
 @testable import Worker
 
 @Suite(.serialized) struct ReplicaTransferTests {
-  @Test(arguments: [false, true]) func keepsEveryKindOfFileAndAttribute(isMove: Bool) async throws {
+  @Test(arguments: [false, true]) func replicationKeepsEveryKindOfFileAndAttribute(isMove: Bool) async throws {
     let pair = try await ReplicationPair(isMove: isMove)
     try await pair.shell(
       """
@@ -36,7 +36,7 @@ import Testing
   }
 
   @Test(arguments: [ReplicaSender.Method.copy(maxFreeze: .seconds(60)), .stopped])
-  func followsEachKindOfChange(_ method: ReplicaSender.Method) async throws {
+  func replicationFollowsEveryKindOfChange(_ method: ReplicaSender.Method) async throws {
     let changes = [
       "echo c >b; touch -r a b", "rm a; echo c >a; touch -r b a", "cp -p a t; mv t a", "ln -f a b", "mv d e",
       "mv d e; mkdir d; echo c >d/hard; touch -r a d/hard", "mv a t; mv b a; mv t b", "rm -r d; echo file >d",
@@ -58,7 +58,7 @@ import Testing
   }
 
   @Test(arguments: [ReplicaSender.Method.copy(maxFreeze: .seconds(60)), .stopped])
-  func zerosReplaceOldBytesAndNewHolesStayHoles(_ method: ReplicaSender.Method) async throws {
+  func replicationOverwritesOldBytesWithZerosAndKeepsNewHoles(_ method: ReplicaSender.Method) async throws {
     let pair = try await ReplicationPair()
     try await pair.shell(
       """
@@ -96,7 +96,7 @@ import Testing
     try await pair.expectPromotion()
   }
 
-  @Test func onlyChangedFilesAreComparedAndNoChangeKeepsTheReplicaFresh() async throws {
+  @Test func onlyChangedFilesAreSentAndAnEmptyPassKeepsTheReplicaFresh() async throws {
     let pair = try await ReplicationPair()
     try await pair.shell("head -c 1M /dev/urandom >source/large; sleep 2")
     try await pair.settle()
@@ -109,7 +109,7 @@ import Testing
     #expect(try await pair.copy().changedBytes == 4)
   }
 
-  @Test func aMoveMakesNoSecondCopyAndCannotBePromotedEarly() async throws {
+  @Test func aMovesReplicaHasNoSecondCopyAndCannotBePromotedEarly() async throws {
     let pair = try await ReplicationPair(isMove: true)
     try await pair.shell("echo 1 >source/f")
     try await pair.sync(isFinal: false)
@@ -127,7 +127,7 @@ import Testing
     try await pair.expectPromotion()
   }
 
-  @Test func aFileIsPromotedToADirectoryThatHoldsIt() async throws {
+  @Test func aReplicatedFileIsPromotedToADirectoryThatHoldsIt() async throws {
     let pair = try await ReplicationPair()
     try await pair.shell("rmdir source; echo 1 >source; chown 5 source")
     try await pair.copy()
@@ -137,7 +137,7 @@ import Testing
     #expect(try await pair.shell("cd b/new/data; cat source; stat -c %u source") == "2\n5\n")
   }
 
-  @Test func aVolumeKeepsItsSyncBase() async throws {
+  @Test func aPromotedVolumeKeepsItsFileSyncBase() async throws {
     let pair = try await ReplicationPair()
     pair.plan.volumes[0].path = ""
     try await pair.shell("mkdir -p a/v/data")
@@ -147,7 +147,7 @@ import Testing
     #expect(try pair.b.directories.syncBase(of: "new") == [:])
   }
 
-  @Test func theScheduleCopiesWithNoRequest() async throws {
+  @Test func aReplicaIsCopiedOnScheduleWithoutARequest() async throws {
     let pair = try await ReplicationPair()
     let running = Task { [replication = pair.a.replication] in await replication.run() }
     defer { running.cancel() }
@@ -155,7 +155,7 @@ import Testing
     #expect(await pair.replica?.dataIDs == ["v"])
   }
 
-  @Test func onlyANodeWithTheKeyIsAnswered() async throws {
+  @Test func aStandbyAnswersOnlyANodeWithItsGroupsKey() async throws {
     let pair = try await ReplicationPair()
     #expect(try await pair.a.peers.request([1], to: "b", in: pair.plan) == [UInt8(ascii: "g"), 1])
     var wrongKey = pair.plan
@@ -169,7 +169,7 @@ import Testing
     }
   }
 
-  @Test func theReceiverCannotOpenADevice() async throws {
+  @Test func theJailedRsyncReceiverCannotOpenADevice() async throws {
     let pair = try await ReplicationPair()
     let script = "cd /volume; mknod zero c 1 5; head -c 1 zero >read 2>error || true"
     let tree = OriginalData(ownPath: "\(pair.base)/source", name: "rows")
@@ -178,7 +178,7 @@ import Testing
     #expect(try await pair.shell("cat source/error").contains("Permission denied"))
   }
 
-  @Test func theJailHasBackgroundPriority() async throws {
+  @Test func theRsyncJailRunsWithBackgroundPriority() async throws {
     let pair = try await ReplicationPair()
     let tree = OriginalData(ownPath: "\(pair.base)/source", name: "rows")
     let jailed = try RsyncJail.command(.sender, tree: tree, running: ["cat", "/proc/self/oom_score_adj"])
@@ -186,7 +186,7 @@ import Testing
     withExtendedLifetime(pair) {}
   }
 
-  @Test func theJailShowsOnlyTheTree() async throws {
+  @Test func theRsyncJailShowsOnlyTheReplicatedTree() async throws {
     let pair = try await ReplicationPair()
     try await pair.shell("echo in >source/f; echo out >secret; ln -s \(pair.base)/secret source/link")
     let script = "cd /volume/data; cat f link ../secret; touch new; true"

@@ -12,23 +12,24 @@ import Testing
     }
   }
 
-  @Test func retriesThatFreezeBackOffToTheInterval() {
+  @Test func failedReplicationRetriesBackOffUpToTheInterval() {
     #expect(delays(after: [.failed, .unfenced, .failed, .failed, .copied, .failed]) == [10, 20, 40, 60, 60, 10])
     #expect(delays(after: Array(repeating: .unreachable, count: 6)) == [1, 2, 4, 8, 10, 10])
   }
 
-  @Test func aFreezeThatRanOutBacksOffToAnHour() {
+  @Test func replicationBacksOffUpToAnHourWhenItsFreezeTimesOut() {
     let results = Array(repeating: ReplicationSchedule.Result.frozeTooLong, count: 11) + [.copied]
     #expect(delays(after: results) == [10, 20, 40, 80, 160, 320, 640, 1280, 2560, 3600, 3600, 60])
   }
 
-  @Test(arguments: [(5, 60), (100, 110)]) func theIntervalCountsFromTheStartButLeavesAPause(took: Int, due: Int) {
+  @Test(arguments: [(5, 60), (100, 110)])
+  func theReplicationIntervalCountsFromTheStartButLeavesAPause(took: Int, due: Int) {
     var schedule = ReplicationSchedule()
     schedule.note(.copied, start: .zero, end: .seconds(took), interval: .seconds(60))
     #expect(schedule.due == .seconds(due))
   }
 
-  @Test func theAgeIsTheLargerOfBothClocks() {
+  @Test func aReplicasAgeIsTheLargerOfTheUptimeAndWallClockAges() {
     func age(boot: String, uptime: Int64, date: Int64) -> Duration {
       NodeTime(boot: boot, uptimeNanoseconds: uptime, dateNanoseconds: date)
         .elapsed(since: NodeTime(boot: "first", uptimeNanoseconds: 100, dateNanoseconds: 1000))

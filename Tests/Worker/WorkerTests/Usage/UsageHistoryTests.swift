@@ -22,7 +22,7 @@ import Testing
     sums.add(rows, at: now, after: .seconds(30), freeBytes: [])
   }
 
-  @Test mutating func aRestartGivesNoAbsurdRate() throws {
+  @Test mutating func aContainerRestartDoesNotDistortTheCPURate() throws {
     sample(row("a", cpu: 5000))
     sample(row("a", cpu: 5003))
     sample(row("b", cpu: 3))
@@ -30,13 +30,13 @@ import Testing
     #expect(period.cpuPercent == 10 && period.cpuPeak.value == 10 && period.seconds == 60)
   }
 
-  @Test mutating func readingALargeFileIsNoGrowthOfMemory() {
+  @Test mutating func thePageCacheDoesNotCountAsMemoryUsage() {
     sample(row("a", cpu: 0, memory: 100))
     sample(row("a", cpu: 0, memory: 9100, cache: 9000))
     #expect(sums.periods["web"]?.memoryPeak.value == 100)
   }
 
-  @Test mutating func replicasAddUpAndAPeakKeepsItsTime() throws {
+  @Test mutating func theUsageOfReplicasAddsUpAndAPeakKeepsItsTime() throws {
     sample(row("a", cpu: 0), row("b", cpu: 0))
     sample(row("a", cpu: 30), row("b", cpu: 15))
     let peakTime = now
@@ -45,7 +45,7 @@ import Testing
     #expect(period.cpuPeak == UsagePeriod.Peak(150, at: peakTime) && abs(period.cpuPercent - 15) < 0.001)
   }
 
-  @Test func aMovedServiceIsOneSeriesWithTheSameMean() {
+  @Test func theUsageOfAMovedServiceIsOneSeriesWithTheSameMean() {
     let halves = [0, 150].map { offset in
       var period = UsagePeriod(from: now + .seconds(offset), to: now + .seconds(offset + 150), seconds: 150)
       period.cpuPercent = 40
@@ -56,7 +56,7 @@ import Testing
     #expect(sum.periods.map(\.cpuPercent) == [40] && sum.total?.cpuPeak.value == 50)
   }
 
-  @Test mutating func aTornLineCostsOnlyItself() async throws {
+  @Test mutating func aTornLineInTheUsageLogLosesOnlyThatLine() async throws {
     let directory = NSTemporaryDirectory() + UUID().uuidString
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let log = UsageLog(directory: directory)
@@ -74,7 +74,7 @@ import Testing
     #expect(read == [periods["web"], periods["web"]])
   }
 
-  /// - Parameter free: the gigabytes that are free so many hours after the start.
+  /// - Parameter free: returns the free gigabytes at a given number of hours after the start.
   private func forecast(wasWarning: Bool = false, hours: Int = 12, _ free: (Double) -> Double) -> Int {
     let periods = (0...hours * 12).map { step in
       let end = now + .seconds(300 * (step - hours * 12))
@@ -85,14 +85,14 @@ import Testing
     return DiskForecast.daysUntilFull(after: periods, now: now, wasWarning: wasWarning)
   }
 
-  @Test func aDiskThatFillsSteadilyIsPredicted() {
+  @Test func aDiskThatFillsSteadilyIsForecastToBecomeFull() {
     #expect(forecast { 52 - $0 } == 2)
     #expect(forecast { 92 - $0 } == 0)
     #expect(forecast(wasWarning: true) { 92 - $0 } == 4)
     #expect(forecast(hours: 3) { 52 - $0 } == 0)
   }
 
-  @Test func oneDownloadOrARotatedLogPredictsNothing() {
+  @Test func oneDownloadOrARotatedLogForecastsNoFullDisk() {
     #expect(forecast { $0 < 9 ? 100 : 30 } == 0)
     #expect(forecast { 30 - $0.truncatingRemainder(dividingBy: 11.5) } == 0)
   }
