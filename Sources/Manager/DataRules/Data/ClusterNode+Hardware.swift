@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension ClusterNode {
-  /// Why the node's hardware cannot run one of these services. Every way to bring data to another node asks this.
+  /// Why the node's hardware cannot run one of the services, or nil. Checked before any data moves to the node.
   func hardwareObstacle(to services: [ClusterService]) -> String? {
     if let obstacle = platformObstacle(to: services) { return obstacle }
     return services.lazy.compactMap { service in
@@ -11,7 +11,7 @@ extension ClusterNode {
     }.first
   }
 
-  /// Unlike a device, a platform cannot be plugged in later.
+  /// Checks only the images' platform, which is a lasting obstacle, whereas a missing device can be plugged in.
   func platformObstacle(to services: [ClusterService]) -> String? {
     services.first { lacksPlatform(of: $0.spec.task.container) }.map {
       "the image of \($0.spec.name) is not for the platform of node \(id)"

@@ -3,16 +3,16 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Gives the data of earlier releases its records and entries. Nothing moves, and no task is restarted.
+/// Creates the records and entries for data that earlier releases left. No data moves, and no task is restarted.
 package enum DataAdoption {
-  /// 0.3.0 and 0.4.0 labelled a replaced directory with the relative path that it was.
+  /// The label in which 0.3.0 and 0.4.0 stored the relative path that a replaced directory used to stand for.
   private static let formerLabel = "io.warren.path.former"
 
-  /// Does nothing for a service that has them.
+  /// Creates the service's missing records and entries from its tasks and pins.
   package static func adoptData(of id: ServiceID, in transaction: inout StoreTransaction) throws {
     guard let service = transaction.view.service(id), transaction.view.supports(.dataRecords) else { return }
     let tasks = transaction.view.tasks(ofService: id).filter { $0.isMeantToRun && $0.isPlaced }
-    // If the service has records, 0.3.0 or later has made its pins, and they say nothing of data.
+    // If the service has records, its pins were made by 0.3.0 or later, and do not imply that the node has data.
     let recorded = Set(transaction.view.volumes.filter { $0.hasUser(service.spec.name) }.map(\.path))
     for task in tasks.sorted(on: \.slot) where task.hasUnnotedPaths {
       try adoptPaths(of: task, service, in: &transaction)
@@ -37,7 +37,7 @@ package enum DataAdoption {
     }
   }
 
-  /// The entries of its paths hold a slot on its node.
+  /// Drops pins that only kept a slot with its paths, since the paths' entries now do that.
   static func dropImplicitPins(of id: ServiceID, in transaction: inout StoreTransaction) throws {
     guard var service = transaction.view.service(id), !service.pins.isEmpty, service.spec.task.pinsSlots,
       !service.spec.task.needsPins
@@ -46,8 +46,8 @@ package enum DataAdoption {
     try transaction.put(service)
   }
 
-  /// Stores the keys that the claims on a path stand for. If the path was a relative one until another directory
-  /// replaced it, the templates to which a rollback could return get that directory.
+  /// Converts an earlier release's claims on a path into keys. If the path used to be a relative path's directory, the
+  /// templates that a rollback could restore are pointed at the directory that replaced it.
   static func adoptPath(_ id: VolumeID, in transaction: inout StoreTransaction) throws {
     let bindings = DataBindings(transaction.view)
     guard var record = bindings.record(id) else { return }
@@ -66,14 +66,14 @@ package enum DataAdoption {
     view.volumes.filter { $0.isPath && ($0.keys == nil || $0.labels[formerLabel] != nil) }.map(\.id).sorted()
   }
 
-  /// Recognises the copy of a relative path whose services are gone.
+  /// Infers the origin of a volume that is the copy of a relative path, when no service mounts it any more.
   static func adoptCopy(_ id: VolumeID, in transaction: inout StoreTransaction) throws {
     guard var volume = transaction.view.volume(id), volume.origin == nil, volume.usedAt == nil else { return }
     volume.origin = volume.guessedOrigin(isMountedAsCopy: false)
     try transaction.put(volume)
   }
 
-  /// 0.2.0 did not record which relative path a directory stands for. Its name tells, or the end of its path.
+  /// Sets the origin of a record from 0.2.0, which stored none. The record is matched by its name or path suffix.
   static func recognise(_ origin: ClusterVolume.Origin, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let unnamed = view.volumes.filter {
@@ -86,7 +86,7 @@ package enum DataAdoption {
     try transaction.put(record)
   }
 
-  /// A client of 0.2.0 sends a relative path as an absolute one, and holds its service on the node by a constraint.
+  /// Marks the paths of a 0.2.0 client as relative. That client sends them as absolute paths with a node constraint.
   package static func markRelativePaths(of spec: ServiceSpec, in transaction: inout StoreTransaction) throws {
     for path in spec.task.writtenPaths {
       for var record in PathRecords(transaction.view.volumes)[path]
@@ -97,7 +97,7 @@ package enum DataAdoption {
     }
   }
 
-  /// An older leader has placed the task, perhaps after a newer one had made an entry. The task's directory counts.
+  /// Records the paths of a task that an older leader placed. The task's directory overrides an earlier entry.
   private static func adoptPaths(
     of placed: ClusterTask, _ service: ClusterService, in transaction: inout StoreTransaction
   ) throws {
@@ -120,7 +120,7 @@ package enum DataAdoption {
     if task != placed { try transaction.put(task) }
   }
 
-  /// The entry only records where the slot is, so no task is stopped for it.
+  /// Records that the slot has the path on this node. That changes no directory, so no task is stopped.
   @discardableResult
   private static func adopt(
     _ path: String, on node: NodeID, for slot: DataSlot, hasData: Bool, in transaction: inout StoreTransaction
@@ -140,7 +140,7 @@ package enum DataAdoption {
 }
 
 extension ClusterTask {
-  /// Whether it writes to a path, and a leader of an earlier release has placed it.
+  /// Whether the task writes to a path and has no binding with a note, as when an earlier release's leader placed it.
   var hasUnnotedPaths: Bool { !spec.writtenPaths.isEmpty && paths.allSatisfy { $0.note == nil } }
 }
 
@@ -152,7 +152,7 @@ extension TaskSpec {
 }
 
 extension ClusterVolume {
-  /// From a name like `shop_data-1a2b3c4d`. The hash proves a path right below the project's directory.
+  /// Infers the origin from a name like `shop_data-1a2b3c4d`, by testing likely paths against the name's hash.
   func guessedOrigin(isMountedAsCopy: Bool) -> Origin? {
     let stack = labels[ServiceSpec.stackLabel]
     guard let project = stack ?? name.firstIndex(of: "_").map({ String(name[..<$0]) }), name.hasPrefix("\(project)_"),

@@ -3,12 +3,12 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Decides which data the mounts of changed services get, and says what that means: docs/design/data.md. Pure.
+/// Decides which data the mounts of changed services get, and reports the effects. Pure; see docs/design/data.md.
 ///
-/// Every command that changes a service runs it in its own transaction, after the change.
+/// Every command that changes a service applies a plan in its own transaction, after the change.
 package struct DataPlan: Sendable {
   let survey: DataSurvey
-  /// The node on the client's machine.
+  /// The node that runs on the client's machine, if any.
   let localNode: NodeID?
   let now: Timestamp
   /// Nodes whose data the command gives up.
@@ -16,7 +16,7 @@ package struct DataPlan: Sendable {
   /// False for scaling and rollbacks, which must not replace a missing path with an empty one.
   package var remakesPaths = true
 
-  /// They have to fit one answer, together with the services.
+  /// The limit that lets the findings fit into one response, together with the services.
   private static let mostFindings = 500
 
   package init(survey: DataSurvey, localNode: NodeID? = nil, now: Timestamp) {
@@ -57,7 +57,7 @@ package struct DataPlan: Sendable {
     return try ids.compactMap(transaction.view.service).flatMap { try machines.follow($0, in: &transaction) }
   }
 
-  /// The record of a relative path has a name like a volume's, also when it is a directory on a node.
+  /// Refuses a volume mount whose name now belongs to a path: a relative path's record is named like a volume.
   private func requireVolumes(of ids: [ServiceID], in view: StoreView) throws(WarrenError) {
     for spec in ids.compactMap(view.service).map(\.spec) {
       guard let record = spec.task.namedVolumes.compactMap({ view.volume(named: $0.source) }).first(where: \.isPath)
@@ -69,8 +69,8 @@ package struct DataPlan: Sendable {
     }
   }
 
-  /// An unattended start never makes a directory that had data. A deploy does, because deleting the directory and
-  /// deploying again is how people start afresh.
+  /// Lets services start with an empty directory where a path that had data is missing. An unattended start never does
+  /// that, but a deploy does, because people start afresh by deleting the directory and deploying again.
   private func remakeMissingPaths(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     let resolver = MountResolver(transaction.view)
     var findings: [Finding] = []
@@ -85,7 +85,7 @@ package struct DataPlan: Sendable {
         let writers = users.filter { $0.spec.task.writtenPaths.contains(record.path) }
         let isNew = transaction.base.volume(record.id)?.hasUser(data.service) != true
         if writers.contains(where: { !data.isWritten || isNew && !ids.contains($0.id) }) { continue }
-        // A task that stays still has the directory that it mounted.
+        // A running task that is not replaced keeps the directory that it mounted.
         let isHeld = transaction.view.tasks(using: [record]).contains {
           $0.serviceID == service.id && $0.revision == service.revision && $0.status.state == .running
         }
@@ -112,7 +112,7 @@ package struct DataPlan: Sendable {
 }
 
 extension DataPlan {
-  /// For a change of one service that may give up its pins.
+  /// Applies the plan to one changed service. With `releasingPins`, the service first leaves its paths on lost nodes.
   package func apply(
     to id: ServiceID, releasingPins: Bool, in transaction: inout StoreTransaction
   ) throws -> [Finding] {
@@ -130,7 +130,7 @@ extension DataPlan {
   }
 
   package func apply(toRollbackOf service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
-    // The Compose file may have given the volume options, without which its task would get a plain directory.
+    // A deleted volume is not recreated, because it would lack the options that the Compose file may have given it.
     for name in service.spec.task.namedVolumes.map(\.source) where service.spec.project != nil && !name.contains("{") {
       guard transaction.view.volume(named: name) == nil else { continue }
       throw WarrenError(
@@ -148,12 +148,12 @@ extension DataPlan {
     if record.isPath { return try release(path: record, in: &transaction) }
     let ids = DataGraph(transaction.view).services(using: [record]).map(\.id).distinct(by: \.self)
     var findings = try VolumeRecords.release(record, now: now, in: &transaction)
-    // As after the release of a path, its users follow a machine that has another name now.
+    // As after the release of a path, the volume's users follow a machine that has rejoined under another name.
     if record.hostPath != nil { findings += try followMachines(of: ids, in: &transaction) }
     return findings + sharing(of: ids, in: transaction)
   }
 
-  /// Warns of what these services begin to write together with any other.
+  /// Warns of data that these services begin to write to while another service does too.
   package func sharing(of ids: [ServiceID], in transaction: StoreTransaction) -> [Finding] {
     DataReport(of: ids, orphans: [], from: transaction.base, to: transaction.view, survey: survey).sharing()
   }
@@ -192,7 +192,7 @@ extension DataPlan {
 }
 
 extension [Finding] {
-  /// Only the first of the findings that say of one path that it is left behind.
+  /// The findings without repeated reports that the same path is left behind.
   fileprivate var distinctByDirectory: [Finding] {
     distinct { $0.kind == .dataLeftBehind && !$0.path.isEmpty ? "\($0.node ?? ""):\($0.path)" : $0.text }
   }

@@ -10,7 +10,7 @@ package enum DataRelocation {
     -> Finding
   {
     let graph = DataGraph(transaction.view)
-    // A global service has its own on each of the other nodes.
+    // A global service has its own directory on each of the other nodes, so the record needs no new node.
     if !transaction.view.isReady(record.nodeID),
       graph.services(using: [record]).allSatisfy({ $0.spec.mode == .global })
     {
@@ -24,7 +24,7 @@ package enum DataRelocation {
     return record.finding(.dataLeftBehind, text)
   }
 
-  /// Ends the hold on a path and on those inside it, which are on this node from now on.
+  /// Assigns a path and the paths inside it to `node`, and ends their hold.
   /// - Parameter hasData: nil if the directories are the same as before.
   package static func move(
     path outer: ClusterVolume, to node: NodeID, hasData: Bool? = nil, _ rebinding: Rebinding,

@@ -11,10 +11,10 @@ struct DataReport {
   private let orphans: [ClusterService]
   private let before: [MountedData]
   private let after: [MountedData]
-  /// Of all services that the change does not declare.
+  /// The mounted data of all services that the change does not declare.
   private let others: [MountedData]
 
-  /// Of one mount whose slots have a record each.
+  /// Limits the informational findings about one mount whose slots have a record each.
   private static let mostRecordsOfMount = 5
 
   init(of ids: [ServiceID], orphans: [ClusterService], from base: StoreView, to view: StoreView, survey: DataSurvey) {
@@ -38,7 +38,7 @@ struct DataReport {
   func requireOneWriter() throws(WarrenError) {
     for (own, other) in newSharing() {
       guard let orphan = orphans.first(where: { $0.spec.name == other.service }) else { continue }
-      // One that has no task yet will get one.
+      // An orphan that has replicas but no task yet will get one, so it counts as a writer.
       let tasks = view.wantedTasks(of: orphan)
       guard tasks.isEmpty ? orphan.spec.mode.replicas != 0 : tasks.contains(where: { !$0.status.state.isTerminal })
       else { continue }
@@ -60,7 +60,7 @@ struct DataReport {
     }
   }
 
-  /// - Parameter known: what was said already. Their records get no second finding about their state.
+  /// - Parameter known: the findings made so far. Their records get no second finding about their state.
   func findings(except known: [Finding]) -> [Finding] {
     let told = known.filter { [.dataFound, .dataMissing].contains($0.kind) }
     var findings: [Finding] = []
@@ -80,7 +80,7 @@ struct DataReport {
     return findings + left + renewals() + sharing() + frozenCopies() + unasked()
   }
 
-  /// A restored store does not know all data, so what looks new may be on a node that is silent.
+  /// Warns of each node that a restored store still awaits, since data that looks new may exist on that node.
   private func unasked() -> [Finding] {
     guard let service = services.first else { return [] }
     return view.awaitedNodes.map { node in
@@ -90,7 +90,7 @@ struct DataReport {
     }
   }
 
-  /// Another stack was deployed first, and got a copy of a directory that these services write to.
+  /// Warns of services that got a copy of a directory in an earlier deploy, before these services wrote to it.
   private func frozenCopies() -> [Finding] {
     let readers = view.services.filter { !$0.deleting && !$0.spec.task.container.options.livePaths.isEmpty }
     return after.filter { $0.isWritten && $0.record.kind == .relativePath }.map(\.record).flatMap { record in
@@ -180,7 +180,7 @@ struct DataReport {
       ? "which does not have its data; is its disk mounted?" : "in the trash; run 'warren volume undelete'"
   }
 
-  /// Data of its name that was deleted or released on purpose.
+  /// The newest directory with the record's name that no record refers to, such as a deleted or released one.
   private func givenUp(_ record: ClusterVolume) -> DataSurvey.Found? {
     guard !record.isPath else { return nil }
     let found = survey.nodes.flatMap { node, data in
@@ -220,8 +220,8 @@ struct DataReport {
     }
   }
 
-  /// `before` lacks an anonymous volume while the other data of its slot is on another node. It is left behind all the
-  /// same if a running task has it, or the replaced template may mount it.
+  /// The anonymous volumes that a running task or a replaced template may mount. They can be left behind although
+  /// `before` lacks them, as it does while the other data of their slot is on another node.
   private func replacedAnonymousVolumes() -> [ClusterVolume] {
     let replaced = orphans + services.filter { $0.revision != base.service($0.id)?.revision }
     let tasks = replaced.flatMap { service in
@@ -233,7 +233,7 @@ struct DataReport {
     return records.filter { $0.owner?.isCurrent == true }.sorted(on: \.name)
   }
 
-  /// What these services or their stack used before they were deleted.
+  /// The records that these services or their stack have used, including before they were deleted.
   private func dormant() -> [ClusterVolume] {
     let names = Set(services.map { $0.spec.name.lowercased() })
     let stacks = Set(services.compactMap(\.spec.stack))
@@ -263,15 +263,15 @@ struct DataReport {
     }
   }
 
-  /// The writes whose sharing is not new. An entry that no task has used does not count: it may be from `volume adopt`,
-  /// which warns of nothing, or have followed a machine in the deploy of another service.
+  /// The writes that existed before the change. An entry that no task has used does not count, because nothing has
+  /// warned of it yet: it may come from `volume adopt`, or have followed a machine in another service's deploy.
   private func earlierWrites() -> [MountedData] {
     let bound = before.filter { data in
       let tasks = base.service(named: data.service).map { base.tasks(ofService: $0.id) } ?? []
       let isUsed = tasks.contains { $0.volumeIDs.contains(data.record.id) }
       return data.isWritten && (data.record.hostPath == nil || isUsed)
     }
-    // A further replica may come to a node that no earlier one could, and so may one that waited for a removed node.
+    // A changed replica count, or a replica that waited for a removed node, may bring a writer to a new node.
     let waiting = before.filter { $0.record.nodeID.map { base.node($0) == nil } == true }.map(\.service)
     let steady = services.compactMap { base.service($0.id) }.filter {
       $0.spec.mode == view.service($0.id)?.spec.mode && !waiting.contains($0.spec.name)

@@ -3,8 +3,8 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// What the nodes have on their disks. They know best whether data exists: a path has no record before its first
-/// deploy, and after a restore the store is older than the disks.
+/// What the nodes report about their disks. The store alone cannot tell whether data exists: a path has no record
+/// before its first deploy, and after a restore the store is older than the disks.
 package struct DataSurvey: Sendable {
   /// A directory, or the note of a path, with the node that has it.
   struct Found: Equatable {
@@ -13,7 +13,7 @@ package struct DataSurvey: Sendable {
 
     var usedAt: Timestamp { copy.usedAt ?? .epoch }
 
-    /// A new record of it.
+    /// A new record for the directory.
     var record: ClusterVolume {
       var record = ClusterVolume(id: .random(), name: copy.name)
       record.nodeID = node
@@ -25,15 +25,15 @@ package struct DataSurvey: Sendable {
     }
   }
 
-  /// Of the nodes that answered.
+  /// The reports of the nodes that answered.
   var nodes: [NodeID: NodeData] = [:]
-  /// The workers that did not.
+  /// The workers that did not answer.
   var silent: Set<NodeID> = []
 
-  /// Of no node. A plan made with it changes no record because of what is on a disk.
+  /// An empty survey. A plan made with it changes no record because of what is on a disk.
   package init() {}
 
-  /// Nil when that is not known.
+  /// The state of the path on the node, or nil if the node did not report it.
   package func state(of path: String, on node: NodeID?) -> NodeData.PathState? {
     node.flatMap { nodes[$0]?.paths[path] }
   }
@@ -42,7 +42,7 @@ package struct DataSurvey: Sendable {
     nodes.filter { $0.value.paths[path] == state }.keys.sorted()
   }
 
-  /// The record of a path with this user, and marked as having data if its node has files there.
+  /// Returns the path's record with the user added, and marked as having data if its node has files there.
   func using(_ path: ClusterVolume, by user: ClusterVolume.User) -> ClusterVolume {
     var record = path
     if state(of: record.path, on: record.nodeID) == .hasContent { record.hasData = true }
@@ -50,18 +50,18 @@ package struct DataSurvey: Sendable {
     return record
   }
 
-  /// The directory that the record names, or its node's note of its path. It may be in the trash.
+  /// The record's directory, or for a path the node's note of it. The result may be in the trash.
   func copy(of volume: ClusterVolume) -> VolumeCopy? {
     volume.nodeID.flatMap { nodes[$0] }?.copies.first { $0.dataID == volume.dataID }
   }
 
-  /// Whether its node has answered, and does not have its directory in use.
+  /// Whether the volume's node has answered, and the directory is missing there or in the trash.
   func lacks(_ volume: ClusterVolume) -> Bool {
     guard let node = volume.nodeID, nodes[node] != nil else { return false }
     return copy(of: volume).map { $0.deletedAt != nil } ?? true
   }
 
-  /// Those outside the trash, the one that was used last first.
+  /// The matching directories outside the trash, most recently used first.
   func copies(where isWanted: (VolumeCopy) -> Bool) -> [Found] {
     let found = nodes.flatMap { node, data in
       data.copies.filter { $0.deletedAt == nil && isWanted($0) }.map { Found(node: node, copy: $0) }
@@ -69,7 +69,7 @@ package struct DataSurvey: Sendable {
     return found.sorted { ($1.usedAt, $0.node, $0.copy.dataID) < ($0.usedAt, $1.node, $1.copy.dataID) }
   }
 
-  /// Those that no record names, and that were not given up on purpose.
+  /// The matching directories that no record refers to, and that were not given up on purpose.
   func strays(in view: StoreView, where isWanted: (VolumeCopy) -> Bool) -> [Found] {
     copies(where: isWanted).filter { found in
       let discardedAt = view.cluster?.discardedVolumes[found.copy.name.lowercased()]
@@ -78,7 +78,7 @@ package struct DataSurvey: Sendable {
     }
   }
 
-  /// - Throws: `alreadyExists` when the volume has data, also if only a node knows of it.
+  /// - Throws: `alreadyExists` when the volume has data, even if only a node knows of that data.
   package func requireNoData(of volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
     if volume.hasData || !lacks(volume) && copy(of: volume)?.isEmpty == false {
       throw WarrenError(
@@ -99,8 +99,8 @@ extension VolumeCopier {
   package static let reconnectWait = Duration.seconds(3)
   private static let answerWait = Duration.seconds(5)
 
-  /// Asks every worker.
-  /// - Parameter wait: for one that has no session, and is not known to be down.
+  /// Asks every worker which directories it has, and about the state of the paths.
+  /// - Parameter wait: how long to wait for a worker that has no session, but is not known to be down.
   package func survey(
     paths: some Sequence<String>, in view: StoreView, wait: Duration = reconnectWait,
     clock: any Clock<Duration> = .continuous
@@ -153,7 +153,7 @@ extension DataSurvey {
     return paths
   }
 
-  /// For a rollback to any of the service's templates.
+  /// The paths to ask about before a rollback, covering all of the service's revisions.
   package static func pathsToSurvey(forRollbackOf service: ClusterService, in view: StoreView) -> Set<String>? {
     pathsToSurvey(
       for: service.revisions.map { revision in

@@ -15,15 +15,14 @@ package struct DataUpkeep: Sendable {
     self.loops = loops
   }
 
-  /// After a restore. A worker that has lost its managers tries again at least every 8 s.
+  /// How long verification waits for a further worker. A worker without managers retries at least every 8 s.
   static let nodeWait = Duration.seconds(20)
   private static let retryDelay = Duration.seconds(1)
 
   private var store: ClusterStore { context.store }
 
-  /// Until cancelled.
   package func run() async {
-    // Tasks wait for it.
+    // Verification retries quickly, because tasks wait for it.
     let verification = LeaderLoop("verify-data", in: loops, retryDelay: Self.retryDelay)
     let adoption = LeaderLoop("adopt-data", in: loops)
     let disposal = LeaderLoop("dispose-of-data", in: loops)
@@ -34,7 +33,7 @@ package struct DataUpkeep: Sendable {
     }
   }
 
-  /// One transaction for each service, because each may hold all of its tasks.
+  /// Adopts the data of earlier releases, in one transaction per service, since each may rewrite all of its tasks.
   private func adopt() async throws -> LeaderLoop.Next {
     let view = store.view
     guard view.supports(.dataRecords) else { return .done }
@@ -61,19 +60,19 @@ package struct DataUpkeep: Sendable {
           let findings = try await context.update { try pass.perform(step, in: &$0) }
           for finding in findings { loops.logger.notice("data.found", metadata: ["finding": "\(finding.text)"]) }
         } catch let error as WarrenError where error.code == .alreadyExists {
-          // A retry would fail again, and hold every task with data. The directory is listed as unknown.
+          // A retry would fail again and block every task with data. The directory stays listed as unknown.
           loops.logger.warning("data.not-recorded", metadata: ["reason": "\(error)"])
         }
       }
     }
     guard store.view.recovery != nil else { return .done }
     while try await !context.update({ try RecoveryPass.releaseTasks(in: &$0) }) {}
-    // A worker that the backup has as ready connects without a change of the store.
+    // Poll, because no store change signals the connection of a worker that the backup already lists as ready.
     return store.view.unaskedNodes.contains { $0.state == .ready } ? .again(after: Self.retryDelay) : .done
   }
 
-  /// Returns when all workers are connected, or none has come for a while. The first may take any time, since each
-  /// may have to be told the new manager's address, and nothing can start without one.
+  /// Returns when all workers are connected, or no further one has come for `nodeWait`. The wait for the first is
+  /// unlimited, since each may have to be told the new manager's address, and nothing can start without a worker.
   private func awaitWorkers() async throws {
     var most = 0
     var quiet = Duration.zero
@@ -87,7 +86,7 @@ package struct DataUpkeep: Sendable {
     }
   }
 
-  /// The data goes first, so that a leader that is lost in between leaves only a record to remove.
+  /// Disposes of given-up volumes, the data before the record, so that a leader change leaves only a record to remove.
   private func dispose() async throws -> LeaderLoop.Next {
     try await context.update { try Self.keepRolledBackVolumes(in: &$0) }
     let view = store.view
@@ -118,7 +117,7 @@ extension DataUpkeep {
     }.map(\.id).sorted()
   }
 
-  /// A rollback can leave a task running with a volume that was to be renewed. That stays its data.
+  /// Cancels the renewal of an anonymous volume that a task still runs with after a rollback.
   static func keepRolledBackVolumes(in transaction: inout StoreTransaction) throws {
     for var volume in transaction.view.volumes where volume.disposal != nil {
       let view = transaction.view
@@ -133,7 +132,7 @@ extension DataUpkeep {
     }
   }
 
-  /// After a restore the nodes are asked first, because the volume may have been undeleted since the backup.
+  /// Disposal waits for the nodes' answers after a restore, since the volume may have been undeleted after the backup.
   static func isDisposable(_ volume: ClusterVolume, in view: StoreView) -> Bool {
     view.cluster?.verifiesData != true && !view.isAwaited(volume.nodeID) && volume.transfer == nil
       && view.volumeUsers()[volume.id] == nil

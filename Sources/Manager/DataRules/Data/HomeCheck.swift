@@ -3,14 +3,14 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Refuses a command that would separate a slot from its data, or put that on two nodes. Pure.
+/// Refuses a command that would separate a slot from its data, or split that data between two nodes. Pure.
 ///
-/// Data that a slot still mounts is part of its home (`SlotData`). So a home changes its node without a split only if
-/// the command has moved or released the data, or the user's constraints exclude it.
+/// The data that a slot mounts determines its home node (`SlotData`). So the home changes without a split only if the
+/// command has moved or released the data, or the user's constraints exclude its node.
 struct HomeCheck {
   private struct Split {
     let reason: String
-    /// The data on both sides.
+    /// The records on both sides of the split.
     let records: [ClusterVolume]
     /// The slot could run, but without a path that is expected on every node.
     var leavesPath = false
@@ -19,10 +19,10 @@ struct HomeCheck {
   private let view: StoreView
   private let resolver: MountResolver
   private let movesVolumes: Bool
-  /// By the lower-case name of each volume that has no node yet: the data that holds its users.
+  /// For each volume without a node, by lower-case name: the data that ties the volume's users to a node.
   private var claims: [String: [ClusterVolume]] = [:]
 
-  /// - Parameter movesVolumes: the operator has asked for another node, and a path cannot come along.
+  /// - Parameter movesVolumes: whether the operator is moving volumes, which an expected path must not prevent.
   init(_ view: StoreView, movesVolumes: Bool = false) {
     self.view = view
     self.movesVolumes = movesVolumes
@@ -30,7 +30,7 @@ struct HomeCheck {
     for slot in Self.services(in: view).filter({ !$0.spec.task.namedVolumes.isEmpty }).flatMap(\.slots) {
       let data = resolver.slotData(slot)
       let held = (data.pinned + data.anonymous + data.expectedPaths).first { $0.nodeID != nil }
-      // A path that no task has mounted does not hold the volume's other users.
+      // A path that no task has mounted does not tie the volume's other users to its node.
       guard let held, data.homeOfVolumes != .anywhere || held.bindings > 0 && !movesVolumes else { continue }
       for name in data.unplacedVolumes { claims[name, default: []].append(held) }
     }
@@ -78,8 +78,8 @@ struct HomeCheck {
     return nil
   }
 
-  /// Whether the slot existed, and had no node to run on with all its data. A command cannot make that worse, and it
-  /// may take several to end it.
+  /// Whether the slot already had no node with all its data. Such a split is tolerated, because a command cannot make
+  /// it worse, and ending it may take several commands.
   /// - Parameter isDeclared: the command may be removing the constraint that excluded the slot's node.
   private func wasHomeless(_ later: DataSlot, isDeclared: Bool) -> Bool {
     guard let service = view.service(later.serviceID), later.number <= service.spec.mode.replicas ?? 0 else {
@@ -91,7 +91,7 @@ struct HomeCheck {
     return view.node(node) == nil || isDeclared && !service.spec.allows(node, in: view)
   }
 
-  /// - Parameter isRewritten: a relative path has taken the service along, although the deploy does not declare it.
+  /// - Parameter isRewritten: the service changed only because it mounts a relative path that the deploy replaces.
   private func refusal(of slot: DataSlot, _ split: Split, isRewritten: Bool) -> WarrenError {
     let start = "\(slot.service).\(slot.number) could run nowhere: \(split.reason); nothing was changed"
     let stop = "it mounts a path that this deploy replaces; stop it with 'warren service scale \(slot.service)=0', "
@@ -99,14 +99,14 @@ struct HomeCheck {
     return WarrenError(.failedPrecondition, "\(start); \(advice ?? wayOut(of: split))")
   }
 
-  /// Prefers to move or give up the data that no task has now, and of that the one that was used longest ago.
+  /// Advice on how to end the split. Prefers to move or give up idle data, least recently used first.
   private func wayOut(of split: Split) -> String {
     let stored = split.records.filter { $0.nodeID != nil }.sorted { $0.usedAt ?? .epoch < $1.usedAt ?? .epoch }
     let idle = stored.filter { view.tasks(using: [$0]).isEmpty }
     let moves = (idle + stored).lazy.filter { !$0.isPath && $0.options.isEmpty }.compactMap { volume in
       stored.first { $0.nodeID != volume.nodeID }?.nodeID.map { " \(volume.name) --to \($0)" }
     }
-    // What this command would create cannot be released.
+    // Only existing data can be released, not what this command would create.
     let release = idle.first { $0.hasData && $0.kind != .relativePath }.map { " \($0.argument)" }
     return "bring them together with 'warren volume move\(moves.first ?? "")', "
       + "or give one up with 'warren volume release\(release ?? "")'"

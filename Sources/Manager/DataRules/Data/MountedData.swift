@@ -6,13 +6,13 @@ package import Orchestration
 package struct MountedData {
   let service: String
   package let target: String
-  /// Of a named volume that its first task will make, only the name.
+  /// For a named volume that no task has created yet, a placeholder with only the name.
   package let record: ClusterVolume
   package let isWritten: Bool
-  /// False for one of the nodes that the scheduler may choose.
+  /// False if the record's node is only one of those that the scheduler may choose.
   var isCertain = true
 
-  /// `/data of shop_db`.
+  /// The mount for messages, such as `/data of shop_db`.
   var mountText: String { "\(target) of \(service)" }
 }
 
@@ -28,7 +28,7 @@ package struct MountResolver {
     self.bindings = bindings
   }
 
-  /// Each record once for a target. A service without replicas counts as having one.
+  /// The data that the service mounts, each record once per target. A service without replicas counts as having one.
   package func data(of service: ClusterService) -> [MountedData] {
     let spec = service.spec
     let slots = service.dataSlots
@@ -45,7 +45,7 @@ package struct MountResolver {
       found.append(MountedData(service: spec.name, target: owner.target, record: volume, isWritten: true))
     }
     guard spec.mode == .global else { return found }
-    // It has no task on a node that is removed or excluded.
+    // A global service has no task on a node that is removed or excluded.
     return found.filter { $0.record.nodeID.map { view.node($0) != nil && spec.allows($0, in: view) } ?? true }
   }
 
@@ -58,7 +58,7 @@ package struct MountResolver {
     }
   }
 
-  /// The paths that it writes to on whichever node a task comes to: once for each node that it may run on.
+  /// The service's writes to paths that have no fixed node, listed once for each node that it may run on.
   func unplacedWrites(of service: ClusterService) -> [MountedData] {
     let spec = service.spec
     let slots = service.dataSlots
@@ -89,7 +89,7 @@ package struct MountResolver {
       in: bindings)
   }
 
-  /// Where the slot has anonymous volumes.
+  /// The node that has the slot's anonymous volumes.
   func anonymousNode(of service: ClusterService, slot: Int) -> NodeID? {
     anonymousVolumes(of: service.spec.name).first { $0.owner?.slot == slot }?.nodeID
   }
@@ -112,7 +112,7 @@ extension DataGraph {
 extension ClusterVolume {
   package var keptFinding: Finding { finding(.kept, "\(placeText) is kept") }
 
-  /// Whether a write to one may change the other.
+  /// Whether a write to one record's directory may change the other's.
   func overlaps(_ other: ClusterVolume) -> Bool {
     if id == other.id { return name == other.name }
     guard nodeID != nil, nodeID == other.nodeID, let own = hostPath, let path = other.hostPath else { return false }
@@ -121,6 +121,6 @@ extension ClusterVolume {
 }
 
 extension ServiceSpec {
-  /// Whether its constraints allow the node. Of a removed node only the id is known.
+  /// Whether the service's constraints allow the node. A removed node is matched by its id only.
   package func allows(_ id: NodeID, in view: StoreView) -> Bool { task.placement.allows(id, view.node(id)) }
 }

@@ -5,7 +5,7 @@ import Orchestration
 
 /// Merges the nodes' notes into a restored store: each key gets the directory with its highest counter. Pure.
 ///
-/// A note can be merged again, so the nodes may answer one after another. Nothing is deleted.
+/// Merging a note twice is harmless, so the nodes may answer one after another. Nothing is deleted.
 struct NoteMerge {
   /// A directory that a node has noted for a key.
   struct Candidate {
@@ -20,7 +20,7 @@ struct NoteMerge {
   let recovery: DataRecovery
   let now: Timestamp
 
-  /// The highest counter first, so that no key changes twice.
+  /// The notes to merge, highest counter first, so that no key changes twice.
   func candidates(in view: StoreView) -> [Candidate] {
     let unmerged = survey.copies { _ in true }.filter {
       !recovery.awaited.isEmpty || !recovery.answered.contains($0.node)
@@ -38,8 +38,8 @@ struct NoteMerge {
     return (isOver ? filling(all, in: view) : all).sorted { $0.counter > $1.counter }
   }
 
-  /// If the backup knows `./data/db` but not `./data`, and a later task has mounted the first as a part of the second,
-  /// then the backup's entry had ended by then. The note counts for that entry too.
+  /// The notes that a note of an outer path implies for inner ones. If the backup knows `./data/db` but not `./data`,
+  /// and a later task mounted the first as a part of the second, that note also supersedes the backup's entry.
   private func innerNotes(impliedBy note: KeyNote, in bindings: DataBindings) -> [KeyNote] {
     guard var origin = note.key.origin, bindings[note.key] == nil, note.counter > recovery.since else { return [] }
     var below = note.subpath.split(separator: "/")
@@ -53,7 +53,7 @@ struct NoteMerge {
     return notes
   }
 
-  /// A node that was not awaited may come years later, or from another cluster. It takes no key from data in use.
+  /// Drops candidates that would replace data in use: an unawaited node may come years later, or from another cluster.
   private func filling(_ candidates: [Candidate], in view: StoreView) -> [Candidate] {
     let bindings = DataBindings(view)
     return candidates.filter { candidate in
@@ -78,7 +78,7 @@ struct NoteMerge {
     return findings
   }
 
-  /// A volume's directory names its key by its owner, origin or name, in every version.
+  /// Derives a directory's key from its owner, origin or name, which every release records.
   private func key(of found: DataSurvey.Found, in view: StoreView) -> DataKey {
     let copy = found.copy
     if let owner = copy.owner { return .anonymous(owner, on: found.node) }
@@ -88,8 +88,8 @@ struct NoteMerge {
     return origin.flatMap { $0.path.isEmpty || name.contains("@") ? nil : .path($0) } ?? .volume(name)
   }
 
-  /// A global service's directory belongs to the volume that its node mounts. If the service was created again after
-  /// the backup, another node may have had the plain name.
+  /// The name of the directory's volume. For a global service that is the volume which the node mounts now: if the
+  /// service was recreated after the backup, another node may have had the name without `@NODE`.
   private func volumeName(of found: DataSurvey.Found, in view: StoreView) -> String {
     let plain = String(found.copy.name.prefix { $0 != "@" })
     let first = view.volume(named: plain)
@@ -113,7 +113,7 @@ struct NoteMerge {
     var record = try recordPath(of: candidate, in: &transaction)
     guard var user = candidate.note?.user, counter != nil || !recovery.chosen.contains(key) else { return [] }
     var findings: [Finding] = []
-    // The slot has used a wider key, so it had given up its own.
+    // The slot has used a wider key since, so it had given up its own keys.
     for own in ownKeys(of: user, narrowerThan: key) {
       guard DataBindings(transaction.view).counter(of: own).map({ $0 < candidate.counter }) == true else { continue }
       findings += try rebinding.rebind([own], to: nil, in: &transaction)
@@ -137,7 +137,7 @@ struct NoteMerge {
     }
   }
 
-  /// Without a record that has data, a later deploy would take the path for new while its node or disk is away.
+  /// Records that the path has data, or a later deploy would take it for new while its node or disk is away.
   @discardableResult
   private func recordPath(of candidate: Candidate, in transaction: inout StoreTransaction) throws -> ClusterVolume {
     let record = record(of: candidate.found.copy.path, notedBy: candidate, in: transaction.view)
@@ -154,8 +154,8 @@ struct NoteMerge {
     return record
   }
 
-  /// A note lacks the options of a volume with `o=bind`. If the store lacks them too, the directory is kept as its
-  /// user's path, which the next deploy gives to the volume.
+  /// Merges the note of a volume with `o=bind`. A note lacks the volume's options. If the store lacks them too, the
+  /// directory is recorded as its user's path, which the next deploy gives to the volume.
   private func mergeDevice(_ candidate: Candidate, in transaction: inout StoreTransaction) throws -> [Finding] {
     let found = candidate.found
     guard let user = candidate.note?.user, user.slot > 0, !isDiscarded(candidate, in: transaction.view) else {
@@ -201,7 +201,7 @@ struct NoteMerge {
     return try rebinding.rebind([key], to: new, in: &transaction)
   }
 
-  /// Nil if the operator has given the directory to another name, or a failover has kept it as superseded.
+  /// The volume for the directory, or nil if an adoption or a failover has given the directory to another record.
   private func volume(
     named name: String, of candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView
   ) -> ClusterVolume? {
@@ -214,7 +214,7 @@ struct NoteMerge {
     return view.volumes.contains { $0.id != volume.id && $0.place == volume.place } ? nil : volume
   }
 
-  /// The directory of a relative path. A note of 0.4.0 has only the record's name, by which the next deploy finds it.
+  /// The record for a relative path's directory. A note of 0.4.0 has only the name, by which the next deploy finds it.
   private func root(
     named name: String, of candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView
   ) -> ClusterVolume? {
@@ -226,7 +226,7 @@ struct NoteMerge {
     // Another project has the same directory as a relative path.
     if root.ownKey != nil { root = ClusterVolume(id: .random(), path: path, on: candidate.found.node) }
     root.name = name
-    // What the operator has set belongs to the path, and not to its former directory.
+    // The operator's settings belong to the relative path, so they carry over from its former directory.
     root.backup = root.backup ?? entry?.backup
     root.standby = root.standby ?? entry?.standby
     return root
@@ -238,7 +238,7 @@ struct NoteMerge {
       $0.owner.map { [node = $0.nodeID] in .anonymous($0, on: node) } == candidate.key
     }
     guard let entry, entry.owner?.isCurrent != false else {
-      // An anonymous volume has the time of its task, which may have started only after the backup.
+      // An anonymous volume's counter is the time of its task, which may be older than the backup but started later.
       guard candidate.key.kind == .anonymous else { return candidate.counter > recovery.since }
       let noted = survey.nodes.flatMap { node, data in
         data.copies.filter { $0.dataID != copy.dataID && $0.owner.map { .anonymous($0, on: node) } == candidate.key }
@@ -250,8 +250,8 @@ struct NoteMerge {
     guard copy.path.isEmpty, copy.name == entry.name, copy.dataID != entry.dataID, let node = entry.nodeID else {
       return false
     }
-    // A move or a failover gives its copy the counter of the original, and so does one that was interrupted. The copy
-    // counts only if the original is gone, or if the slot would start empty instead of waiting for it.
+    // A move or a failover, even an interrupted one, gives its copy the counter of the original. So the copy wins only
+    // if the original is gone, or if the slot would start empty instead of waiting for the original.
     let isAway = survey.copies { $0.dataID == entry.dataID }.isEmpty
     let isGone = survey.lacks(entry) || view.node(node) == nil || entry.kind == .anonymous && entry.standby == nil
     return isAway && isGone
@@ -265,7 +265,7 @@ struct NoteMerge {
 
   private func newVolume(named name: String, of candidate: Candidate, in view: StoreView) -> ClusterVolume {
     let copy = candidate.found.copy
-    // A task that is still running derives the id of its anonymous volume.
+    // Reuse the directory's id, because a task that still runs derives that id for its anonymous volume.
     let id = VolumeID(copy.dataID)
     var volume = ClusterVolume(id: copy.owner != nil && view.volume(id) == nil ? id : .random(), name: name)
     volume.labels = copy.labels
@@ -273,7 +273,7 @@ struct NoteMerge {
     if let owner = copy.owner.flatMap({ view.service(named: $0.serviceName) }) { volume.addUser(.init(owner.spec)) }
     guard let user = candidate.note?.user, copy.owner == nil else { return volume }
     volume.isOfGlobalService = user.slot == 0
-    // A volume of another name may be external to the stack, and must not be deleted with it.
+    // A volume without the stack's prefix may be external, and must not be deleted with the stack.
     if name.hasPrefix("\(user.stack)_") { volume.labels[ServiceSpec.stackLabel] = user.stack }
     return volume
   }

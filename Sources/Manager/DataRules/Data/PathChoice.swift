@@ -7,14 +7,14 @@ import Orchestration
 package struct PathChoice: Error, CustomStringConvertible {
   package let path: String
   let service: String
-  /// 0 for all slots.
+  /// The slot's number, or 0 for all slots.
   let slot: Int
   var candidates: Set<NodeID> = []
 
   package var description: String { "choose with 'warren volume adopt NODE:\(path) --service \(user)', and try again" }
   private var user: String { slot == 0 ? service : "\(service).\(slot)" }
 
-  /// The one refusal for a path that several nodes have, or may have.
+  /// The error for a path that several nodes have, or may have.
   func refusal(_ survey: DataSurvey) -> WarrenError {
     let places = candidates.sorted().prefix(20).map { node in
       let detail = survey.nodes[node].map { $0.usage[path]?.text ?? "size unknown" }

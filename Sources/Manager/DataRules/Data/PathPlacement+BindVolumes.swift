@@ -3,7 +3,7 @@ import ClusterStore
 import Orchestration
 
 extension PathPlacement {
-  /// A volume with `o=bind` goes to the node that has its directory.
+  /// Places each volume with `o=bind` on the node that has its directory.
   func placeBindVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     let rebinding = Rebinding(because: .placement, now: plan.now)
     for mount in service.spec.task.namedVolumes {
@@ -15,7 +15,7 @@ extension PathPlacement {
       guard let node = try chosen?.nodeID ?? node(ofDevice: path, of: volume, for: service, in: transaction) else {
         continue
       }
-      // The volume's record takes the place of one that only held the choice.
+      // Remove a path's record that only stored the operator's choice, since the volume's record takes over.
       if let chosen, chosen.bindings == 0, chosen.allKeys.count == 1, view.volumeUsers()[chosen.id] == nil {
         try VolumeRecords.unbind(chosen, rebinding, in: &transaction)
       }
@@ -23,8 +23,8 @@ extension PathPlacement {
     }
   }
 
-  /// After a restore, the volume's directory may be known only as a path of its stack (`NoteMerge`). Unlike a path, a
-  /// volume keeps its directory when a constraint excludes the node.
+  /// The path's record that already decides the volume's node. After a restore it may be a path of the stack
+  /// (`NoteMerge`), and counts even if a constraint excludes its node, because a volume keeps its directory then.
   private func entry(
     ofDevice path: String, of volume: ClusterVolume, for service: ClusterService, in view: StoreView
   ) -> ClusterVolume? {
@@ -41,12 +41,12 @@ extension PathPlacement {
   ) throws -> NodeID? {
     let view = transaction.view
     let isAllowed = { service.spec.allows($0, in: view) }
-    // If the slot's other data is on a node without the directory, the rules below make the conflict show.
+    // If the slot's other data is on a node without the directory, go on below, so that the conflict is reported.
     let own = MountResolver(view).home(of: service, slot: 1).node
     if let home = own ?? VolumeUsage.homes(ofUsersOf: volume.name, in: view).first, isAllowed(home),
       survey.state(of: path, on: home) != .missing
     {
-      // Without a node, it would follow a move of the other data to a directory with other files.
+      // Bind a directory with files now, or the volume would follow a move of the other data and get other files.
       return survey.state(of: path, on: home) == .hasContent ? home : nil
     }
     let filled = survey.nodes(where: path, is: .hasContent)
@@ -62,7 +62,7 @@ extension PathPlacement {
     return nil
   }
 
-  /// The scheduler would tie the volume to a node without its directory, although another node has it or may have it.
+  /// Throws if the scheduler could pick a node without the volume's directory, while another node has or may have it.
   private func requireDirectory(
     _ path: String, of volume: ClusterVolume, for spec: ServiceSpec, in view: StoreView
   ) throws(WarrenError) {

@@ -3,8 +3,8 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Chooses the node of each absolute path that has no entry yet. It never looks at a key that has one. Pure.
-/// The order of the rules is in docs/design/data.md.
+/// Chooses the node of each absolute path that has no entry yet, and never revisits a key that has one. Pure. The order
+/// of the rules is in docs/design/data.md.
 struct PathPlacement {
   let plan: DataPlan
 
@@ -28,11 +28,11 @@ struct PathPlacement {
       if resolver.slotData(slot).home != .anywhere { return 0 }
       return slot.task.writtenPaths.contains { !knownNodes(of: $0, for: slot, in: view).isEmpty } ? 1 : 2
     }
-    // Replicas that spread come after their equals, so that the first of them joins the stack's other writers.
+    // Replicas that spread come last within a priority, so that the first of them joins the stack's other writers.
     let order = slots.enumerated().map { (priority($1), isAlone($1, in: view) ? 0 : 1, $0) }.sorted { $0 < $1 }
     for (_, _, index) in order { findings += try place(slots[index], among: services, in: &transaction) }
     for service in users { try Self.dropFormerUses(of: service, in: &transaction) }
-    // The other services of a stack may read what these write.
+    // The other services of a stack may read the paths that were just placed.
     let stacks = Set(users.compactMap(\.spec.stack)).sorted()
     let others = stacks.flatMap(view.services(ofStack:)).filter { !$0.deleting && $0.spec.mode != .global }
     for service in (users + others).distinct(by: \.id) {
@@ -41,7 +41,7 @@ struct PathPlacement {
     return findings.distinct(by: \.self)
   }
 
-  /// `service update` can remove the constraint that marks a path as relative. It is the slot's absolute path then.
+  /// Keeps a relative path's node, as an absolute path's, when `service update` removes the constraint that marks it.
   private func keepRelativePaths(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     guard let old = transaction.base.service(service.id)?.spec.task, old.placement != service.spec.task.placement else {
       return
@@ -57,7 +57,7 @@ struct PathPlacement {
     }
   }
 
-  /// A writer is no user of the directories that it has only read, or had under a wider key.
+  /// Removes a writer from the users of directories that it only used to read, or had under a wider key.
   static func dropFormerUses(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     let bindings = DataBindings(transaction.view)
     for path in Set(service.spec.task.writtenPaths) {
@@ -75,7 +75,7 @@ struct PathPlacement {
     var findings: [Finding] = []
     let paths = Set(slot.task.writtenPaths).sorted()
     let known = paths.filter { !knownNodes(of: $0, for: slot, in: transaction.view).isEmpty }
-    // A path that is expected on every node says less about where the slot belongs.
+    // Created paths go first, since a path that is expected on every node says less about where the slot belongs.
     for path in (known.filter(slot.task.createdPaths.contains) + known + paths).distinct(by: \.self) {
       let resolver = MountResolver(transaction.view, abandoning: plan.abandoned)
       if let entry = resolver.bindings.entry(of: path, for: slot)?.record, let node = entry.nodeID {
@@ -100,12 +100,12 @@ struct PathPlacement {
     return record
   }
 
-  /// Whether no other slot of its service has a directory of its own.
+  /// Whether no other slot of the same service has a directory of its own.
   private func isAlone(_ slot: DataSlot, in view: StoreView) -> Bool {
     slot.sharesPaths || view.service(slot.serviceID)?.dataSlots.count == 1
   }
 
-  /// - Returns: nil leaves it to the scheduler.
+  /// The node on which the slot gets the path, or nil to leave the choice to the scheduler.
   private func node(
     of path: String, for slot: DataSlot, among services: [ClusterService], _ resolver: MountResolver,
     in transaction: StoreTransaction
@@ -117,7 +117,7 @@ struct PathPlacement {
     if slot.number > 1, view.commonVolume(of: service) != nil {
       return home ?? resolver.home(of: service, slot: 1).node
     }
-    // If the slot's other data is elsewhere, these two make the conflict show.
+    // `tree` and `ofStack` override the node of the slot's other data, so that `HomeCheck` reports a conflict.
     let tree = resolver.bindings.paths.overlapping(path).filter {
       creates && $0.hasData && resolver.bindings.entry(of: $0.path, for: slot)?.record.id == $0.id
     }.compactMap(\.nodeID).filter { view.node($0) != nil && isAllowed($0, for: slot, in: view) }
@@ -127,13 +127,13 @@ struct PathPlacement {
           user.stack == slot.stack || services.contains { $0.spec.name == user.service }
         }
     }
-    // The files may have been renamed on each node together with the path.
+    // The node of the slot's deployed paths: the files may have been renamed there together with the path.
     let deployed = transaction.base.service(service.id)?.slots.first { $0.number == slot.number }
     let earlier = deployed?.task.createdPaths.compactMap { path in
       deployed.flatMap { resolver.bindings.entry(of: path, for: $0)?.record.nodeID }
     }.first { view.node($0) != nil && isAllowed($0, for: slot, in: view) }
     if slot.number > 1 {
-      // Further slots were asked to spread, so they only take what a slot has had.
+      // Further slots are meant to spread, so they only take a directory that already exists.
       if let first = tree.first, !tree.contains(home ?? "") { return first }
       return try home ?? earlier ?? ofStack.first ?? evidentNode(of: path, for: slot, in: view)
     }
@@ -144,23 +144,22 @@ struct PathPlacement {
     let related = [shared, tree, ofStack].first { !$0.isEmpty } ?? []
     if let home, related.isEmpty || related.contains(home) { return home }
     if let first = related.first {
-      // Paths above or below it on several nodes do not say which of those it belongs to, and nor do those of a
-      // service that was global.
+      // Ambiguous if several nodes have an overlapping path, or had this one while the service was global.
       let own = resolver.bindings.paths[path].filter { $0.hasUser(slot.service, slot: 0) }.compactMap(\.nodeID)
       let isNested = resolver.bindings.paths.record(of: path, on: first) == nil && isAlone(slot, in: view)
       try requireOne(of: isNested ? related : own.filter(related.contains), path, for: slot)
       return first
     }
-    // A directory on the slot's present node goes before those on others.
+    // A directory on the slot's present node takes precedence over those on other nodes.
     if let earlier, knownNodes(of: path, for: slot, in: view).contains(earlier) { return earlier }
     return try evidentNode(of: path, for: slot, in: view) ?? freeNode(for: path, of: service, resolver, in: view)
   }
 
-  /// For a path that no node has: beside the services that it is tied to, or else any node that fits.
+  /// The node for a path that no node has: that of the services tied to this one, or else any node that fits.
   private func freeNode(for path: String, of service: ClusterService, _ resolver: MountResolver, in view: StoreView)
     -> NodeID?
   {
-    // Without records, because the entries of this deploy are not all made yet.
+    // The graph gets no records, because this deploy has not made all of its entries yet.
     let group = DataGraph(services: view.services, records: [], nodes: []).sameNode(slot: (service.id, 1))
     let companions = [service] + group.users.filter { $0.slot == 1 && $0.service.id != service.id }.map(\.service)
     let homes = companions.compactMap { resolver.home(of: $0, slot: 1).node }
@@ -175,7 +174,7 @@ struct PathPlacement {
   private func fittingNode(
     for service: ClusterService, with companions: [ClusterService], preferred: [NodeID], in view: StoreView
   ) -> NodeID? {
-    // The first deploy of a cluster turns its network on only afterwards.
+    // Admit the nodes on a scratch copy, because a cluster's first deploy turns the network on only after this plan.
     var scratch = StoreTransaction(base: view)
     _ = try? AddressRules.admitNodesToNetwork(in: &scratch)
     func fitting(_ service: ClusterService) -> [NodeID] {
@@ -184,15 +183,15 @@ struct PathPlacement {
     let own = fitting(service).filter { !plan.abandoned.contains($0) && !view.isAwaited($0) }
     let forAll = companions.filter { $0.id != service.id }.map(fitting).reduce(own) { $0.filter($1.contains) }
     let nodes = forAll.isEmpty ? own : forAll
-    // A service that may run on one node only waits for that.
+    // A service that is constrained to one node waits for that node, even if it does not fit now.
     let named = view.nodes.first { $0.isWorker && service.spec.task.placement.names($0.id) }?.id
     return preferred.first(where: nodes.contains) ?? preferringLocal(nodes).first ?? named
   }
 
-  /// - Returns: nil when no node has the path.
+  /// The node that already has the path, or nil if none does. Throws if the operator has to choose among several.
   private func evidentNode(of path: String, for slot: DataSlot, in view: StoreView) throws -> NodeID? {
     let known = knownNodes(of: path, for: slot, in: view)
-    // Replicas that spread take one each. Among the others, a directory in the cluster's use goes before the rest.
+    // Replicas that spread take one node each. Otherwise a directory with a record takes precedence over the rest.
     guard isAlone(slot, in: view) else { return known.first }
     let filled = known.filter { ![.missing, .empty].contains(survey.state(of: path, on: $0)) }
     let recorded = PathRecords(view.volumes).overlapping(path).compactMap(\.nodeID).filter(filled.contains)
@@ -200,16 +199,16 @@ struct PathPlacement {
     return known.first
   }
 
-  /// A mount that does not create its source is expected on every node, so any of them will do for that.
+  /// Throws if there are several nodes. Any will do for a mount that does not create its source: all must have it.
   private func requireOne(of nodes: [NodeID], _ path: String, for slot: DataSlot) throws {
     guard slot.task.createdPaths.contains(path), Set(nodes).count > 1 else { return }
     throw PathChoice(path: path, service: slot.service, slot: slot.user.slot, candidates: Set(nodes)).refusal(survey)
   }
 
-  /// Where any service has had the path, or a node has content in it.
+  /// The nodes on which any service has had the path, or that have files in it, the most likely first.
   private func knownNodes(of path: String, for slot: DataSlot, in view: StoreView) -> [NodeID] {
     let recorded = recordedNodes(of: path, for: slot, in: view) {
-      // Without users it was released, which counts while its node is lost.
+      // A record without users was released. That excludes it only while its node is lost.
       let isReleased = $0.lastUsers.isEmpty && $0.nodeID.map(view.isLost) == true
       return $0.hasData && path.isWithin($0.path) && $0.nodeID.flatMap(view.node) != nil && !isReleased
     }
@@ -217,15 +216,15 @@ struct PathPlacement {
     let isUsable = usableNodes(for: slot, path, in: view)
     let filled = survey.nodes(where: path, is: .hasContent).filter(isUsable)
     let noted = survey.copies { $0.path == path }.map(\.node).filter(filled.contains)
-    // A record of a directory above it says little, if another node has the path itself.
+    // A record of a parent directory ranks last if its node lacks the path itself.
     let likely = recorded.filter {
       survey.state(of: path, on: $0) != .missing || records[path].map(\.nodeID).contains($0)
     }
     return likely + noted + preferringLocal(filled) + recorded
   }
 
-  /// Those with this very path first, then those of the same slot, and of them the one that was used last.
-  /// A global service has the path on every node, so its use does not count.
+  /// The nodes with a record that overlaps the path, ranked by exact path, then same slot, then latest use. A global
+  /// service has the path on every node, so its use does not count as the slot's.
   private func recordedNodes(
     of path: String, for slot: DataSlot, in view: StoreView, where counts: (ClusterVolume) -> Bool
   ) -> [NodeID] {
@@ -240,7 +239,7 @@ struct PathPlacement {
     return records.compactMap(\.nodeID).filter(usableNodes(for: slot, path, in: view))
   }
 
-  /// Without those on which another slot of the service has the path.
+  /// A test for nodes that the slot may use, and on which no other slot of the service has the path.
   private func usableNodes(for slot: DataSlot, _ path: String, in view: StoreView) -> (NodeID) -> Bool {
     let scope = slot.service.lowercased()
     let first = slot.stack.flatMap { slot.number > 1 ? DataKey.path(path, ofStack: $0) : nil }
@@ -254,7 +253,7 @@ struct PathPlacement {
     slot.task.placement.allows(node, view.node(node)) && !plan.abandoned.contains(node)
   }
 
-  /// What other nodes have, or may have, in a path that was just placed, or is left to the scheduler.
+  /// Warns of data that other nodes have, or may have, in a path that was just placed or is left to the scheduler.
   private func unusedData(
     in path: String, besides record: ClusterVolume?, of slot: DataSlot, in transaction: StoreTransaction
   ) -> [Finding] {

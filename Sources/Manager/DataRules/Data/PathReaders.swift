@@ -4,7 +4,7 @@ import Orchestration
 
 /// Keeps a service that only reads a path on the nodes where there is something to read. Pure.
 ///
-/// A reader has no entry, since it has no data of its own. It is a user of the records that it may read.
+/// A reader has no entry, since it has no data of its own. Instead it is a user of the records that it may read.
 struct PathReaders {
   let plan: DataPlan
 
@@ -18,7 +18,7 @@ struct PathReaders {
     for path in read.sorted() {
       let sources = sources(of: path, for: spec, in: transaction.view)
       let nodes = sources.filter { possible?.contains($0) ?? true && !plan.abandoned.contains($0) }
-      // A slot that other data keeps elsewhere cannot follow, and would not start if it had to.
+      // A slot whose other data is on another node cannot follow the path, and would never start if it had to.
       let isFollowed = possible.map { $0.count <= 1 || Set(nodes) == $0 } ?? true
       let readable = isFollowed ? nodes : []
       for var record in PathRecords(transaction.view.volumes)[path] where !readable.contains(record.nodeID ?? "") {
@@ -49,7 +49,7 @@ struct PathReaders {
     return findings
   }
 
-  /// Warns if its project writes to the path only on nodes that the reader may not use.
+  /// Warns if the reader's project writes to the path only on nodes that the reader may not use.
   private func excludedWriter(of path: String, for spec: ServiceSpec, in view: StoreView) -> [Finding] {
     let own = writes(around: path, in: view).filter { $0.project == spec.project }
     let nodes = (own.contains { $0.path == path } ? own.filter { $0.path == path } : own).map(\.node)
@@ -68,7 +68,7 @@ struct PathReaders {
     }
   }
 
-  /// The nodes that its volumes and written paths keep it on; nil for any.
+  /// The nodes to which the service's volumes and written paths tie it, or nil if it may run anywhere.
   private func homes(of service: ClusterService, in view: StoreView) -> Set<NodeID>? {
     var writer = view.service(service.id) ?? service
     writer.spec.task.container.mounts.removeAll { $0.kind == .bind && $0.readOnly }
@@ -77,7 +77,7 @@ struct PathReaders {
     return nodes.isEmpty ? nil : Set(nodes)
   }
 
-  /// The nodes of its writers; else those with content, unless all have it.
+  /// The nodes on which to read the path: those of its writers, or else those with files in it, unless all have files.
   private func sources(of path: String, for spec: ServiceSpec, in view: StoreView) -> [NodeID] {
     let isUsable = { (node: NodeID) in spec.allows(node, in: view) && !plan.abandoned.contains(node) }
     let allowed = writes(around: path, in: view).filter { spec.allows($0.node, in: view) }
@@ -87,7 +87,7 @@ struct PathReaders {
     let own = PathRecords(view.volumes)[path].filter { $0.hasData && $0.hasUser(spec.name) }.compactMap(\.nodeID)
       .filter(isUsable)
     let filled = plan.survey.nodes(where: path, is: .hasContent).filter(isUsable)
-    // A node that has lost the path, or was removed, no longer counts once another has it.
+    // A node that has lost the path, or was removed, no longer counts once another node has files there.
     let kept = own.filter { filled.isEmpty || view.node($0) != nil && plan.survey.state(of: path, on: $0) == nil }
     let lacking = (plan.survey.nodes(where: path, is: .missing) + plan.survey.nodes(where: path, is: .empty))
     if own.isEmpty, !lacking.contains(where: isUsable) { return [] }

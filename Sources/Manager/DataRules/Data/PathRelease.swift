@@ -8,8 +8,8 @@ struct PathRelease {
   let survey: DataSurvey
   let now: Timestamp
 
-  /// To copy the files and change the constraint is how a path is moved. But a mistyped constraint must not start a
-  /// deployed service empty, so without a copy its entries stay, and its tasks wait.
+  /// Ends the entries on nodes that the constraints exclude, since a path is moved by copying its files and changing
+  /// the constraint. Without a copy, deployed entries stay and tasks wait, so a mistyped constraint loses no data.
   func leaveExcludedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     if service.spec.task.placement.constraints.isEmpty { return [] }
@@ -33,7 +33,7 @@ struct PathRelease {
     }
   }
 
-  /// `volume release` of a path. Its writers also leave their other paths on that node, which would hold them there.
+  /// Performs `volume release` of a path. Its writers also leave their other paths on that node, to be free to move.
   func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     let bindings = DataBindings(view)
@@ -48,7 +48,7 @@ struct PathRelease {
     let others = view.liveSlots.filter { slot in !writers.contains { $0.serviceID == slot.serviceID } }
     return try findings
       + leave(writers, because: .release, in: &transaction) { key, path in
-        // The stack's writers would get a directory each, for a part of the released tree or with nothing to report.
+        // Keep a path that others in the stack write to, unless it has data outside the released tree to report.
         let isShared = others.contains {
           $0.task.writtenPaths.contains(key.name) && $0.keys(of: key.name).contains(key)
         }
@@ -76,7 +76,7 @@ struct PathRelease {
     return try leave(service.slots, because: .release, in: &transaction) { view.isLost($1.nodeID ?? "") }
   }
 
-  /// A stack keeps its key while another of its services writes to the path. The leaving one then gets its own.
+  /// Ends the slots' entries that match `isLeft`. A stack's entry stays while another of its services writes there.
   private func leave(
     _ slots: [DataSlot], because cause: Rebinding.Cause, in transaction: inout StoreTransaction,
     where isLeft: (DataKey, ClusterVolume) -> Bool

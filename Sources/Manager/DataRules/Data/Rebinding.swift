@@ -10,7 +10,7 @@ package struct Rebinding {
     case placement
     /// A changed file: a constraint excludes the directory, or another checkout replaces it.
     case deploy
-    /// The machine has joined again under another name.
+    /// The machine has rejoined under another name.
     case rejoin
     /// The operator has named the node of a path.
     case choice
@@ -23,7 +23,7 @@ package struct Rebinding {
     case note(Timestamp)
   }
 
-  /// Beyond this number of keys, a path forgets those of services that no longer exist.
+  /// Beyond this number of keys, a path's record drops the keys of services that no longer exist.
   private static let mostKeys = 128
 
   let cause: Cause
@@ -34,9 +34,9 @@ package struct Rebinding {
     self.now = now
   }
 
-  /// Gives the keys this record's directory, or none. Tasks that have another one are replaced, and templates follow.
-  /// No file is touched.
-  /// - Returns: a finding for each directory with data that is left.
+  /// Binds the keys to the record's directory, or unbinds them. Tasks that have another directory are replaced, and
+  /// templates are rewritten. No file is touched.
+  /// - Returns: a finding for each directory with data that is left behind.
   /// - Throws: `failedPrecondition` if a choice or a copy would put the data of a slot on two nodes.
   @discardableResult
   package func rebind(
@@ -67,7 +67,7 @@ package struct Rebinding {
     if keys.contains(where: { $0.kind == .relativePath }) || left.contains(where: { $0.id == new?.id }) {
       try RelativeTemplates(from: left.first, to: new, in: before)?.rewrite(in: &transaction)
     }
-    // A deploy changes several keys, so `DataPlan` checks its slots at the end. So does a move, with its last volume.
+    // A deploy changes several keys, so `DataPlan` checks at its end. A move is checked with its last volume.
     if cause == .choice || cause == .copy && transaction.view.volumes.allSatisfy({ $0.transfer == nil }) {
       try HomeCheck(transaction.view, movesVolumes: cause == .copy).requireHomes(since: before)
     }
@@ -89,7 +89,7 @@ package struct Rebinding {
     return try rebind(new.allKeys, to: new, in: &transaction)
   }
 
-  /// The standby is that of the slot's data. A failover of the anonymous volume that it leaves would bring that back.
+  /// Moves the standby setting to the slot's new anonymous volume, since a failover would revive the old volume.
   private func takingStandby(
     _ record: ClusterVolume, of keys: [DataKey], in transaction: inout StoreTransaction
   ) throws -> ClusterVolume {
@@ -103,7 +103,7 @@ package struct Rebinding {
     return heir
   }
 
-  /// A provisional change keeps the counter, so that a node which has not answered yet can still outrank the entry.
+  /// The key's new counter. A provisional change keeps the old one, so that an awaited node can still outrank it.
   private func counter(of key: DataKey, in bindings: DataBindings, _ recovery: DataRecovery?) -> Timestamp? {
     if case .note(let counter) = cause { return counter }
     let isProvisional = !isOperatorsChoice && recovery?.isOpen(key) == true
@@ -112,8 +112,8 @@ package struct Rebinding {
 
   private var isOperatorsChoice: Bool { [.deploy, .choice, .release, .copy, .returningData].contains(cause) }
 
-  /// After a restore: lets tasks start on the record without waiting for the remaining nodes. Its counters stay, so
-  /// until a task gets it, a node with newer data still wins.
+  /// After a restore, lets tasks start on the record without waiting for the remaining nodes. The counters do not
+  /// change, so a node with newer data still wins until a task gets the record.
   package static func keep(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
     try noteChoice(of: DataBindings(transaction.view).record(record.id)?.allKeys ?? [], in: &transaction)
   }
@@ -126,7 +126,7 @@ package struct Rebinding {
     try transaction.put(cluster)
   }
 
-  /// The former directory of a relative path stays known as an absolute path. A former copy is listed as unknown.
+  /// Retires a relative path's old record. A directory stays known as an absolute path; a copy becomes unknown data.
   private func retire(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
     let twin = transaction.view.volumes.first { $0.id != record.id && $0.place == record.place }
     if record.isPath, twin == nil { return try transaction.put(record) }
@@ -165,7 +165,7 @@ package struct Rebinding {
     }
   }
 
-  /// A pin follows the data of its slot, unless the slot writes to another path of that node.
+  /// Moves each pin along with the data of its slot, unless the slot writes to another path on the old node.
   private func movePins(
     from old: ClusterVolume, to node: NodeID?, _ before: StoreView, in transaction: inout StoreTransaction
   ) throws {
@@ -193,7 +193,7 @@ extension ClusterVolume {
     return finding(.dataLeftBehind, "\(path) on node \(nodeID ?? "") is left behind; \(advice)")
   }
 
-  /// A node that is out of reach does not learn that its data was replaced, and may go on making backups of it.
+  /// Starts an epoch if the data leaves an unreachable node, which may go on backing up the replaced data.
   fileprivate mutating func beginEpoch(ifLeavingFor node: NodeID?, now: Timestamp, in view: StoreView) {
     guard let old = view.volume(id)?.nodeID, old != node, !view.isReady(old) else { return }
     epochStart = now

@@ -5,7 +5,7 @@ import Orchestration
 
 /// Applies one survey of the nodes to the store, after a restore or the return of a lost node. Pure.
 struct RecoveryPass {
-  /// Each fits one log entry, and can be repeated by the next leader.
+  /// A unit of the pass. Each step fits one log entry, and the next leader can safely repeat it.
   enum Step {
     case record(VolumeID)
     case note(NoteMerge.Candidate)
@@ -23,7 +23,7 @@ struct RecoveryPass {
     merge = view.recovery.map { NoteMerge(survey: survey, recovery: $0, now: now) }
   }
 
-  /// A node notes no path that only `backup restore` has filled.
+  /// The paths of all records, since a node has no note of a path that only `backup restore` has filled.
   static func pathsToSurvey(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.hostPath)) }
 
   func steps(in view: StoreView) -> [Step] {
@@ -49,11 +49,11 @@ struct RecoveryPass {
     if record.hold == .lost, hasReturned(record, in: view) { record.hold = nil }
     if let node = record.nodeID, merge?.recovery.answered.contains(node) == false, survey.nodes[node] != nil {
       if !survey.lacks(record) { record.hasData = true }
-      // An earlier anonymous volume that was deleted since the backup would hold up a failover to its node.
+      // Remove a former anonymous volume that was deleted since the backup, or it would block a failover to its node.
       if record.owner?.isCurrent == false, record.transfer == nil, survey.lacks(record) {
         return try transaction.remove(record)
       }
-      // A node does not note an undelete, so a renewed volume that is not in its trash may have come back from there.
+      // A node does not note an undelete, so a renewed volume that is outside the trash may have been undeleted.
       if record.disposal == .trash, record.owner?.isRenewed == true,
         record.meta.updatedAt <= merge?.recovery.since ?? now,
         !view.tasks(using: [record]).contains(where: \.isMeantToRun)
@@ -64,8 +64,8 @@ struct RecoveryPass {
     if record != stored { try transaction.put(record) }
   }
 
-  /// Whether a node that was taken for lost has come back with this data. It has no note of a path that no task has
-  /// mounted, but its other directories show that it is not a new machine of the same name.
+  /// Whether a node that was taken for lost has come back with this data. A node has no note of a path that no task has
+  /// mounted, so older directories must then show that it is not a new machine of the same name.
   private func hasReturned(_ record: ClusterVolume, in view: StoreView) -> Bool {
     guard let data = record.nodeID.flatMap({ survey.nodes[$0] }) else { return false }
     if !survey.lacks(record) || !record.hasData { return true }
@@ -74,7 +74,7 @@ struct RecoveryPass {
       && data.copies.contains { $0.usedAt ?? .epoch < recovery }
   }
 
-  /// A task of the backup goes on if its node still has it. Any other is replaced, so that it passes the guard.
+  /// Replaces the backup's tasks that their nodes no longer have, so that their successors pass `DataGuard`.
   private func review(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     var budget = TransactionBudget()
     let marked = transaction.view.tasksAndRuns(ofService: service.id).filter(\.awaitsVerification)
@@ -98,8 +98,8 @@ struct RecoveryPass {
     return unused.map { $0.finding(.dataLeftBehind, "the restored cluster does not use \($0.placeText)") }
   }
 
-  /// A node learns that a key has got one of its directories only from the next task, so the restore has undone any
-  /// later change. What the operator had brought back is among these.
+  /// The directories on the nodes that the restored store does not use. A node notes a key only when a task mounts it,
+  /// so the restore undoes any later change, even one by which the operator had brought data back.
   private func unusedData(in view: StoreView) -> [ClusterVolume] {
     let volumes = survey.copies { $0.path.isEmpty }.map(\.record)
     let paths = Self.pathsToSurvey(in: view).sorted().flatMap { path in
@@ -109,8 +109,8 @@ struct RecoveryPass {
     return (volumes + paths).filter { data in !used.contains { $0.place == data.place || data.isInside($0) } }
   }
 
-  /// Lets the tasks of the backup start on the nodes that have answered, as many as fit one log entry.
-  /// - Returns: false when more are left.
+  /// Lets the backup's tasks start on the nodes that have answered, as many as fit one log entry.
+  /// - Returns: false when more tasks are left.
   static func releaseTasks(in transaction: inout StoreTransaction) throws -> Bool {
     var budget = TransactionBudget()
     for var task in transaction.view.tasks where task.awaitsVerification && !transaction.view.isAwaited(task.nodeID) {
@@ -123,7 +123,7 @@ struct RecoveryPass {
 }
 
 extension StoreView {
-  /// A cluster that an earlier version has restored asks its nodes once more, and waits for none of them.
+  /// The recovery's state. A cluster that an earlier release restored asks its nodes once more, but awaits none.
   var recovery: DataRecovery? {
     guard let cluster, cluster.dataRecovery == nil else { return cluster?.dataRecovery }
     return (cluster.restoration?.from ?? (cluster.verifiesData ? .epoch : nil)).map(DataRecovery.init)

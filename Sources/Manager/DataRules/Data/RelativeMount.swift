@@ -7,7 +7,7 @@ package struct RelativeMount: Sendable {
   let origin: ClusterVolume.Origin
   package var isFile = false
   package var hasContent = false
-  /// The client's path takes the place of the directory that the record names.
+  /// Whether the client's path replaces the directory that the record names (`--use-local`).
   package var usesLocal = false
 
   package init(
@@ -22,13 +22,13 @@ package struct RelativeMount: Sendable {
   }
 }
 
-/// What a relative mount has become.
+/// The record that a relative mount was resolved to.
 package struct ResolvedPath: Sendable {
   package let service: String
   package let target: String
   package let record: VolumeID
-  /// Empty for all of the record's directory.
+  /// The mounted part of the record's directory, or empty for all of it.
   package let subpath: String
-  /// The relative path, if the client has files in it that are not used, since the record is a directory on a node.
+  /// The relative path, if the client's files in it go unused because the record names another directory on a node.
   package let unusedPath: String?
 }

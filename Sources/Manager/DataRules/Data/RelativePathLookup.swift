@@ -2,14 +2,14 @@ import ClusterModel
 import ClusterStore
 import Orchestration
 
-/// Finds the records that a relative path stands for, or lies around. Pure.
+/// Finds the records of a relative path, and of the paths above and below it. Pure.
 struct RelativePathLookup {
   /// One mount of a relative path.
   struct Use {
     let service: Int
     let spec: ServiceSpec
     let mount: RelativeMount
-    /// On the client's machine.
+    /// The absolute path on the client's machine.
     let source: String
 
     var origin: ClusterVolume.Origin { mount.origin }
@@ -17,12 +17,12 @@ struct RelativePathLookup {
     var text: String { "\(origin.path) of \(spec.name)" }
   }
 
-  /// All of the deploy.
+  /// All relative mounts of the deploy.
   let uses: [Use]
-  /// The node on the client's machine.
+  /// The node that runs on the client's machine, if any.
   let localNode: NodeID?
 
-  /// The record of the path itself, else of the nearest one above it.
+  /// The record of the path itself, or else of its nearest parent.
   func find(for use: Use, in view: StoreView) -> (record: ClusterVolume, subpath: String)? {
     let records = view.volumes.filter { $0.origin?.project == use.origin.project }.sorted {
       ($0.isPath ? 0 : 1, $0.name, $0.nodeID ?? "") < ($1.isPath ? 0 : 1, $1.name, $1.nodeID ?? "")
@@ -36,14 +36,14 @@ struct RelativePathLookup {
     guard let nearest, nearest.record.isPath else {
       return (lookalike(of: use, in: view) ?? named).map { ($0, "") } ?? nearest
     }
-    // A copy that 0.2.0 made is known only by its name. It counts until the path has been mounted from the directory.
+    // A copy that 0.2.0 made is known only by its name. The copy wins until the path is mounted from the directory.
     let inner = view.pathRecord("\(nearest.record.path)/\(nearest.subpath)", on: nearest.record.nodeID ?? "")
     if let named, !named.isPath, named.hasData, !inner.hasData { return (named, "") }
-    // 0.2.0 has a record of each mounted directory, but the outermost one stands for all that is in it.
+    // 0.2.0 made a record for each mounted directory, but a relative path's record covers everything inside it.
     return nearest
   }
 
-  /// 0.2.0 did not record relative paths, and the way to one outside the project's directory differs between checkouts.
+  /// Matches a record by heuristics: 0.2.0 stored no relative paths, and those outside the project vary by checkout.
   private func lookalike(of use: Use, in view: StoreView) -> ClusterVolume? {
     let deployed = view.service(named: use.spec.name)?.spec.task
     let mounted = deployed?.container.mount(at: use.mount.target)?.source
@@ -73,7 +73,7 @@ struct RelativePathLookup {
     }
   }
 
-  /// The directory in the deployed template, if it has no record: 0.2.0 made none for a path that is only read.
+  /// A record for the deployed template's directory, if that has none: 0.2.0 made none for a path that is only read.
   func unrecordedSource(of use: Use, in view: StoreView) -> ClusterVolume? {
     guard use.origin.path.hasPrefix("./"), let deployed = view.service(named: use.spec.name)?.spec.task,
       let mount = deployed.container.mount(at: use.mount.target), mount.readOnly, let path = mount.dataPath,
@@ -85,7 +85,7 @@ struct RelativePathLookup {
     return record
   }
 
-  /// Other projects' records above or below the path. `subpath` is nil for those below it.
+  /// Other projects' records that overlap the path. `subpath` is nil for a record below the path.
   func foreignRecords(of use: Use, in view: StoreView) -> [(record: ClusterVolume, subpath: String?)] {
     view.volumes.sorted(on: \.name).compactMap { record in
       guard let paths = record.overlap(with: use.origin, source: use.source, on: localNode) else { return nil }
@@ -104,7 +104,7 @@ struct RelativePathLookup {
     return above.min { $0.1.count < $1.1.count }
   }
 
-  /// The copies of the paths inside this one, the outer ones first.
+  /// The volumes that are copies of paths inside this one, outermost first.
   func copies(inside use: Use, in view: StoreView) -> [(record: ClusterVolume, below: String)] {
     let inner = view.volumes.compactMap { record -> (record: ClusterVolume, below: String)? in
       guard !record.isPath, !record.name.contains("@"), let origin = record.origin, origin.project == use.origin.project
@@ -114,7 +114,7 @@ struct RelativePathLookup {
     return inner.sorted(on: \.below)
   }
 
-  /// Warns of each inner path that has its data elsewhere, so that this directory shows outdated files or none for it.
+  /// Warns of each inner path whose data is elsewhere, so that this directory shows outdated files or none for it.
   func separatePaths(inside use: Use, in view: StoreView) -> [Finding] {
     guard let outer = find(for: use, in: view)?.record, outer.isPath else { return [] }
     let separate = view.volumes.filter { $0.origin?.project == use.origin.project && !$0.isInside(outer) }
@@ -126,7 +126,7 @@ struct RelativePathLookup {
     }
   }
 
-  /// Where `./data` is, if `./data/db` is a directory on a node.
+  /// Infers the directory of a path like `./data` from the record of a path inside it, like `./data/db`.
   func parentOfRecord(_ use: Use, in view: StoreView) -> (path: String, node: NodeID)? {
     for record in view.volumes.sorted(on: \.name) where record.isPath {
       guard let origin = record.origin, origin.project == use.origin.project, let node = record.nodeID,
@@ -143,7 +143,7 @@ extension String {
     split(separator: "/").suffix(components.count).elementsEqual(components)
   }
 
-  /// `db` from `./data` to `./data/db`; nil unless the other relative path is below this one.
+  /// The subpath from this relative path to one below it, such as `db` from `./data` to `./data/db`; otherwise nil.
   fileprivate func subpath(to other: String) -> String? {
     guard !isEmpty, other.hasPrefix(self + "/") else { return nil }
     let rest = other.dropFirst(count + 1)

@@ -11,11 +11,11 @@ package struct RelativePaths {
   private typealias Use = RelativePathLookup.Use
 
   package static let constraint = Placement.nodeConstraint
-  /// On the record of a copy that holds one file, since a later checkout may lack it.
+  /// Marks the record of a copy that holds one file, since a later checkout may lack the file.
   package static let fileLabel = "io.warren.path.file"
-  /// On the record of a copy that was made after copies of paths inside it. Those are mounted into it.
+  /// Marks the record of a copy that was made after copies of paths inside it, which are then mounted into it.
   static let nestsLabel = "io.warren.path.nests"
-  /// On the record of a directory on a node that a failover has made a volume. The client sends it no local changes.
+  /// Marks the record of a directory that a failover has turned into a volume. The client sends it no local changes.
   static let promotedLabel = ClusterVolume.promotedLabel
 
   let plan: DataPlan
@@ -28,8 +28,8 @@ package struct RelativePaths {
 
   package init(plan: DataPlan) { self.plan = plan }
 
-  /// Rewrites the services' relative mounts.
-  /// - Parameter mounts: in the order of the specs.
+  /// Rewrites the services' relative mounts to refer to their records.
+  /// - Parameter mounts: the relative mounts of each spec, in the order of `specs`.
   package mutating func resolve(
     _ specs: inout [ServiceSpec], mounts: [[RelativeMount]], in transaction: inout StoreTransaction
   )
@@ -42,16 +42,16 @@ package struct RelativePaths {
         }
       }
     }
-    // A directory before what is in it, which then shares its record.
+    // A directory sorts before the paths inside it, which then share its record.
     uses = uses.enumerated().sorted { ($0.1.source.count, $0.0) < ($1.1.source.count, $1.0) }.map(\.1)
-    // Those with data come first, because a new one has to be where its service already is.
+    // Paths with data come first, because a new path has to be placed where its service already is.
     let view = transaction.view
     let known = uses.filter { lookup.find(for: $0, in: view) != nil }
     let unknown = uses.filter { lookup.find(for: $0, in: view) == nil }
     let found = unknown.reversed().filter { stray(of: $0, in: view) != nil }
     for use in known + found + unknown.filter({ stray(of: $0, in: view) == nil }) {
       if let (record, subpath) = lookup.borrowedRecord(for: use, in: transaction.view) {
-        // It is not among the resolved paths, because the client must send no files into another project's data.
+        // The path stays out of `resolved`, because the client must send no files into another project's data.
         rewrite(use, as: record, subpath: subpath, in: &specs[use.service])
         if record.nodeID != plan.localNode || !record.isPath {
           let text = "\(use.text) is taken by its name for \(record.placeText); for the local files: --use-local"
@@ -106,13 +106,13 @@ package struct RelativePaths {
         let advice = "if its disk is not mounted, mount it and deploy from there with --use-local \(use.origin.path)"
         let text = "\(record.placeText) had data and is missing; \(use.text) \(start) \(use.source); \(advice)"
         findings.append(record.finding(.dataMissing, text))
-        // So it is not reported as left behind, too.
+        // Keeps the directory from also being reported as left behind.
         record.hasData = false
       }
-      // A record of 0.2.0 does not say what it stands for.
+      // A record of 0.2.0 lacks its origin.
       record.origin = use.origin
       try transaction.put(record)
-      // The client has sent its files under another name, because the directory's record still had this one.
+      // The client may have sent its files to a volume of another name, since the directory's record had this name.
       let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
       if let copy { return (try bind(use, to: copy, in: &transaction), "") }
       return (try create(for: use, of: spec, in: &transaction, isFresh: record.isPath || use.mount.usesLocal), "")
@@ -144,7 +144,7 @@ package struct RelativePaths {
     return isFile
   }
 
-  /// Shows the service the data of the paths inside its own, which have volumes of their own.
+  /// Adds mounts for the inner paths that have volumes of their own, so that the service sees their data.
   private mutating func nest(in use: Use, of spec: inout ServiceSpec, _ view: StoreView) {
     let isReadOnly = spec.task.container.mount(at: use.mount.target)?.readOnly == true
     for (record, below) in lookup.copies(inside: use, in: view) {
@@ -170,9 +170,9 @@ package struct RelativePaths {
         && view.volume(record.id)?.meta.version != 0 && view.volumeUsers()[record.id] == nil
     }
     if record.nodeID == plan.localNode, record.path == use.source { return false }
-    // The checkout has been moved with the data in it, or has been replaced by this one.
+    // A missing local directory means that the checkout was moved with its data, or was replaced by this one.
     let isMoved = record.nodeID == plan.localNode && plan.survey.state(of: record.path, on: record.nodeID) == .missing
-    // Or a service that this deploy leaves alone has yet to make it.
+    // The directory may also be missing because a service outside this deploy has yet to create it.
     let isAwaited = !record.hasData && !Set(record.lastUsers.map(\.service)).isSubset(of: uses.map(\.spec.name))
     return use.mount.usesLocal || isMoved && !isAwaited && record.hold == nil
   }
@@ -189,7 +189,7 @@ package struct RelativePaths {
     return transaction.view.volume(record.id) ?? record
   }
 
-  /// - Parameter isFresh: nothing that the nodes remember is taken.
+  /// - Parameter isFresh: ignores existing data that the nodes report, and the records of inner directories.
   private mutating func create(
     for use: Use, of spec: ServiceSpec, in transaction: inout StoreTransaction, isFresh: Bool = false
   ) throws -> ClusterVolume {
@@ -217,7 +217,7 @@ package struct RelativePaths {
       record.labels[ServiceSpec.stackLabel] = spec.stack
       if use.mount.isFile { record.labels[Self.fileLabel] = "true" }
       if !inner.isEmpty { record.labels[Self.nestsLabel] = "true" }
-      // The client sends the first copy to this node, so it has to be that of the inner ones, or of the users' data.
+      // The client sends the first copy to this node, so choose the node of the inner copies or of the users' data.
       let homes = homes(ofUsersOf: use, in: view).filter {
         use.mount.hasContent && view.node($0) != nil && spec.allows($0, in: view)
       }
@@ -238,18 +238,18 @@ package struct RelativePaths {
     return try bind(use, to: record, in: &transaction)
   }
 
-  /// Its data, if only a node knows of that.
+  /// The path's data, if a node has it but the store has no record of it.
   private func stray(of use: Use, in view: StoreView) -> DataSurvey.Found? {
     plan.survey.strays(in: view) { $0.name == use.origin.name }.first
   }
 
-  /// The record that the path has as an absolute one, or a new one.
+  /// The record that the directory already has as an absolute path, or a new one.
   private func directory(_ path: String, on node: NodeID, in view: StoreView) -> ClusterVolume {
     PathRecords(view.volumes)[path].first { $0.nodeID == node && $0.name == path }
       ?? ClusterVolume(id: .random(), path: path, on: node)
   }
 
-  /// The nodes on which their other data holds the services that mount this path, or one above or below it.
+  /// The nodes to which other data ties the services that mount this path, or a path above or below it.
   private func homes(ofUsersOf use: Use, in view: StoreView) -> [NodeID] {
     let resolver = MountResolver(view)
     let users = uses.filter { $0.source.overlaps(path: use.source) }.map(\.service).distinct(by: \.self)
@@ -261,14 +261,14 @@ package struct RelativePaths {
         guard let path = mount.dataPath, relative.contains(mount.target) || mount.readOnly,
           resolver.bindings.paths.relativeRoot(of: path, in: specs[index].task) == nil
         else { continue }
-        // This deploy has yet to decide where the mount is. It only covers an anonymous volume at its target.
+        // The mount is not placed yet. A tmpfs stands in, so that it still covers an anonymous volume at its target.
         service.spec.task.container.mounts[position] = Mount(kind: .tmpfs, target: mount.target)
       }
       return (1...max(service.spec.mode.replicas ?? 1, 1)).compactMap { resolver.home(of: service, slot: $0).node }
     }
   }
 
-  /// Whether the path can be the directory of the checkout on this node.
+  /// Whether the path can use the checkout's own directory on this node, instead of a copy.
   private func canUse(_ use: Use, on node: NodeID, in view: StoreView) -> Bool {
     let spec = specs[use.service]
     let relative = Set(uses.filter { $0.spec.name == spec.name }.map(\.mount.target))

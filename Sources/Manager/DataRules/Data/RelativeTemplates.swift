@@ -13,8 +13,8 @@ struct RelativeTemplates {
   /// The services that follow the data although they mount it by its absolute path.
   private var followers: Set<String> = []
 
-  /// A path without an entry is spelled as a volume that does not exist, to which a rollback refuses to return.
-  /// - Parameter view: from before the change.
+  /// A path without an entry is written as a volume that does not exist, so that a rollback to it is refused.
+  /// - Parameter view: the store before the change.
   init?(from old: ClusterVolume?, to new: ClusterVolume?, in view: StoreView) {
     guard let origin = (old ?? new)?.origin else { return nil }
     let absent = ClusterVolume(id: "", name: origin.name)
@@ -52,9 +52,9 @@ struct RelativeTemplates {
     }
   }
 
-  /// - Parameter staying: the relative paths that are on the old node afterwards.
+  /// - Parameter staying: the relative paths that remain on the old node.
   private func convert(_ task: inout TaskSpec, of spec: ServiceSpec, _ staying: [ClusterVolume]) {
-    // On another node the same path is other data.
+    // On another node, the same path is a different directory.
     guard !old.isPath || task.placement.names(old.nodeID) || followers.contains(spec.name) else { return }
     var isChanged = false
     var isHeld = false
@@ -79,7 +79,7 @@ struct RelativeTemplates {
     root.isInside(old) && (root.ownKey != nil || root.origin?.project != old.origin?.project)
   }
 
-  /// Nil if the mount is not of the old directory.
+  /// The mount's subpath within the old directory, or nil if it mounts something else.
   private func subpath(of mount: Mount) -> String? {
     guard old.isPath else {
       return mount.kind == .volume && mount.source == old.name ? (old.holdsOneFile ? "" : mount.subpath) : nil

@@ -15,7 +15,7 @@ package struct RestorePlacement {
     self.view = view
   }
 
-  /// Its own node if that is up; else that of its services' other data; else `home`; else the emptiest that fits.
+  /// Picks the records' node if it is up, else that of their services' other data, else `home`, else the emptiest.
   package func node(for records: [ClusterVolume], from home: NodeID?, confirmed: NodeID? = nil) throws(WarrenError)
     -> NodeID
   {
@@ -38,8 +38,8 @@ package struct RestorePlacement {
         + "; change that or add a node, then try again")
   }
 
-  /// The data of the same services that does not come along to this node.
-  /// - Throws: when its node is up, so that the restore would split a service that can run.
+  /// The other data of the same services, which would stay behind if the records went to this node.
+  /// - Throws: when the node of that data is up, so that the restore would split a service that can run.
   package func stranded(by records: [ClusterVolume], on node: NodeID) throws(WarrenError) -> [ClusterVolume] {
     let left = Set(records.compactMap(\.nodeID)).subtracting([node])
     let others = graph.sameNode(as: records).records.filter { other in
@@ -67,7 +67,7 @@ package struct RestorePlacement {
         return "a global service mounts it only on node \(home) (--as NEW gives a copy)"
       }
     }
-    // A deploy has added these for the relative paths, and they follow the data.
+    // A deploy added these constraints for the relative paths. They follow the data, so they are no obstacle.
     let own = tied.filter { $0.kind == .relativePath }.map(\.nodeConstraint)
     for spec in graph.services(using: tied).map(\.spec) {
       if spec.mode == .global, let other = arriving.compactMap(\.nodeID).first {
@@ -78,7 +78,7 @@ package struct RestorePlacement {
       }
       if let broken { return "\(spec.name) may not run on node \(id) (\(broken))" }
     }
-    // If the only node with the hardware is lost, the data must still be restored somewhere.
+    // Hardware counts only if the data's node is up. Data of a lost node must be restored somewhere regardless.
     if arriving.contains(where: { view.isReady($0.nodeID) }),
       let obstacle = node.hardwareObstacle(to: graph.services(using: tied))
     {

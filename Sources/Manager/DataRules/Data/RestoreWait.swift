@@ -5,7 +5,7 @@ import ManagerCore
 /// While a restore awaits a node, the store may be wrong about any data. So no command moves or deletes data then,
 /// except those with which the operator chooses it, such as an adoption, a release or a failover.
 package enum RestoreWait {
-  /// - Parameter action: such as `delete volume data`.
+  /// - Parameter action: what is refused, such as `delete volume data`.
   /// - Throws: `failedPrecondition` while a node is awaited.
   package static func refuse(_ action: String, in view: StoreView) throws(WarrenError) {
     guard let first = view.awaitedNodes.first else { return }
@@ -20,7 +20,7 @@ package enum RestoreWait {
   /// Refuses to prune a service that has data, or to change its mounts or constraints.
   static func refuseChangedMounts(of ids: [ServiceID], in transaction: StoreTransaction) throws(WarrenError) {
     let base = transaction.base
-    // `--use-local` changes mounts too, but is a choice.
+    // `--use-local` changes mounts too, but is allowed: it records the operator's choice in `dataRecovery`.
     guard !base.awaitedNodes.isEmpty, base.cluster?.dataRecovery == transaction.view.cluster?.dataRecovery else {
       return
     }

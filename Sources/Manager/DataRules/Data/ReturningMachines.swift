@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import Orchestration
 
-/// Finds the data of a service on machines that have joined again, under their name or another. Pure.
+/// Finds the data of a service on machines that have rejoined, under the same name or another. Pure.
 ///
 /// Only a command does this, and never the leader by itself, because a clone of a machine's disk looks the same.
 struct ReturningMachines {
@@ -26,7 +26,7 @@ struct ReturningMachines {
     return findings
   }
 
-  /// Follows the machine of a removed node, or forgets a path of that node which never had data.
+  /// Moves a removed node's path to the node that its machine has become, or forgets the path if it never had data.
   func follow(path id: VolumeID, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     guard let record = view.volume(id), let old = record.nodeID, view.node(old) == nil else { return [] }
@@ -39,27 +39,27 @@ struct ReturningMachines {
         moved.finding(.dataFound, "the node of \(record.placeText) was removed; node \(node) has that path; it is used")
       ]
     }
-    // A part of a tree that has data waits with that.
+    // An empty path keeps its record while an overlapping path has data, so that the two stay together.
     guard record.origin == nil, !view.volumes.contains(where: { $0.hasData && $0.overlaps(record) }) else { return [] }
     try VolumeRecords.unbind(record, Rebinding(because: .placement, now: now), in: &transaction)
     return []
   }
 
-  /// The node that has the path of a record whose own node was removed.
+  /// The node that now has the path of a record whose own node was removed.
   private func successor(of record: ClusterVolume, in transaction: StoreTransaction) -> NodeID? {
     guard let path = record.hostPath else { return nil }
-    // The transaction may have followed the machine with its other volumes already.
+    // Read the base, because the transaction may already have moved the old node's other volumes.
     let ofOld = Set(transaction.base.volumes.filter { $0.nodeID == record.nodeID }.map(\.dataID))
     let noted = (survey.copies { $0.dataID == record.dataID } + survey.copies { ofOld.contains($0.dataID) }).map(\.node)
     guard noted.isEmpty else { return noted.first { survey.state(of: path, on: $0) != .missing } }
-    // A node that has mounted the path has other data in it.
+    // A node that has mounted the same path for another record has different data in it.
     let recorded = PathRecords(transaction.view.volumes)[record.path].compactMap(\.nodeID)
     let taken = survey.copies { $0.path == path }.map(\.node) + recorded
     let possible = survey.nodes(where: path, is: .hasContent).filter { !taken.contains($0) }
     return possible.count == 1 && survey.silent.isEmpty ? possible.first : nil
   }
 
-  /// A volume gets its own directory back from a renamed machine. One without data gets unknown data of its name.
+  /// Gives a volume its directory back from a renamed machine, or gives an empty volume the unknown data of its name.
   private func follow(volume name: String, of spec: ServiceSpec, in transaction: inout StoreTransaction) throws
     -> [Finding]
   {
@@ -83,7 +83,7 @@ struct ReturningMachines {
     return [found.record.finding(.dataFound, text)]
   }
 
-  /// Only for a slot that has never had a volume at that target in this cluster.
+  /// Adopts unknown anonymous volumes, but only for a slot that has no record of a volume at that target.
   private func adoptAnonymousVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws
     -> [Finding]
   {
@@ -103,7 +103,7 @@ struct ReturningMachines {
     return findings
   }
 
-  /// On all nodes but its first, a global service has a volume `NAME@NODE`.
+  /// The names of a global service's `NAME@NODE` volumes, which it has on all nodes but its first.
   private func volumesOfFurtherNodes(of service: ClusterService) -> [String] {
     guard service.spec.mode == .global else { return [] }
     return service.volumeNames(ofSlot: 0).flatMap { name in

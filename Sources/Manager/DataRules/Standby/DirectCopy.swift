@@ -2,7 +2,7 @@ package import ClusterModel
 import ClusterStore
 package import ManagerCore
 
-/// Copies a group's data from node to node for a move or a switchover, and makes it volumes there.
+/// Copies a group's data from node to node for a move or a switchover, and turns the copy into volumes.
 package struct DirectCopy {
   let context: OperationContext
   let id: OperationID
@@ -16,10 +16,10 @@ package struct DirectCopy {
     self.target = target
   }
 
-  /// While the services run.
+  /// Copies the bulk of the data while the services still run.
   package func sendMost() async throws {
-    // A standby's files were compared only when they changed. Without room or time for a point-in-time copy, all
-    // files count as changed below.
+    // Verify an existing standby first, since its files were compared only when they changed. Without room or time for
+    // a point-in-time copy this is skipped, and all files count as changed below.
     do { if group.move == nil { try await sync(isFinal: false, verifies: true) } } catch let error as WarrenError {
       guard [.resourceExhausted, .deadlineExceeded, .unimplemented].contains(error.code) else { throw error }
     }
@@ -35,11 +35,11 @@ package struct DirectCopy {
     context.activity.report(nil, of: id)
   }
 
-  /// Once the volumes are locked. The node itself waits for their writers to stop.
+  /// Copies the last changes once the volumes are locked. The node itself waits for their writers to stop.
   package func sendRest() async throws { try await sync(isFinal: true) }
 
-  /// Uses up the replica.
-  /// - Parameter copies: in the order of the volumes.
+  /// Turns the target's standby copy into the volumes' data, so that no standby copy remains.
+  /// - Parameter copies: the new directories, in the order of `volumes`.
   package func promote(_ volumes: [ClusterVolume], to copies: [DataLocation]) async throws -> [PromotedData] {
     // The node keeps the labels, which tell a restored cluster how a path is mounted.
     let known = volumes.contains(where: \.isPath) ? try await context.readReplica(of: group)?.replica : nil
@@ -66,7 +66,7 @@ package struct DirectCopy {
     }
   }
 
-  /// The services must not stay stopped until the connection between the nodes times out.
+  /// Returns an error once the target is down, so that services do not stay stopped until the connection times out.
   private func lossOfTarget() async -> any Error {
     _ = await context.store.until([.node]) { !$0.isReady(target) }
     return WarrenError(.unavailable, "the connection to node \(target) was lost")

@@ -2,11 +2,11 @@ package import ClusterModel
 
 /// A directory that has become, or is to become, the data of a volume or of a relative path.
 package struct PromotedData {
-  /// The record with the old data.
+  /// The record that names the old data.
   package let old: ClusterVolume
   let node: NodeID
   package let dataID: String
-  /// The path was one file, which is now in the directory.
+  /// Whether the path was a single file, which now lies inside the directory.
   package let isFile: Bool
 
   package init(old: ClusterVolume, node: NodeID, dataID: String, isFile: Bool) {
@@ -21,7 +21,7 @@ package struct PromotedData {
     self.init(old: old, node: location.node, dataID: location.dataID, isFile: isFile)
   }
 
-  /// The record with the new data.
+  /// The record, changed to name the new data.
   package var record: ClusterVolume {
     var record = old
     record.nodeID = node
@@ -50,8 +50,8 @@ extension ClusterVolume {
     return "\(record.nodeAndPath)/".hasPrefix("\(former)/")
   }
 
-  /// `copyLocation` for a directory that is made of the standby. If it is given up it goes to the trash, because the
-  /// reason may be the loss of the primary.
+  /// Like `copyLocation`, for a directory that is made from the standby. If the operation is abandoned, the directory
+  /// goes to the trash, because the primary may have been lost.
   package func standbyLocation(on node: NodeID, now: Timestamp) -> DataLocation? {
     guard var location = copyLocation(on: node) else { return nil }
     location.trashed = VolumeCopy(PromotedData(self, at: location, of: nil).record, deletedAt: now)

@@ -1,13 +1,13 @@
 package import ClusterModel
 import ManagerCore
 
-/// What the standby's node has just said about its replica.
+/// A fresh report from the standby's node about its copy.
 package struct ReplicaReading: Sendable {
   package let replica: Replica
   /// The replica has all writes up to this time, by the leader's clock.
   package let dataTime: Timestamp
 
-  /// - Parameter askedAt: before the question was sent, so that a slow answer makes the replica older, not younger.
+  /// - Parameter askedAt: the time before the request was sent, so that a slow answer makes the copy look older.
   init(_ replica: Replica, askedAt: Timestamp) {
     self.replica = replica
     dataTime = askedAt + replica.age(now: askedAt) * -1
@@ -18,8 +18,8 @@ package struct ReplicaReading: Sendable {
 }
 
 extension VolumeCopier {
-  /// Nil when the standby's node has no whole copy.
-  /// - Throws: `unavailable` when it does not answer.
+  /// Asks the standby's node about its copy, and returns nil if it has no complete one.
+  /// - Throws: `unavailable` when the node does not answer.
   package func readReplica(of group: StandbyGroup, now: Timestamp) async throws -> ReplicaReading? {
     guard let node = group.standbyNode else { return nil }
     do {

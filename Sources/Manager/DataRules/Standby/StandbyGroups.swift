@@ -2,10 +2,9 @@ package import ClusterModel
 package import ClusterStore
 import ManagerCore
 
-/// What a failover and a move do to a group when its data changes nodes.
 package enum StandbyGroups {
 
-  /// Stops the tasks that have to follow this data to its node, also those that only share a user's network.
+  /// Stops the tasks that have to follow this data to `node`, including those that only share a user's network.
   package static func stopFollowers(
     of records: [ClusterVolume], to node: NodeID, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -15,7 +14,7 @@ package enum StandbyGroups {
     }
   }
 
-  /// Makes the node that has a group's data now its primary, under a new epoch.
+  /// Makes `node`, which now has the group's data, the group's primary under a new epoch.
   package static func swapRoles(
     of id: StandbyGroupID, to node: NodeID, after failover: StandbyGroup.Failover? = nil,
     in transaction: inout StoreTransaction
@@ -43,7 +42,7 @@ package enum StandbyGroups {
 }
 
 extension StandbyGroup {
-  /// For a new primary. No copy of an earlier epoch can be promoted.
+  /// Starts the epoch of a new primary. No copy of an earlier epoch can be promoted.
   mutating func beginEpoch(after old: StandbyGroup) {
     epoch = old.epoch + 1
     formerMembers = old.members

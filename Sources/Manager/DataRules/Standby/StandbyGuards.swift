@@ -9,14 +9,14 @@ extension StoreView {
     return managers.count == 1 ? managers.first : nil
   }
 
-  /// The group that keeps this volume's standby; never the temporary one of a move.
+  /// The group that keeps this volume's standby; never the temporary group of a move.
   package func standbyGroup(of volume: VolumeID) -> StandbyGroup? {
     standbyGroups.first { $0.move == nil && $0.members[volume] != nil }
   }
 
   package func outermost(_ record: ClusterVolume) -> ClusterVolume { PathRecords(volumes).outermost(record) }
 
-  /// Sorted by id.
+  /// The group's volumes, sorted by id.
   package func volumes(of group: StandbyGroup) -> [ClusterVolume] { group.volumeIDs.compactMap(volume) }
 
   package var usesStandbys: Bool {
@@ -27,7 +27,7 @@ extension StoreView {
   /// Whether the node with the data is up, and can serve it.
   package func hasPrimary(_ group: StandbyGroup) -> Bool { isReady(group.primary) && group.fault == nil }
 
-  /// For a group without its primary; follows the name of that node.
+  /// Why the group lacks its primary, as a phrase that follows that node's name, such as `is down`.
   package func outage(of group: StandbyGroup) -> String {
     if node(group.primary) == nil { return "was removed" }
     return (isReady(group.primary) ? group.fault?.text : nil) ?? "is down"
@@ -38,7 +38,7 @@ extension StoreView {
     !hasPrimary(group) || volumes(of: group).contains { $0.hold == .lost }
   }
 
-  /// Takes the place of advice to give data up. Nil without a standby.
+  /// Advice to fail over, shown instead of advice to give the data up. Nil if the data has no standby.
   package func failoverAdvice(for record: ClusterVolume) -> String? {
     let member = outermost(record)
     guard standbyGroup(of: member.id)?.standbyNode != nil else { return nil }
@@ -48,7 +48,7 @@ extension StoreView {
 
 /// Keeps commands from giving up the last copy of data.
 package enum StandbyGuards {
-  /// - Throws: `failedPrecondition` while its standby may be all that is left of the volume.
+  /// - Throws: `failedPrecondition` while the volume's standby may be its only remaining copy.
   static func requireNoLastCopy(of volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
     guard let group = view.standbyGroup(of: volume.id), let standby = group.standbyNode, view.isStranded(group),
       view.node(standby) != nil
@@ -60,7 +60,7 @@ package enum StandbyGuards {
         + "or give it up with 'warren volume update \(volume.name) --no-standby --force'")
   }
 
-  /// For data that its node has lost. Nil without a standby.
+  /// Advice on using the standby of data that is missing on its node. Nil if the data has no standby.
   static func lossAdvice(for record: ClusterVolume, in view: StoreView) -> String? {
     let member = view.outermost(record)
     guard let group = view.standbyGroup(of: member.id), let standby = group.standbyNode.flatMap(view.node) else {

@@ -2,12 +2,12 @@ package import ClusterModel
 import ClusterStore
 import Orchestration
 
-/// How far the services are that write to a group's data.
+/// How far the services that write to a group's data have started up.
 enum WriterState: Comparable {
   case healthy
-  /// None is starting, but not all have become healthy.
+  /// No writer is starting, but not all have become healthy.
   case atRest
-  /// It may still be creating the data.
+  /// The named service is starting, and may still be creating the data.
   case starting(String)
 }
 

@@ -2,18 +2,18 @@ package import ClusterModel
 package import ClusterStore
 package import Orchestration
 
-/// Where tied data may have its standby, and what would keep it from failing over. Pure.
+/// Where data that fails over together may have its standby, and what would keep it from failing over. Pure.
 package struct StandbyPlacement {
-  /// Sorted by name. Some may have no data yet.
+  /// The data that fails over together, sorted by name. Some records may have no data yet.
   package let records: [ClusterVolume]
   package let users: [DataGraph.User]
-  /// Each once.
+  /// The users' services, without duplicates.
   package let services: [ClusterService]
   let view: StoreView
 
   package let graph: DataGraph
 
-  /// - Parameter graph: that of the view, if the caller has it.
+  /// - Parameter graph: the view's graph, if the caller has already built it.
   package init(_ start: [ClusterVolume], user: DataGraph.User? = nil, graph: DataGraph? = nil, in view: StoreView) {
     self.view = view
     let graph = graph ?? DataGraph(view)
@@ -33,9 +33,9 @@ package struct StandbyPlacement {
     services = group.users.map(\.service).distinct(by: \.id)
   }
 
-  /// Nil until the data is first used.
+  /// The node with the data, or nil until the data is first used.
   package var primary: NodeID? { records.lazy.compactMap(\.nodeID).first }
-  /// What the user asked for.
+  /// The strictest of the records' policies.
   package var policy: StandbyPolicy? { StandbyPolicy.strictest(of: records.compactMap(\.standby)) }
   private var workers: [ClusterNode] { view.nodes.filter(\.isWorker).sorted(on: \.id) }
 
@@ -45,14 +45,14 @@ package struct StandbyPlacement {
     return view.node(id)?.runtimeProblem.isEmpty == false ? "node \(id) cannot use its container runtime" : nil
   }
 
-  /// The same, but a node that is down or draining is expected back.
+  /// Like `obstacle(on:)`, but accepts a node that is down or draining, since it is expected back.
   package func lastingObstacle(on id: NodeID) -> String? {
     guard let node = view.node(id), !node.leaving else { return "node \(id) is not in the cluster" }
     if id == primary { return "node \(id) has the data itself" }
     if let obstacle = node.obstacleToStandbys { return obstacle }
     let paths = Set(records.filter(\.isPath).map(\.id))
     for user in users {
-      // A deploy has added this for a relative path, and it follows the data.
+      // A deploy added this constraint for a relative path. It follows the data, so it is no obstacle.
       let hasPath = user.uses.contains { paths.contains(graph.outermost($0.record).id) }
       let own = hasPath ? "\(RelativePaths.constraint)\(primary ?? "")" : ""
       let broken = user.service.spec.task.placement.constraints.first {
@@ -63,7 +63,7 @@ package struct StandbyPlacement {
     return node.platformObstacle(to: services)
   }
 
-  /// A node without a device may keep the standby, since its owner can move a USB stick there after a failure.
+  /// A missing device does not rule a node out as standby, since a USB stick can be moved there after a failure.
   package func hardwareObstacle(on id: NodeID) -> String? { view.node(id)?.hardwareObstacle(to: services) }
 
   /// Why a service would not start after a failover. Only an operator who has lost the primary may accept that.
@@ -105,13 +105,13 @@ package struct StandbyPlacement {
     return workers.filter { obstacle(on: $0.id) == nil }.min { rank($0).lexicographicallyPrecedes(rank($1)) }?.id
   }
 
-  /// The node that the policy names, unless the data has gone there since, or it has left the cluster.
+  /// The node that the policy names, unless that node has become the primary or left the cluster.
   func namedNode(by policy: StandbyPolicy) -> NodeID? {
     policy.node.flatMap { $0 != primary && view.node($0) != nil ? $0 : nil }
   }
 
-  /// Why no node can take the standby.
-  /// - Parameter isLasting: nodes that are down or draining count as fit.
+  /// Why no node can take the standby, or nil if one can.
+  /// - Parameter isLasting: counts nodes that are down or draining as fit.
   package func lackOfNode(for policy: StandbyPolicy, isLasting: Bool) -> String? {
     if let obstacle = primary.flatMap(view.node)?.obstacleToStandbys { return obstacle }
     let check = { (node: NodeID) in isLasting ? lastingObstacle(on: node) : obstacle(on: node) }
@@ -122,7 +122,7 @@ package struct StandbyPlacement {
     return reasons.isEmpty ? "the cluster has no second worker" : reasons.prefix(3).joined(separator: ", ")
   }
 
-  /// What keeps a service on the primary, because it cannot come along.
+  /// Why a service is tied to the primary by data that cannot fail over, or nil.
   package var tie: String? {
     for user in users {
       let spec = user.service.spec
@@ -133,14 +133,14 @@ package struct StandbyPlacement {
         if used.first?.options.type == "tmpfs" { continue }
         guard let name = mount.dataPath ?? used.first?.name else { continue }
         if !mount.readOnly { return "\(spec.name) also writes to \(name), which can have no standby" }
-        // A path that every node has gets no record, and one that several have does not pin.
+        // A path that every node has gets no record, and a path that several nodes have ties the service to none.
         if used.count == 1 { return "\(spec.name) also reads \(name), which only its node has" }
       }
     }
     return nil
   }
 
-  /// Why `auto` is refused, with what it needs.
+  /// Why automatic failover is refused, and the remedy.
   package var obstacleToAuto: String? {
     if let service = services.first(where: { usesHostNetwork($0.spec.task) }) {
       return "\(service.spec.name) uses the host's network, where it cannot be fenced; publish its ports instead"
@@ -158,7 +158,7 @@ package struct StandbyPlacement {
       + "run three managers, or keep the data on a node that is not a manager"
   }
 
-  /// A task of an earlier revision, or a one-off command, that no fence would stop.
+  /// Describes a task that no fence would stop, such as one of an earlier revision or a one-off command.
   package var unfencedTask: String? {
     view.tasks(using: records).first { usesHostNetwork($0.spec) || canRemoveFence($0.spec) }
       .map { "\($0.displayName) still runs with the host's network or NET_ADMIN" }
@@ -166,7 +166,7 @@ package struct StandbyPlacement {
 
   private func usesHostNetwork(_ task: TaskSpec) -> Bool { withOwners(task).contains { $0.network == .host } }
 
-  /// The fence is a rule inside the network namespace, and VPN clients flush those.
+  /// The fence is a firewall rule inside the network namespace, and VPN clients flush such rules.
   private func canRemoveFence(_ task: TaskSpec) -> Bool {
     withOwners(task).map(\.container).contains { container in
       let added = container.capAdd.map { $0.uppercased().replacing("CAP_", with: "") }
@@ -174,14 +174,14 @@ package struct StandbyPlacement {
     }
   }
 
-  /// The task, and those whose network it joins. The limit ends a cycle.
+  /// The task, and the tasks whose network namespace it joins. The limit guards against a cycle.
   private func withOwners(_ task: TaskSpec) -> [TaskSpec] {
     Array(sequence(first: task) { view.service(named: $0.networkOf)?.spec.task }.prefix(8))
   }
 }
 
 extension StandbyPolicy {
-  /// One policy for volumes that fail over together.
+  /// Merges the policies of volumes that fail over together.
   static func strictest(of policies: [StandbyPolicy]) -> StandbyPolicy? {
     guard var merged = policies.first(where: { $0.failover == .auto }) ?? policies.first else { return nil }
     for policy in policies {
@@ -197,7 +197,7 @@ extension StandbyPolicy {
 }
 
 extension ClusterNode {
-  /// Why it can be neither side of a standby.
+  /// Why the node can be neither a primary nor a standby.
   package var obstacleToStandbys: String? {
     if !isWorker { return "node \(id) runs no containers" }
     if description.featureLevel < .availability { return "node \(id) has a version of Warren without standbys" }

@@ -6,7 +6,7 @@ import Orchestration
 
 /// Keeps the standby groups equal to what the volumes' policies ask for, and chooses their nodes. Pure.
 package struct StandbyPlanner {
-  /// A standby's node may be away this long, as for a reboot, before all data is copied to another.
+  /// How long a standby's node may be away, as for a reboot, before all data is copied to another node.
   static let longestAbsence = Duration.seconds(300)
 
   let now: Timestamp
@@ -52,7 +52,7 @@ package struct StandbyPlanner {
       group.members = Dictionary(uniqueKeysWithValues: members.map { ($0.id, $0.dataID) })
       group.policy = policy
       group.standbyNode = standbyNode(of: group, placement, in: view)
-      // A fence that no failover can follow would only stop the writer when the managers are away.
+      // Without a possible failover, a fence would only stop the writer whenever the managers are away.
       let isFit = group.standbyNode.map { placement.lastingObstacle(on: $0) == nil } == true
       if !isFit || placement.obstacleToAuto != nil || placement.unfencedTask != nil { group.policy.failover = .manual }
       if view.node(primary)?.obstacleToStandbys != nil { group.policy.failover = .manual }
@@ -62,8 +62,8 @@ package struct StandbyPlanner {
     for group in unmatched { try transaction.remove(group) }
   }
 
-  /// While the primary is out of reach the standby may be the only copy, so the group keeps its nodes and its data.
-  /// - Returns: nil when that is not so, or when all its volumes have other data by now.
+  /// The group as it must stay while its primary is out of reach, since the standby may then be the only copy.
+  /// - Returns: nil if the primary is reachable, or if all of the group's volumes have other data by now.
   private func stranded(_ group: StandbyGroup, in view: StoreView) -> StandbyGroup? {
     guard view.isStranded(group) || silent.contains(group.primary) else { return nil }
     let left = view.volumes(of: group).filter {
@@ -88,7 +88,7 @@ package struct StandbyPlanner {
     {
       return better
     }
-    // With both grantors of its lease on one node, the writer would stop whenever that node is away.
+    // If one node had both the standby and the quorum, the writer would lose its lease whenever that node is away.
     if let current, group.policy.failover == .auto, !view.quorumSurvives(current.id),
       let better = placement.bestNode(for: group.policy), view.quorumSurvives(better)
     {
@@ -114,7 +114,7 @@ package struct StandbyPlanner {
     if let old, new.primary != old.primary {
       new.beginEpoch(after: old)
     } else if let old, new.standbyNode != old.standbyNode {
-      // While there is a former node, the present one has no whole copy.
+      // Keep the earliest former standby: as long as one is recorded, its successor has no complete copy.
       let former = old.formerStandby ?? old.standbyNode
       new.formerStandby = former == new.standbyNode ? nil : former
     }
@@ -130,19 +130,19 @@ package struct StandbyPlanner {
   }
 
   /// The plans of the groups in which the node is the primary, or has a copy.
-  /// - Parameter sent: supplies a key that cannot be opened now. A node deletes the replica of a plan that it loses.
+  /// - Parameter sent: earlier plans, a fallback for keys that cannot be unsealed. A missing plan deletes the copy.
   package static func standbyPlans(
     of node: NodeID, sealer: SecretSealer, sent: [StandbyPlan] = [], in view: StoreView
   ) -> [StandbyPlan] {
     let groups = view.standbyGroups.filter { [$0.primary, $0.standbyNode, $0.formerStandby].contains(node) }
     return groups.sorted(on: \.id).map { stored in
       let opened = try? sealer.keys().open(stored.sealedKey, for: .standbyKey)
-      // With a key that no peer has, the node keeps its replica and accepts no connection.
+      // A random key, which no peer has, makes the node keep its copy and accept no connection.
       let key = opened ?? sent.first { $0.group.id == stored.id }?.key ?? SecretSealer.randomKey()
       var group = stored
       group.meta = Meta()
       group.sealedKey = []
-      // A volume that has left the primary, or has new data, waits for the group's next generation.
+      // A volume that has moved or has new data is sent as the group knows it, until the group's next generation.
       let records = view.volumes(of: group).map { volume in
         var record = volume
         record.nodeID = group.primary

@@ -5,9 +5,8 @@ import Orchestration
 import WarrenAPI
 package import WarrenProto
 
-/// Stores which volumes are to have a standby.
 package enum StandbyPolicies {
-  /// Gives each volume what its services declare, if that has changed. Until then `volume update` holds.
+  /// Gives each volume the policy that its services declare, but only when that changes, so `volume update` lasts.
   static func adoptDeclaredStandbys(in transaction: inout StoreTransaction) throws {
     var declared: [VolumeID: [StandbyPolicy]] = [:]
     let view = transaction.view
@@ -23,7 +22,7 @@ package enum StandbyPolicies {
     for (id, policies) in declared {
       let policy = StandbyPolicy.strictest(of: policies)
       guard var volume = view.volume(id), volume.declaredStandby != policy else { continue }
-      // The stack that declared it may be down, while another service has the volume.
+      // The stack that declared the standby may be down, while another service mounts the volume.
       let stacks = volume.lastUsers.map(\.stack).filter { !$0.isEmpty }
       if policy == nil, stacks.contains(where: { view.services(ofStack: $0).allSatisfy(\.deleting) }) { continue }
       volume.declaredStandby = policy
@@ -32,7 +31,7 @@ package enum StandbyPolicies {
     }
   }
 
-  /// Sets the policy of the volume, and of those that fail over with it.
+  /// Sets the standby policy of the volume, and of the volumes that fail over with it.
   /// - Parameter change: absent fields keep their values.
   package static func setStandby(
     _ change: Warren_V1_StandbyPolicy, of name: String, sealer: SecretSealer, now: Timestamp,
@@ -79,7 +78,7 @@ package enum StandbyPolicies {
     return StandbyReview.warnings(about: policy, placement, in: transaction.view).map { volume.finding(.standby, $0) }
   }
 
-  /// Ends the standby of the volume, and of those that fail over with it.
+  /// Ends the standby of the volume, and of the volumes that fail over with it.
   package static func removeStandby(
     of name: String, force: Bool, in transaction: inout StoreTransaction
   ) throws -> [Finding] {
@@ -103,7 +102,7 @@ package enum StandbyPolicies {
     return texts.map { volume.finding(.standby, $0) }
   }
 
-  /// For a path whose files were replaced in place. It is copied at once, and no older copy takes over unattended.
+  /// Forces a new standby copy of a path whose files were replaced in place. No older copy takes over unattended.
   package static func renewStandbys(overlapping path: ClusterVolume, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     for var group in view.standbyGroups where view.isReady(group.primary) {

@@ -3,10 +3,10 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// What a change of services means for standbys. Pure.
+/// Checks how a change of services affects standbys. Pure.
 enum StandbyReview {
-  /// Stores what the services declare. Only a fault that the change brings is refused, so an urgent fix still deploys.
-  /// - Throws: `failedPrecondition` when it asks for an automatic failover that cannot work, or breaks one.
+  /// Stores the declared standbys. Only a fault that the change introduces is refused, so an urgent fix still deploys.
+  /// - Throws: `failedPrecondition` when the change asks for an automatic failover that cannot work, or breaks one.
   static func apply(to ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     guard transaction.view.usesStandbys else { return [] }
     try StandbyPolicies.adoptDeclaredStandbys(in: &transaction)
@@ -29,7 +29,7 @@ enum StandbyReview {
     return findings
   }
 
-  /// What would keep this standby from helping.
+  /// Warns of whatever would keep this standby from helping in an outage.
   static func warnings(about policy: StandbyPolicy, _ placement: StandbyPlacement, in view: StoreView) -> [String] {
     var texts: [String] = []
     if let lack = placement.lackOfNode(for: policy, isLasting: false) {
@@ -40,7 +40,7 @@ enum StandbyReview {
     {
       texts.append("a service would not start after a failover of \(placement.title): \(obstacle)")
     }
-    // Of a standby that exists, `status` says whether a backup knows it.
+    // Once a standby exists, `warren status` says whether a backup includes it.
     let isNew = placement.records.allSatisfy { view.standbyGroup(of: $0.id)?.standbyNode == nil }
     if let node = view.onlyManager, node.isWorker, isNew || view.backupDestinations.isEmpty,
       [node.id, nil].contains(placement.primary)
@@ -59,7 +59,7 @@ enum StandbyReview {
     } else if placement.primary == nil {
       let fitting = view.nodes.map(\.id).filter { placement.lastingObstacle(on: $0) == nil }
       let vital = fitting.filter { !view.quorumSurvives($0) }
-      // The scheduler keeps the data off these, so one of them gets the standby if no other node can.
+      // The scheduler keeps the data off vital managers, so one of them gets the standby if no other node can.
       let node = placement.namedNode(by: policy) ?? (fitting.count - vital.count < 2 ? vital.min() : nil)
       if let node, vital.contains(node) { texts.append(placement.warning(aboutVital: node)) }
     } else if let node = placement.namedNode(by: policy) ?? current ?? placement.bestNode(for: policy),
@@ -122,7 +122,7 @@ extension StandbyPlacement {
       + "run three managers"
   }
 
-  /// With what is declared for volumes that get their record only with their first task.
+  /// The policy, including what is declared for volumes that get their record only with their first task.
   fileprivate var upcomingPolicy: StandbyPolicy? {
     let declared = users.flatMap { user in
       user.service.spec.task.container.mounts

@@ -9,7 +9,7 @@ package import ManagerCore
 package struct ExportStop: Sendable {
   static let action = "exported"
   static let leaseDuration = Duration.seconds(60)
-  /// For a client that does not call `RenewExport`. Its progress shows only when some 25 MiB of buffers have drained.
+  /// The lease of a client that does not call `RenewExport`, whose progress shows only after some 25 MiB of buffers.
   static let unrenewedLeaseDuration = Duration.seconds(600)
 
   let context: OperationContext
@@ -17,11 +17,11 @@ package struct ExportStop: Sendable {
   private var store: ClusterStore { context.store }
   private var activity: OperationActivity { context.activity }
 
-  /// The call's side. It joins the stop of another export of the same volume, if there is one.
+  /// Runs `send` in the client's call while the volume's users are stopped. Concurrent exports share one stop.
   /// - Parameters:
-  ///   - leaseID: chosen by a client that renews the lease; else empty.
+  ///   - leaseID: chosen by a client that renews the lease; otherwise empty.
   ///   - send: must report each piece that the client has taken.
-  /// - Throws: also when the users may have started before `send` was done.
+  /// - Throws: if `send` fails, or the users may have started before it was done.
   func read(
     _ volume: ClusterVolume, leaseID: String,
     send: (ClusterVolume, @escaping VolumeCopier.Report) async throws -> Void
@@ -64,7 +64,7 @@ package struct ExportStop: Sendable {
     }
   }
 
-  /// The leader's side. Returns when the last lease has ended.
+  /// Performs the operation on the leader: keeps the volume locked until the last lease has ended.
   package static func hold(_ operation: ClusterOperation, _ context: OperationContext) async throws {
     let name = operation.subject
     let activity = context.activity

@@ -6,9 +6,9 @@ package import ManagerCore
 package struct FileSyncer: Sendable {
   package struct Outcome: Sendable {
     package var report: FileSyncReport
-    /// The volume's users are stopped for it.
+    /// Whether the sync has to stop the volume's users.
     package var restartsUsers: Bool
-    /// Of the cluster's versions of what was overwritten or removed; empty when there are none.
+    /// The trash entry with the cluster's versions of overwritten or removed files; empty when there are none.
     package var trashID = ""
     package var notes: [String] = []
   }
@@ -21,7 +21,7 @@ package struct FileSyncer: Sendable {
     self.copier = copier
   }
 
-  /// - Parameter term: the leader's.
+  /// - Parameter term: the leader's Raft term.
   package func run(
     _ request: FileSync, contents: [UInt8], to volume: ClusterVolume, in term: UInt64
   ) async throws -> Outcome {
@@ -64,7 +64,7 @@ package struct FileSyncer: Sendable {
     return try copier.operations(on: node, for: volume.name)
   }
 
-  /// A database has its files open, and the mount of a single file would go on showing the file that was replaced.
+  /// Whether users must restart: a database keeps its files open, and a single-file mount keeps showing the old file.
   private func needsRestart(for report: FileSyncReport, of volume: ClusterVolume) -> Bool {
     let written = Set(report.written)
     let mounts = store.view.tasks(using: [volume]).flatMap(\.spec.namedVolumes)
@@ -94,7 +94,7 @@ package struct FileSyncer: Sendable {
 }
 
 extension VolumeOperations {
-  /// A failure is ignored: a node of 0.2.0 has no bases, and without one every difference is only a conflict.
+  /// Copies the record of what was last synced. Failures (0.2.0 has none) only turn each difference into a conflict.
   func copySyncBase(of data: String, to target: any VolumeOperations, as copy: String) async {
     if let base = try? await syncBase(of: data) { try? await target.setSyncBase(base, of: copy) }
   }

@@ -17,7 +17,7 @@ struct MoveTransport {
 
   private var nodes: [NodeID] { [plan.volumes.first?.nodeID, plan.target].compactMap(\.self) }
 
-  /// While the services run.
+  /// Copies the bulk of the data while the services still run, if the nodes can copy directly.
   mutating func sendMost() async throws {
     guard let group = try await context.update({ try group(in: &$0) }) else { return }
     direct = DirectCopy(context: context, id: id, group: group, target: plan.target)
@@ -30,7 +30,7 @@ struct MoveTransport {
     return volumes.compactMap { $0.standbyLocation(on: plan.target, now: context.store.now()) }
   }
 
-  /// - Returns: those of the locked volumes that had data.
+  /// Copies what is left once the volumes are locked, and returns the ids of those that had data.
   mutating func sendRest(of volumes: [ClusterVolume]) async throws -> Set<VolumeID> {
     let sent = volumes.filter { direct?.group.members[$0.id] == $0.dataID }
     guard sent.count == direct?.group.members.count ?? 0 else {
@@ -52,7 +52,7 @@ struct MoveTransport {
     return copied
   }
 
-  /// The standby group, if its replica is on the target; else a temporary one. Nil when the nodes cannot use one.
+  /// The standby group if its copy is on the target, or else a temporary group. Nil if the nodes cannot copy directly.
   private func group(in transaction: inout StoreTransaction) throws -> StandbyGroup? {
     let view = transaction.view
     let volumes = plan.volumes.filter(\.hasData)
@@ -74,7 +74,7 @@ struct MoveTransport {
     return group
   }
 
-  /// Falls back to the leader, unless that would fail too.
+  /// Runs a direct copy. After a failure the move falls back to copying through the leader, unless that would fail too.
   private mutating func sendDirectly(_ send: (DirectCopy) async throws -> Void) async throws {
     guard let copy = direct else { return }
     do {
@@ -95,7 +95,7 @@ struct MoveTransport {
   }
 
   private func explained(_ error: any Error) -> any Error {
-    // A lost session surfaces as whatever failed first. It is worth another attempt.
+    // A lost session can surface as any error. Report it as `unavailable`, so that the move is retried.
     if let lost = nodes.first(where: { !context.nodes.isConnected($0) }) {
       return WarrenError(.unavailable, "the connection to node \(lost) was lost", cause: error)
     }

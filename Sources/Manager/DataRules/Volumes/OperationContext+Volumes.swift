@@ -23,11 +23,11 @@ extension OperationContext {
     return try await store.stoppedVolumes(ids, lockedWith: prefix)
   }
 
-  /// Deletes the directories that the operation has given up. One that stays is listed as an unknown volume.
+  /// Disposes of the directories that the operation has given up. Any that remain are listed as unknown volumes.
   package func collectGarbage(of id: OperationID) async throws {
     while let location = store.view.operation(id)?.garbage.first {
       while isReconnecting(location.node) { try await pause() }
-      // An administrator may have adopted it meanwhile. The node itself waits for the tasks that are stopping.
+      // An administrator may have adopted the directory meanwhile. The node itself waits for tasks that are stopping.
       let isKnown = store.view.knows(data: location.dataID, on: location.node, countsStoppingTasks: false)
       let result = isKnown ? .gone : await nodes.dispose(of: location, in: store.view)
       try Task.checkCancellation()

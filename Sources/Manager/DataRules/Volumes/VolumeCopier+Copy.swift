@@ -2,9 +2,9 @@ package import ClusterModel
 package import ManagerCore
 import NIOConcurrencyHelpers
 
-/// The data passes through this manager, a piece at a time.
+/// Copies volumes between nodes by streaming them through this manager.
 extension VolumeCopier {
-  /// Nothing should be stopped for a move that cannot succeed.
+  /// Throws if one of the move's nodes is unreachable, so that nothing is stopped for a move that cannot succeed.
   package func requireNodes(of plan: VolumeMovePlan) throws(WarrenError) {
     for volume in plan.volumes {
       for node in [volume.nodeID, plan.target].compactMap(\.self) { _ = try operations(on: node, for: volume.name) }

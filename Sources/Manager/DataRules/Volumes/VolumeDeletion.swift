@@ -5,7 +5,7 @@ package import ManagerCore
 /// Deletes a volume: first its record, then its directory.
 package struct VolumeDeletion: Sendable {
   package struct Outcome: Sendable {
-    /// Empty unless its data is in the trash.
+    /// The id of the data in the trash; empty if the data did not go there.
     package var trashID = ""
     package var notes: [String] = []
   }
@@ -15,7 +15,7 @@ package struct VolumeDeletion: Sendable {
   private let standbyNode: NodeID?
   private var operation: OperationID?
 
-  /// Removes the record, and stores the rest as an operation.
+  /// Removes the record, and starts an operation that disposes of the directory.
   package init(
     _ name: String, toTrash: Bool, force: Bool, _ context: OperationContext, in transaction: inout StoreTransaction
   ) throws {
@@ -38,7 +38,7 @@ package struct VolumeDeletion: Sendable {
     operation = try Operations.start(stored, in: &transaction)
   }
 
-  /// Without an operation the node is asked once, and what stays there is listed as unknown.
+  /// Waits for the disposal. Without an operation the node is asked once, and data that stays is listed as unknown.
   package func finish(_ context: OperationContext) async throws -> Outcome {
     guard let location else { return Outcome() }
     let findings: [Finding]
@@ -54,7 +54,7 @@ package struct VolumeDeletion: Sendable {
     return outcome
   }
 
-  /// Deletes an unknown volume, or without `toTrash` one in the trash. Nothing is stored, so this frees a full disk.
+  /// Deletes an unknown volume or, unless `toTrash`, a trashed one. Nothing is stored, so this works on a full disk.
   package static func deleteUnrecorded(
     _ id: String, toTrash: Bool, _ context: OperationContext, in currentView: () async throws -> StoreView
   ) async throws -> Outcome {
@@ -72,7 +72,7 @@ package struct VolumeDeletion: Sendable {
     return outcome
   }
 
-  /// Also when the caller has gone.
+  /// Disposes of the directory in a task of its own, so that the caller's cancellation does not stop it.
   @discardableResult
   static func dispose(of location: DataLocation, _ context: OperationContext) async -> [Finding] {
     location.findings(on: await Task { await context.nodes.dispose(of: location, in: context.store.view) }.value)

@@ -3,7 +3,6 @@ import ClusterStore
 package import ManagerCore
 import NIOConcurrencyHelpers
 
-/// Sends a volume's archive to a client.
 package enum VolumeExporter {
   /// - Parameter announce: gets the volume's size before the first piece of the archive.
   /// - Returns: nil when the volume's users were stopped.

@@ -4,7 +4,7 @@ package import ManagerCore
 
 /// Writes a client's archive to a new directory, and then switches the volume to that.
 package struct VolumeImporter: Sendable {
-  /// Empty for the volume's own node, or else the one with the fewest tasks.
+  /// The target node. If empty, the volume's own node, or else the one with the fewest tasks.
   package var requestedNode = ""
   package var replaces = false
   package var skipsTrash = false
@@ -14,7 +14,7 @@ package struct VolumeImporter: Sendable {
 
   package init(archive: @escaping ArchiveSource) { self.archive = archive }
 
-  /// The call's side. The operation is undone if this ends before the switch.
+  /// Runs the import from the client's call. The operation is undone if the call ends before the switch.
   package func run(into name: String, _ context: OperationContext) async throws -> (volume: VolumeID, notes: [String]) {
     let store = context.store
     let survey = await context.nodes.survey(paths: [], in: store.view)
@@ -23,7 +23,7 @@ package struct VolumeImporter: Sendable {
     context.activity.offer({ try await write(volume, to: target, on: node, $0) }, for: id)
     defer {
       context.activity.offer(nil, for: id)
-      // It may be waiting for the volume's users, and would not notice that the archive is gone.
+      // Cancel the operation, which may be waiting for the volume's users and would not notice that the client is gone.
       if Task.isCancelled {
         Task { try? await store.update { try Operations.cancel(try $0.view.findOperation(id.rawValue), in: &$0) } }
       }
@@ -33,7 +33,7 @@ package struct VolumeImporter: Sendable {
     return (volume.id, try await context.findings(of: id).map(\.text))
   }
 
-  /// The leader's side.
+  /// Performs the operation on the leader, with the upload that the client's call has offered.
   package static func perform(_ operation: ClusterOperation, _ context: OperationContext) async throws {
     guard let upload = context.activity.takeUpload(for: operation.id) else {
       throw WarrenError(
@@ -77,7 +77,7 @@ package struct VolumeImporter: Sendable {
     let locked = try await context.lockVolumes(for: id, action: "imported") {
       planned.meta.version == 0 ? [] : [try $0.findVolume(planned.id.rawValue)]
     }.first
-    // Its first task may have started meanwhile.
+    // The volume's first task may have started meanwhile.
     if let locked, !replaces { try DataSurvey().requireNoData(of: locked, in: context.store.view) }
     var volume = planned
     volume.dataID = locked?.transfer?.dataID ?? planned.dataID

@@ -2,18 +2,18 @@ package import ClusterModel
 package import ClusterStore
 package import ManagerCore
 
-/// The directories on the nodes' disks. Only the nodes know what is in their trash, so it survives a restore.
+/// The directories on the nodes' disks. Only the nodes know what is in their trash, so the trash survives a restore.
 package struct VolumeInventory: Sendable {
   package typealias Entry = (node: NodeID, copy: VolumeCopy)
 
-  /// Of the nodes that answered.
+  /// The directories that the reachable nodes reported.
   package private(set) var copies: [NodeID: [VolumeCopy]] = [:]
-  /// For people: the nodes that did not.
+  /// A message for each node that did not answer.
   package private(set) var notes: [String] = []
 
   package init() {}
 
-  /// - Parameter data: only this directory.
+  /// - Parameter data: lists only the directory with this id.
   package static func volumes(
     on nodes: some Sequence<ClusterNode>, data: String? = nil, withSizes: Bool = false, _ copier: VolumeCopier
   ) async -> Self {
@@ -26,7 +26,7 @@ package struct VolumeInventory: Sendable {
     }
   }
 
-  /// By its id only: several may have one name.
+  /// Finds a directory that no record refers to. Only its id is accepted, since several may share a name.
   package static func findUnknown(
     _ id: String, withSizes: Bool = false, _ copier: VolumeCopier, in currentView: () async throws -> StoreView
   ) async throws -> Entry {
@@ -44,7 +44,7 @@ package struct VolumeInventory: Sendable {
     return entries.filter { !known.contains("\($0)/\($1.dataID)") && !view.knows(data: $1.dataID, on: $0) }
   }
 
-  /// The one with this id, else those with this name. The one that was deleted last comes first.
+  /// The directory with this id, or else those with this name, most recently deleted first.
   func find(_ text: String) -> [Entry] {
     let byID = entries.filter { $0.copy.dataID == text.asDataID }
     let found = byID.isEmpty ? entries.filter { $0.copy.name.lowercased() == text.lowercased() } : byID

@@ -3,14 +3,14 @@ package import ClusterStore
 import ManagerCore
 
 extension ClusterStore {
-  /// Runs `body` with the volumes locked and their users stopped. However that ends, they are started again.
+  /// Runs `body` with the volumes locked and their users stopped. The users start again however `body` ends.
   ///
-  /// For work that lives as long as a client's call. Only `body`'s own last transaction changes where the data is. So
-  /// after a failure, or the loss of the leader, the volumes are as they were.
+  /// This suits work that lasts only as long as a client's call. Only the last transaction of `body` changes where the
+  /// data is, so a failure or the loss of the leader leaves the volumes as they were.
   /// - Parameters:
-  ///   - action: for people: `moved to n2`.
+  ///   - action: a phrase for messages, such as `moved to n2`.
   ///   - choose: finds the volumes, in the transaction that locks them.
-  ///   - body: gets them as they are once their users have stopped.
+  ///   - body: gets the volumes as they are once their users have stopped.
   func withLockedVolumes(
     _ action: String, in term: UInt64, choose: @Sendable (StoreView) throws -> [ClusterVolume],
     _ body: ([ClusterVolume]) async throws -> Void
@@ -31,7 +31,7 @@ extension ClusterStore {
     await unlock()
   }
 
-  /// The locked volumes, once no task uses them.
+  /// Waits until no task uses the locked volumes, and returns them.
   func stoppedVolumes(_ ids: [VolumeID], lockedWith prefix: String) async throws -> [ClusterVolume] {
     _ = await until([.task]) {
       VolumeLocks.tasksToStop(for: ids.compactMap($0.volume), in: $0).isEmpty
@@ -45,7 +45,7 @@ extension ClusterStore {
     return volumes
   }
 
-  /// Tries for a minute. If it still fails, this manager has lost its quorum, and the next leader does it.
+  /// Retries for a minute. A manager that still fails has lost its quorum, and the next leader unlocks the volumes.
   func unlockVolumes(where isOver: @Sendable (ClusterVolume.Transfer) -> Bool) async {
     for _ in 0..<60 {
       do { return try await update { try $0.unlockVolumes(where: isOver) } } catch {
@@ -55,10 +55,10 @@ extension ClusterStore {
   }
 }
 
-/// Keeps tasks off volumes while those are copied.
+/// Keeps tasks off volumes while the volumes are copied.
 package enum VolumeLocks {
   /// Stops the volumes' users, and keeps new ones from being placed.
-  /// - Parameter prefix: of the directories that copies are written to. It also identifies the lock.
+  /// - Parameter prefix: identifies the lock, and starts the names of the directories that copies are written to.
   package static func lock(
     _ volumes: [ClusterVolume], action: String, prefix: String, term: UInt64, now: Timestamp,
     in transaction: inout StoreTransaction
@@ -102,7 +102,7 @@ package enum VolumeLocks {
         + "wait for its end, or use 'warren task stop \(run.id)'")
   }
 
-  /// An export leaves a stopped task alone, with its files. The task does not start while the volume is locked.
+  /// An export spares a task that the operator has stopped, and so its files. The lock keeps that task from starting.
   fileprivate static func tasksToStop(for locked: [ClusterVolume], in view: StoreView) -> [ClusterTask] {
     let onlyReads = locked.allSatisfy { $0.transfer?.action == ExportStop.action }
     return view.tasks(using: locked).filter {

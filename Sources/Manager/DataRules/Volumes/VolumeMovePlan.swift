@@ -3,13 +3,13 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Which volumes move with one, and where to. Pure.
+/// Which volumes have to move together with a given one, and to which node. Pure.
 package struct VolumeMovePlan: Sendable {
-  /// Without those that are on the target already.
+  /// The volumes to move; empty if they are on the target already.
   package let volumes: [ClusterVolume]
   package let target: NodeID
 
-  /// - Parameter node: nil for its standby's node, or else the fitting node with the fewest tasks.
+  /// - Parameter node: the target; nil for the standby's node, or else the fitting node with the fewest tasks.
   /// - Throws: `failedPrecondition` saying what keeps the volume where it is.
   package init(moving volume: ClusterVolume, to node: ClusterNode?, in view: StoreView) throws(WarrenError) {
     func refusal(_ reason: String) -> WarrenError {
@@ -20,7 +20,7 @@ package struct VolumeMovePlan: Sendable {
     if volume.isPath { try volume.requireOwnData(toBe: "moved") }
     try RestoreWait.refuse("move volume \(volume.name)", in: view)
     let group = DataGraph(view).sameNode(as: [volume])
-    // A volume on another node is there because it was never used with this one.
+    // A related volume on another node was never used together with this one, so it stays there.
     let users = view.volumeUsers()
     let tied = group.records.filter {
       $0.nodeID == volume.nodeID && !$0.isPath && ($0.kind != .mount || $0.id == volume.id || users[$0.id] != nil)
@@ -70,13 +70,13 @@ package struct VolumeMovePlan: Sendable {
 }
 
 extension ClusterNode {
-  /// - Throws: `failedPrecondition` when it cannot be given a volume.
+  /// - Throws: `failedPrecondition` when the node cannot be given a volume.
   package func idForVolumes() throws(WarrenError) -> NodeID {
     guard let obstacle = obstacleToVolumes else { return id }
     throw WarrenError(.failedPrecondition, "\(obstacle); nothing was changed; choose another node")
   }
 
-  /// Why it cannot be given a volume.
+  /// Why the node cannot be given a volume.
   package var obstacleToVolumes: String? {
     if !isWorker { return "node \(id) runs no containers" }
     if description.featureLevel < .volumes { return "node \(id) has a version of Warren without volumes" }

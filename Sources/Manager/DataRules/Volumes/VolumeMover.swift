@@ -4,12 +4,12 @@ package import ManagerCore
 
 /// Carries out a stored move or drain.
 ///
-/// One transaction switches the volumes to their verified copies. Until then the old directories are the data, so
-/// whatever is interrupted is undone by unlocking, and can be begun again.
+/// One transaction switches the volumes to their verified copies. Until then the old directories stay in force, so an
+/// interrupted move is undone by unlocking, and can start over.
 package struct VolumeMover {
   let context: OperationContext
   let id: OperationID
-  /// Nil lets the leader choose.
+  /// The target node, or nil to let the leader choose.
   var requestedNode: NodeID?
 
   package init(context: OperationContext, id: OperationID, requestedNode: NodeID? = nil) {
@@ -18,7 +18,7 @@ package struct VolumeMover {
     self.requestedNode = requestedNode
   }
 
-  /// Each attempt stops the volume's users.
+  /// Attempts are limited because each one stops the volume's users.
   package static let mostAttempts = 5
   /// How long an interrupted move waits for its nodes. The volume is not locked meanwhile.
   package static let nodeWait = Duration.seconds(120)
@@ -30,7 +30,7 @@ package struct VolumeMover {
     try await move(name, isLast: true)
   }
 
-  /// Moves the volumes before it drains: a task with an anonymous volume would otherwise leave without its data.
+  /// Moves the node's volumes, then drains it. Otherwise a task with an anonymous volume would leave without its data.
   package func drainNode(grace: Duration) async throws {
     while true {
       switch try await context.update({ try advanceDrain(deadline: store.now() + grace, in: &$0) }) {
@@ -47,7 +47,7 @@ package struct VolumeMover {
     } catch let error as WarrenError where [.failedPrecondition, .notFound].contains(error.code) {
       let operation = try store.view.findOperation(id.rawValue)
       let nodes = [NodeID(operation.subject), operation.targetNode].compactMap(\.self)
-      // A drain that loses a node in the middle of a copy has not done what it was asked.
+      // Losing a node in the middle of a copy fails the drain, instead of leaving the volume behind.
       if operation.attempts > 0, !nodes.allSatisfy(context.nodes.isConnected) { throw error }
       try await context.update { transaction in
         try Operations.abandonAttempt(of: id, in: &transaction)
@@ -160,7 +160,7 @@ package struct VolumeMover {
     let left = view.volumes.filter {
       $0.nodeID == node.id && !$0.isPath && $0.disposal == nil && !kept.contains($0.name)
     }
-    // Not only this volume: one that is locked may have to move with it.
+    // Wait for any locked volume on the node, since it may have to move together with the next one.
     if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
     if view.operation(copying: left.map(\.name), except: id) != nil { return .waitsForLock }
     if let name = left.map(\.name).min() { return .move(name) }

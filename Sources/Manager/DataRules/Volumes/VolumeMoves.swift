@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 package import ManagerCore
 
-/// Starts moves and drains. Starting one that is under way returns that one.
+/// Starts moves and drains. If the same one is already under way, its id is returned.
 package enum VolumeMoves {
   /// - Parameter node: nil lets the leader choose.
   /// - Throws: `failedPrecondition` when the move cannot succeed. Nothing has been stopped then.
@@ -41,7 +41,7 @@ package enum VolumeMoves {
     return try Operations.start(operation, in: &transaction)
   }
 
-  /// The move of 0.2.0, which ends with its call. It stores no operation, so it works beside managers of that release.
+  /// Moves a volume within the client's call, as 0.2.0 did. No operation is stored, so 0.2.0 managers can take part.
   package static func moveWithinCall(
     _ name: String, as plan: VolumeMovePlan, _ context: OperationContext, report: @escaping VolumeCopier.Report
   ) async throws {
@@ -62,7 +62,7 @@ package enum VolumeMoves {
         for copy in copies { await VolumeDeletion.dispose(of: copy, context) }
         throw error
       }
-      // If this fails it may still have been committed, so both copies are kept. One of them is listed as unknown.
+      // A failed update may still have been committed, so both copies are kept. One of them is listed as unknown.
       try await store.update { [copied] transaction in
         for volume in volumes {
           try VolumeLocks.switchToCopy(

@@ -3,11 +3,9 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Changes to the records of volumes.
 package enum VolumeRecords {
   private static let mostDiscards = 256
 
-  /// - Throws: `alreadyExists` when the name is taken.
   package static func create(_ volume: ClusterVolume, in transaction: inout StoreTransaction) throws {
     if transaction.view.volume(named: volume.name) != nil {
       throw WarrenError(.alreadyExists, "volume \(volume.name) exists already; use it, or choose another name")
@@ -15,7 +13,7 @@ package enum VolumeRecords {
     try transaction.put(volume)
   }
 
-  /// An anonymous volume that is made ahead of its service must not compete with one that the slot has.
+  /// Checks that an anonymous volume that is created ahead of its service does not compete with one that the slot has.
   package static func requireFreeMount(for volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
     guard let owner = volume.owner else { return }
     guard let node = volume.nodeID, owner.target.hasPrefix("/"), owner.target.utf8.count <= 4096,
@@ -31,13 +29,13 @@ package enum VolumeRecords {
       .alreadyExists, "service \(owner.serviceName) exists, or has a volume at \(owner.target); delete that first")
   }
 
-  /// Removes the record. The data is its node's to dispose of afterwards.
-  /// - Throws: `failedPrecondition` naming the services that use it.
+  /// Removes the record. The caller has the node dispose of the data afterwards.
+  /// - Throws: `failedPrecondition` naming the services that use the volume.
   package static func delete(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
     try volume.requireUnlocked()
     if volume.nodeID != nil { try RestoreWait.refuse("delete volume \(volume.name)", in: transaction.view) }
     let all = transaction.view.volumeUsers()
-    // A relative path stands for those inside it too.
+    // A relative path also covers the paths inside it.
     let inner = transaction.view.volumes.filter { volume.kind == .relativePath && $0.isInside(volume) }
     let users = Set(([volume] + inner).flatMap { all[$0.id] ?? [] }).sorted()
     if !users.isEmpty {
@@ -57,9 +55,9 @@ package enum VolumeRecords {
 
   package static func discard(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
     try transaction.remove(volume)
-    // Those of one-off commands would crowd out the names that matter, and no service would take them.
+    // Volumes of one-off commands are not noted: they would crowd out names that matter, and no service adopts them.
     if volume.disposal != nil, volume.owner?.isRenewed == false { return }
-    // It stood for no data, so a directory that a restored store has forgotten is not given up with it.
+    // This record had no data, so its deletion must not give up a directory that a restored store has forgotten.
     if volume.nodeID == nil, volume.kind == .relativeCopy || transaction.view.isOpen(volume) { return }
     try noteDiscard(of: volume, now: now, in: &transaction)
   }
@@ -74,7 +72,7 @@ package enum VolumeRecords {
     return volume.options.isEmpty ? findings : []
   }
 
-  /// Takes the record's directory from its keys. Only a volume with a name keeps its record, for its settings.
+  /// Detaches the record's keys from its directory. Only a named volume keeps its record, for its settings.
   @discardableResult
   static func unbind(_ record: ClusterVolume, _ rebinding: Rebinding, in transaction: inout StoreTransaction) throws
     -> [Finding]
@@ -85,7 +83,7 @@ package enum VolumeRecords {
     return findings
   }
 
-  /// Makes a directory that no record names the data of the volume with this name.
+  /// Makes an unknown directory the data of the volume with this name.
   package static func adopt(
     _ copy: VolumeCopy, on node: NodeID, as name: String, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> VolumeID {
@@ -111,7 +109,7 @@ package enum VolumeRecords {
     return volume.id
   }
 
-  /// Keeps a later deploy from taking a directory of that name, if one stays on a disk, for lost data.
+  /// Notes that the name was given up, so that a later deploy does not take a leftover directory for lost data.
   private static func noteDiscard(
     of volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -134,7 +132,7 @@ package enum VolumeRecords {
     try Rebinding(because: .returningData, now: now).repoint(volume, to: data, on: node, in: &transaction)
   }
 
-  /// The planner replaces them.
+  /// Stops the tasks that use the volumes. The planner then replaces those tasks.
   package static func stopUsers(
     of volumes: [ClusterVolume], now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -149,7 +147,7 @@ package enum VolumeRecords {
     }
   }
 
-  /// - Parameter disposal: of the old ones, once their tasks have stopped.
+  /// - Parameter disposal: what happens to the old volumes once their tasks have stopped.
   package static func renewAnonymousVolumes(
     of service: ClusterService, disposal: ClusterVolume.Disposal, in transaction: inout StoreTransaction
   ) throws {
@@ -190,8 +188,8 @@ extension ClusterVolume {
     }
   }
 
-  /// - Parameter action: `moved`.
-  /// - Throws: `failedPrecondition` for a volume whose options name something to mount.
+  /// - Parameter action: a participle for the message, such as `moved`.
+  /// - Throws: `failedPrecondition` for a path, or a volume whose options name something to mount.
   package func requireOwnData(toBe action: String) throws(WarrenError) {
     if isPath, superseded != nil {
       throw WarrenError(
@@ -212,7 +210,7 @@ extension ClusterVolume {
 }
 
 extension ClusterVolume.Owner {
-  /// By name, so that a service which is deleted and created again gets its anonymous volumes back.
+  /// Compares by name, so that a service which is deleted and created again gets its anonymous volumes back.
   package func isOf(_ service: ClusterService) -> Bool { serviceName.lowercased() == service.spec.name.lowercased() }
 
   package func isSameMount(as other: Self) -> Bool {

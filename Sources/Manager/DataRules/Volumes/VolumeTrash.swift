@@ -5,14 +5,14 @@ import ManagerCore
 /// What becomes of a directory that no record names any more.
 enum DisposalResult: Equatable, Sendable {
   case trashed
-  /// It is deleted, or never existed.
+  /// The directory was deleted, or never existed.
   case gone
-  /// It is still on its node, where it is listed as unknown.
+  /// The directory is still on its node, where it is listed as unknown.
   case left(reason: String)
 }
 
 extension VolumeCopier {
-  /// Moves the directory to its node's trash, or deletes it if the location says nothing of the trash.
+  /// Moves the directory to its node's trash if `location.trashed` is set, and otherwise deletes it.
   func dispose(of location: DataLocation, in view: StoreView) async -> DisposalResult {
     guard let node = try? operations(on: location.node, for: location.volume) else {
       return .left(reason: "it cannot be reached")
@@ -38,8 +38,8 @@ extension VolumeCopier {
     }
   }
 
-  /// As the record's `disposal` says.
-  /// - Returns: false when that should be tried again.
+  /// Trashes or deletes the volume's directory, as its `disposal` says.
+  /// - Returns: false when the caller should try again.
   func dispose(of volume: ClusterVolume, in view: StoreView, now: Timestamp) async -> Bool {
     guard let location = volume.location(toTrash: volume.disposal == .trash, now: now),
       let node = view.node(location.node)
@@ -50,7 +50,7 @@ extension VolumeCopier {
 }
 
 extension ClusterVolume {
-  /// Of its directory, for `VolumeCopier.dispose`. A path or a mount has only a note there, which needs no trash.
+  /// The location to pass to `VolumeCopier.dispose`. A path or a mount has only a note there, which needs no trash.
   package func location(toTrash: Bool, now: Timestamp) -> DataLocation? {
     var location = location
     if toTrash, !isPath, options.isEmpty { location?.trashed = VolumeCopy(self, deletedAt: now) }
@@ -59,7 +59,7 @@ extension ClusterVolume {
 }
 
 extension DataLocation {
-  /// What has become of it, and the way back. Empty when it is gone.
+  /// Reports what became of the directory, and what the operator can do about it. Empty when it is gone.
   func findings(on result: DisposalResult) -> [Finding] {
     let text: String
     switch result {

@@ -10,7 +10,7 @@ package enum VolumeUndeleter {
     _ text: String, newName: String, replaces: Bool, in view: StoreView, _ copier: VolumeCopier
   ) async throws -> UndeleteRequest {
     let trash = await VolumeInventory.trash(in: view, copier)
-    // An empty directory is what an undelete has replaced, not what anyone wants back.
+    // Prefer a directory with files: an empty one is probably what an earlier undelete replaced.
     let found = trash.find(text)
     guard let (node, copy) = found.first(where: { !$0.copy.isEmpty }) ?? found.first else {
       let silent = trash.notes.map { "; \($0)" }.joined()
@@ -28,7 +28,7 @@ package enum VolumeUndeleter {
   }
 
   package static func start(_ request: UndeleteRequest, in transaction: inout StoreTransaction) throws -> OperationID {
-    // The other operation could move the directory to the trash again.
+    // Another operation on the same directory could move it to the trash again.
     for other in transaction.view.operations where !other.isFinished {
       var held = other.garbage.map(\.dataID)
       if case .undeleteVolume(let running, _) = other.work { held.append(running.copy.dataID) }
@@ -42,7 +42,7 @@ package enum VolumeUndeleter {
   }
 
   /// Waits for the operation's end.
-  /// - Parameter id: of the operation, or of the volume in a request that 0.3.0 has recorded.
+  /// - Parameter id: the operation's id, or the volume's in a request that 0.3.0 recorded.
   package static func result(
     of id: String, _ context: OperationContext
   ) async throws -> (volume: VolumeID, notes: [String]) {
@@ -71,13 +71,13 @@ package enum VolumeUndeleter {
       try transaction.advance(id) {
         $0.step = .cleaningUp
         $0.copies = []
-        // Not appended: an earlier attempt has given up the directory that is now in use.
+        // Replace the list, because an earlier attempt may have added the directory that is now in use.
         $0.garbage = replaced
       }
     }
   }
 
-  /// - Returns: the directories that it replaces.
+  /// Records the undeleted volume, and returns the directories that it replaces.
   private static func record(
     _ request: UndeleteRequest, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [DataLocation] {
@@ -88,8 +88,8 @@ package enum VolumeUndeleter {
   }
 
   /// Makes a directory from the trash a volume again.
-  /// - Parameter name: nil for the name that it had. Under another one, an anonymous volume becomes a named one.
-  /// - Returns: its record, and those whose data it replaces.
+  /// - Parameter name: nil for its former name. Under another name, an anonymous volume becomes a named one.
+  /// - Returns: the volume's id, and the records whose data it replaces.
   static func undelete(
     _ copy: VolumeCopy, on node: NodeID, as name: String?, replaces: Bool, now: Timestamp,
     in transaction: inout StoreTransaction

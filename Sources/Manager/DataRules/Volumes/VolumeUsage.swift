@@ -4,7 +4,7 @@ import ManagerCore
 import Orchestration
 
 extension StoreView {
-  /// By name or id. A path is also found as `/srv/db`, `NODE:/srv/db` or `./data`, if only one record fits.
+  /// Finds a record by name or id. A path is also found as `/srv/db`, `NODE:/srv/db` or `./data`, if that is unique.
   package func findVolume(_ text: String) throws(WarrenError) -> ClusterVolume {
     if let volume = volume(named: text) ?? volume(VolumeID(text)) { return volume }
     let found = volumes.filter { volume in
@@ -17,7 +17,7 @@ extension StoreView {
       found.isEmpty ? .notFound : .invalidArgument, "volume \(text.quoted) \(problem); see: warren volume list")
   }
 
-  /// Nil where `findVolume` finds none.
+  /// Like `findVolume`, but returns nil if no record matches.
   package func volumeIfAny(_ text: String) throws(WarrenError) -> ClusterVolume? {
     do { return try findVolume(text) } catch {
       if error.code == .notFound { return nil }
@@ -31,7 +31,7 @@ extension StoreView {
     return tasks.filter { !$0.status.state.isTerminal && !ids.isDisjoint(with: $0.volumeIDs) }
   }
 
-  /// By volume: the sorted names of the services that have it, or whose next task would.
+  /// For each volume, the sorted names of the services that mount it, or whose next task would.
   package func volumeUsers() -> [VolumeID: [String]] {
     if volumes.isEmpty { return [:] }
     var users: [VolumeID: Set<String>] = [:]
@@ -85,14 +85,14 @@ extension StoreView {
         + "\(record.name); nothing was changed; connect or remove it, or \(way)")
   }
 
-  /// The name of a volume that all slots use. It holds them together, also before it has a node.
+  /// The name of a volume that all slots use, which keeps them on one node even before it is placed.
   func commonVolume(of service: ClusterService) -> String? {
     service.volumeNames(ofSlot: 1).filter(service.volumeNames(ofSlot: 2).contains).first {
       volume(named: $0)?.options.isShared != true
     }
   }
 
-  /// Whether a directory is a volume's, or is about to become one.
+  /// Whether a directory belongs to a volume or a task, or an operation is about to make it a volume's.
   package func knows(data: String, on node: NodeID, countsStoppingTasks: Bool = true) -> Bool {
     volumes.contains { $0.dataID == data && $0.nodeID == node || $0.transfer?.dataID == data }
       || operations.contains { !$0.isFinished && $0.copies.contains { $0.dataID == data } }
@@ -102,10 +102,9 @@ extension StoreView {
   }
 }
 
-/// What services and their tasks need of volumes.
 package enum VolumeUsage {
-  /// `volumeUsers`, and the services that may need a volume again, which keeps it from being pruned: one of a slot
-  /// that is scaled away, or an anonymous one that a failover has left behind.
+  /// The services that keep each volume from being pruned: its users, and services that may need it again, because it
+  /// belongs to a slot that is scaled away, or is an anonymous volume that a failover has left behind.
   package static func volumeKeepers(in view: StoreView) -> [VolumeID: [String]] {
     var keepers = view.volumeUsers()
     let globals = view.services.filter { $0.spec.mode == .global }
@@ -115,7 +114,7 @@ package enum VolumeUsage {
       var names = templated.filter { service in
         slots.contains { service.volumeNames(ofSlot: $0).contains(volume.name.lowercased()) }
       }.map(\.spec.name)
-      // A global service's volume of a removed node waits for `volume adopt`.
+      // Keep a global service's volume of a removed node, since `volume adopt` may still need it.
       let plain = volume.name.lowercased().prefix { $0 != "@" }
       names += globals.filter { $0.volumeNames(ofSlot: 0).contains(String(plain)) }.map(\.spec.name)
       // A restore cancels the disposal of a renewed volume that may have been undeleted since the backup.
@@ -128,12 +127,12 @@ package enum VolumeUsage {
     return keepers
   }
 
-  /// The slots that these digits may end with, since a template's own text may end with a digit.
+  /// The slot numbers that these digits may end with, since a template's own text may end with a digit too.
   private static func numbers(in digits: Substring) -> [Int] {
     (1...min(digits.count, 5)).compactMap { Int(digits.suffix($0)) }.filter { $0 > 0 }
   }
 
-  /// The nodes on which their other data keeps the slots that mount the volume of this name.
+  /// The nodes to which other data ties the slots that mount the named volume.
   static func homes(ofUsersOf name: String, in view: StoreView) -> [NodeID] {
     let resolver = MountResolver(view)
     let homes = view.services.filter { !$0.deleting }.flatMap { service in
@@ -143,7 +142,7 @@ package enum VolumeUsage {
     return Set(homes).sorted()
   }
 
-  /// For people: the users that cannot have this volume, because it is not where their other data is.
+  /// A message for each user that cannot mount this volume, because its other data is on another node.
   package static func conflicts(ofUsersOf id: VolumeID, in view: StoreView) -> [String] {
     let resolver = MountResolver(view)
     return (view.volumeUsers()[id] ?? []).compactMap(view.service(named:)).compactMap { service in
@@ -157,7 +156,7 @@ package enum VolumeUsage {
     }
   }
 
-  /// - Throws: `failedPrecondition` when it is up and runs pinned tasks, unless that is forced.
+  /// - Throws: `failedPrecondition` when the node is up and runs pinned tasks, unless the removal is forced.
   package static func volumeNotes(
     forRemovalOf node: ClusterNode, force: Bool, in view: StoreView
   ) throws(WarrenError) -> [String] {
@@ -181,7 +180,7 @@ package enum VolumeUsage {
     volumesMounted(report, of: task, in: view) + pathsMounted(report, of: task, in: view)
   }
 
-  /// A worker of 0.2.0 says nothing of paths, but a container that runs has them.
+  /// The paths that now have data. A worker of 0.2.0 does not report mounts, but a running container implies them.
   private static func pathsMounted(_ report: TaskStatus, of task: ClusterTask, in view: StoreView) -> [ClusterVolume] {
     guard report.hasMountedVolumes || [.running, .complete].contains(report.state) else { return [] }
     let mounted = Set(task.paths.map(\.dataID))

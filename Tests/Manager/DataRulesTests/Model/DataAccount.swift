@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The identity of data, by what the operator has written. See the table in docs/design/data.md.
+/// Identifies data by the name that the operator has written. See the table in docs/design/data.md.
 struct DataName: Hashable, CustomStringConvertible {
   enum Kind { case volume, anonymous, path, relative }
 
@@ -12,11 +12,11 @@ struct DataName: Hashable, CustomStringConvertible {
   static func volume(_ name: String) -> Self { Self(kind: .volume, scope: "", text: name) }
 
   var description: String { "\(kind) \(text)" + (scope.isEmpty ? "" : " of \(scope)") }
-  /// The stack, or the service outside a stack.
+  /// The name of the stack, or of the service if it has no stack.
   var project: Substring { scope.prefix(while: \.isLetter) }
   var isPath: Bool { kind == .path || kind == .relative }
 
-  /// The name that an absolute path of a first replica has in its whole stack.
+  /// The stack-wide name of a first replica's absolute path. Any other name is returned unchanged.
   var inStack: Self {
     kind == .path && scope.hasSuffix(".1") ? Self(kind: kind, scope: String(project), text: text) : self
   }
@@ -31,19 +31,19 @@ struct DataUse {
   let name: DataName
   let target: String
   var isWritten = true
-  /// It does not hold its slot on a node.
+  /// Whether the slot may run on another node without this data.
   var mayStayBehind = false
 }
 
-/// What the judge knows. It is derived from commands and disks, and never from the managers' records.
+/// What the judge knows, derived from commands and disks, and never from the managers' records.
 struct DataAccount {
   struct Entry {
     var marker: Marker
-    /// A task has mounted it under this name, so its node knows that it is the newest.
+    /// Whether a task has mounted the data under this name, so that its node knows it to be the newest.
     var isConfirmed = true
-    /// Its machine was cut off or removed, or it was moved, since it was last mounted.
+    /// Whether the data was moved, or its machine was cut off or removed, since it was last mounted.
     var wasOutOfReach = false
-    /// A command has said that it is left behind, and it has not been mounted since.
+    /// Whether a command has reported the data as left behind, and it has not been mounted since.
     var isSaid = false
   }
 
@@ -51,16 +51,16 @@ struct DataAccount {
 
   /// The data that each name has.
   var entries: [DataName: Entry] = [:]
-  /// What the operator has asked to be deleted.
+  /// The data that the operator has asked to delete.
   var permits: [Marker: Permit] = [:]
-  /// By stack: the volumes that it has declared, and has not called external since.
+  /// The volumes that each stack has declared, and has not called external since.
   var ownVolumes: [String: Set<String>] = [:]
 
-  /// Paths for which the operator has asked for several directories: by constraints, spreading, a release or a choice.
-  /// That frees only a slot's first mount from joining the others.
+  /// The paths for which the operator has asked for several directories, by constraints, spreading, a release or a
+  /// choice. The only effect is that a slot's first mount need not join the other slots' directory.
   var splitPaths: Set<DataName> = []
 
-  /// - Parameter node: where a global service's task is.
+  /// - Parameter node: the node of the task, if the service is global.
   func uses(of task: TaskSpec, service: String, slot: Int, node: NodeID?) -> [DataUse] {
     let own = slot > 0 ? "\(service).\(slot)" : "\(service).\(node ?? "")"
     var uses = task.container.mounts.filter { !$0.isAnonymousVolume }.map { mount in
@@ -74,7 +74,7 @@ struct DataAccount {
         return DataUse(name: name, target: mount.target, isWritten: !mount.readOnly)
       }
       var name = DataName(kind: .path, scope: own, text: mount.source)
-      // The replicas of a Compose service share a path, unless they were asked to spread or have had their own.
+      // A Compose service's replicas share a path, unless they were asked to spread or have had their own directory.
       if slot > 1, task.variable("stack") != nil, !task.spreads, entries[name] == nil {
         name = DataName(kind: .path, scope: "\(service).1", text: mount.source)
       }

@@ -9,7 +9,7 @@ import WarrenProto
 
 /// The operator runs the commands that waiting tasks offer.
 extension DataCluster {
-  /// With every machine in reach, that has to start all tasks. Otherwise one command is tried, and may be refused.
+  /// With all machines in reach, the offered commands must start every task. Otherwise only one command is tried.
   func followChoices() throws {
     try settle()
     guard judge.isWhole else {
@@ -33,7 +33,7 @@ extension DataCluster {
     throw DataViolation(.wayOut, "the offered commands do not start every task")
   }
 
-  /// A deploy has to follow a machine that has joined again, unless it refuses and says why.
+  /// Deploys again, which has to follow a machine that has rejoined, unless the deploy is refused.
   private func redeploy(_ task: ClusterTask) throws {
     do { try choosingPaths { try restart(task.serviceName) } } catch is WarrenError { return }
     try settle()
@@ -42,7 +42,7 @@ extension DataCluster {
     }
   }
 
-  /// A command may be refused until another waiting task has been dealt with.
+  /// Runs the first offered command that is accepted, since one may be refused until another task is dealt with.
   private func followAnyChoice() throws {
     var refusals: [String] = []
     for task in judge.waitingTasks(in: view) {
@@ -82,7 +82,7 @@ extension DataCluster {
       try move(record, to: target.number)
     case (.removeConstraint, _): try edit(service) { $0.placement.constraints.removeAll { $0 == argument } }
     case (.removeMount, _): try edit(service) { $0.container.mounts.removeAll { $0.target == argument } }
-    // A volume can have a standby without asking for one. The release then answers with this command.
+    // A volume can share its group's standby without asking for one. The release then advises removing the standby.
     case (.release, let record?) where view.failoverAdvice(for: record) != nil: try removeStandby(of: record)
     case (.release, let record?): try release(record)
     case (.removeStandby, let record?): try removeStandby(of: record)
@@ -96,7 +96,7 @@ extension DataCluster {
     }
   }
 
-  /// The advice of a node that lacks a directory, as `PathGuard` and `VolumeDirectories` give it.
+  /// Follows the advice of a node that lacks a directory, as `PathGuard` and `VolumeDirectories` give it.
   private func followNode(of task: ClusterTask) throws {
     let container = machines.flatMap(\.containers).first { $0.task.id == task.id }
     guard case .missingData(let target) = container?.obstacle else { throw Self.unreachable }
@@ -104,7 +104,7 @@ extension DataCluster {
     let record = binding.flatMap { view.volume($0.volumeID) }
     if let found = trash.first(where: { $0.copy.dataID == binding?.dataID }) { return try undelete(found) }
     if binding?.isAnonymous == true { return try renew(task.serviceName) }
-    // The other two commands answer with this one.
+    // For data with a standby, both a release and a restart advise removing the standby first.
     if let record, view.failoverAdvice(for: record) != nil { return try removeStandby(of: record) }
     if let record, !record.isPath { try release(record) } else { try restart(task.serviceName) }
   }
@@ -119,8 +119,8 @@ extension DataCluster {
     try update { _ = try StandbyPolicies.removeStandby(of: record.id.rawValue, force: true, in: &$0) }
   }
 
-  /// Deploys a service that mounts the path, as it is stored, from the first machine on which that is accepted.
-  /// - Parameter project: nil for that of the task.
+  /// Deploys a stored service that mounts the path with `--use-local`, from the first machine where that is accepted.
+  /// - Parameter project: nil for the task's own project.
   private func useLocal(_ path: String, of project: String?, for task: ClusterTask) throws {
     let own = try find(task.serviceName).spec
     let user = ([own] + view.services.filter { !$0.deleting }.map(\.spec).sorted(on: \.name)).first { spec in

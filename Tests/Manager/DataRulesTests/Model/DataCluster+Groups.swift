@@ -7,7 +7,7 @@ import Orchestration
 @testable import Protection
 
 extension DataCluster {
-  /// What a backup saves as one moment is what a restore brings back together, and a failover does not divide it.
+  /// Checks that data which is backed up together is also restored together, and fails over together.
   func checkGroups() throws {
     let graph = DataGraph(view)
     let items = BackupCoverage(view).entries.filter { $0.exclusion == nil }.map(\.item)

@@ -5,7 +5,7 @@ import Testing
 @testable import DataRules
 @testable import ManagerTestKit
 
-/// For tests of single cases. The judge watches those too, and throws at a broken rule.
+/// Helpers for tests of single cases. The judge watches those tests too, and throws when a rule is broken.
 extension DataCluster {
   /// Deploys, and waits until nothing happens any more.
   @discardableResult
@@ -31,7 +31,7 @@ extension DataCluster {
   /// The node of each running container of the service, by slot.
   func nodes(of service: String) -> [NodeID] { containers(of: service).compactMap(\.task.nodeID) }
 
-  /// The markers in the directories that its running containers write to, by slot and target.
+  /// The markers in the directories that the service's running containers write to, sorted by slot and target.
   func data(of service: String) -> [Marker] {
     containers(of: service).flatMap { $0.markers.sorted { $0.key < $1.key }.map(\.value) }
   }
@@ -42,7 +42,7 @@ extension DataCluster {
     return try #require(tasks.min { $0.slot < $1.slot })
   }
 
-  /// The message with which the command is refused; empty if it is not.
+  /// The message with which the command is refused; empty if it succeeds.
   func refusal(_ command: () throws -> Void) throws -> String {
     do { try command() } catch let error as WarrenError { return error.description }
     return ""

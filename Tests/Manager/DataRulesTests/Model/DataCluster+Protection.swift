@@ -8,7 +8,7 @@ import WarrenProto
 @testable import Protection
 
 /// Standbys, failovers, and backups of volumes. Each command makes the transactions of its operation, and the model
-/// does the nodes' part. It follows which directory a name gets, and not the age of its files.
+/// does the nodes' part. The model tracks which directory a name gets, not the age of its files.
 extension DataCluster {
   func addStandby(to volume: ClusterVolume) throws {
     try update {
@@ -16,7 +16,7 @@ extension DataCluster {
     }
   }
 
-  /// As `StandbyLoops` and the two nodes of each group do.
+  /// Models the work of `StandbyLoops` and of the two nodes of each group.
   func copyStandbys() throws {
     guard view.usesStandbys else { return }
     try update { try StandbyPlanner(now: now) { _ in [] }.align(&$0) }
@@ -27,7 +27,7 @@ extension DataCluster {
     }
   }
 
-  /// A switchover if the volume's node is up.
+  /// Fails the volume over, or switches it over if its node is up.
   func failOver(_ volume: ClusterVolume) throws {
     try copyStandbys()
     let plan = try FailoverPlan(try view.findStandbyGroup(of: volume), in: view)
@@ -44,7 +44,7 @@ extension DataCluster {
     try finish(id, replacing: promoted.map(\.old), warnings: [])
   }
 
-  /// `backup run`.
+  /// Models `backup run`.
   func backUpVolumes() {
     let items = BackupCoverage(view).entries.filter { $0.exclusion == nil }.map(\.item)
     for item in items where hasFiles([item.volume]) {
@@ -58,7 +58,7 @@ extension DataCluster {
     }
   }
 
-  /// `backup restore NAME`.
+  /// Models `backup restore NAME`.
   func restore(volume: ClusterVolume) throws {
     let request = RestoreRequest(.volume, name: volume.id.rawValue)
     let plan = try RestorePlan(request, from: RestoreSources.Listing(snapshots: snapshots), in: view)
@@ -111,6 +111,6 @@ extension DataCluster {
 }
 
 extension ClusterVolume {
-  /// Where its files are on its machine.
+  /// The directory that has the record's files on its machine.
   var directory: String { hostPath ?? ModelDisk.directory(of: dataID) }
 }

@@ -10,7 +10,7 @@ import WarrenProto
 
 /// The commands on services and stacks. Each does what its handler in `ManagerAPI` does, and lets no time pass.
 extension DataCluster {
-  /// `stack deploy`; for a file without a stack, `service create` or `service update`.
+  /// Models `stack deploy`, or for a file without a stack `service create` or `service update`.
   /// - Parameter usesLocal: gives `--use-local` for every relative path.
   @discardableResult
   func deploy(
@@ -67,7 +67,7 @@ extension DataCluster {
     try update(name, .with { $0.replicas = UInt32(replicas) })
   }
 
-  /// `service update --force`.
+  /// Models `service update --force`.
   @discardableResult
   func restart(_ name: String) throws -> [Finding] {
     var request = Warren_V1_UpdateServiceRequest()
@@ -76,7 +76,7 @@ extension DataCluster {
     return try update(name, request)
   }
 
-  /// `service update --renew-anonymous-volumes`.
+  /// Models `service update --renew-anonymous-volumes`.
   func renew(_ name: String, now isFinal: Bool = false) throws {
     var request = Warren_V1_UpdateServiceRequest()
     request.spec = try find(name).spec.wire
@@ -118,10 +118,10 @@ extension DataCluster {
     throw WarrenError(.notFound, "there is no service \(name)")
   }
 
-  /// The survey of a command.
+  /// The survey that a command makes, which the seeded bug `emptySurvey` leaves empty.
   func ask(_ paths: Set<String>?) -> DataSurvey { survey(bug == .emptySurvey ? nil : paths) }
 
-  /// Runs a command that changes these services, and shows the judge what it has said.
+  /// Runs a command that changes these services, and shows its findings to the judge.
   func change(_ names: [String], givesUp: Bool = false, _ body: () throws -> [Finding]) throws
     -> [Finding]
   {
@@ -181,7 +181,7 @@ extension DataCluster {
     }
   }
 
-  /// On a node a relative path becomes an absolute one and a constraint; on a laptop, a volume.
+  /// Resolves relative paths as a 0.2.0 client did: to a constrained absolute path on a node, to a volume on a laptop.
   private func resolvedByOldClient(
     _ spec: ServiceSpec, on machine: ModelMachine?, _ request: inout Warren_V1_ApplyServicesRequest
   ) -> ServiceSpec {

@@ -6,7 +6,7 @@ import ClusterModel
 
 /// The commands on volumes. Each does what its handler in `ManagerAPI` does.
 extension DataCluster {
-  /// In an order that does not depend on ids.
+  /// All records, in an order that does not depend on their ids.
   var records: [ClusterVolume] { view.volumes.sorted { ($0.name, $0.nodeID ?? "") < ($1.name, $1.nodeID ?? "") } }
 
   /// What `volume list --deleted` shows.
@@ -24,7 +24,7 @@ extension DataCluster {
     dispose(of: location)
   }
 
-  /// - Returns: the names of those that it has deleted.
+  /// - Returns: the names of the deleted volumes.
   @discardableResult
   func prune(all: Bool) throws -> [String] {
     let keepers = bug == .prunesByUsers ? view.volumeUsers() : VolumeUsage.volumeKeepers(in: view)
@@ -60,7 +60,7 @@ extension DataCluster {
     judge.noteReturn(of: found.copy, on: found.node, isAnonymous: view.volume(named: found.copy.name)?.owner != nil)
   }
 
-  /// `volume adopt NODE:PATH`.
+  /// Models `volume adopt NODE:PATH`.
   func choose(_ choice: PathChoice, on number: Int) throws {
     trace.append("#   chooses machine \(number) for \(choice.path) of \(choice.service).\(choice.slot)")
     if machine(number).disk.unmounted == nil { machine(number).disk.make(choice.path) }
@@ -68,7 +68,7 @@ extension DataCluster {
     judge.noteChoice(of: choice)
   }
 
-  /// Repeats a command while it asks for the node of a path. The operator knows where the data is.
+  /// Repeats a command for as long as it asks for a path's node, answering each time with the node that has the data.
   func choosingPaths(_ command: () throws -> Void) throws {
     var asked: Set<String> = []
     while true {
@@ -99,7 +99,7 @@ extension DataCluster {
     }
   }
 
-  /// Time passes until its users have stopped.
+  /// Models `volume move`. Time passes until the volume's users have stopped.
   func move(_ volume: ClusterVolume, to number: Int) throws {
     let plan = try VolumeMovePlan(moving: volume, to: view.node(machine(number).id), in: view)
     guard let source = reach(volume.nodeID), let target = reach(plan.target) else { throw Self.unreachable }
@@ -123,7 +123,7 @@ extension DataCluster {
     }
   }
 
-  /// The archive holds a new marker. Time passes until the volume's users have stopped.
+  /// Imports an archive that holds a new marker. Time passes until the volume's users have stopped.
   func importVolume(_ name: String, on number: Int, replaces: Bool = false, now isFinal: Bool = false) throws {
     let existing = view.volume(named: name)
     var volume = existing ?? ClusterVolume(id: newID(), name: name)

@@ -27,7 +27,7 @@ final class DataCluster {
   let sealer = SecretSealer { [keys = SealingKeyring()] in keys }
   var backups: [Backup] = []
   var snapshots: [BackupSnapshot] = []
-  /// What has happened, for people.
+  /// A readable log of what has happened.
   var trace: [String] = []
   /// The label of what the last step has picked.
   var picked = ""
@@ -36,7 +36,7 @@ final class DataCluster {
   private var agenda = Agenda()
   private var random = SeededGenerator(seed: 1)
 
-  /// - Parameter isOld: the manager is one of 0.2.0, until `upgrade`.
+  /// - Parameter isOld: makes the manager one of release 0.2.0, until `upgrade` is called.
   init(machines count: Int = 2, isOld: Bool = false, bug: SeededDataBug? = nil) throws {
     self.bug = bug
     machines = (1...count).map { ModelMachine(number: $0, bug: bug) }
@@ -140,7 +140,7 @@ final class DataCluster {
     throw DataViolation(.progress, "the control loops do not come to rest")
   }
 
-  /// As `OperationRunner` does for stacks.
+  /// Runs the deletions and prunes of stacks, as `OperationRunner` does.
   private func runOperations() throws {
     for operation in view.operations.filter({ !$0.isFinished }).sorted(by: { $0.meta.version < $1.meta.version }) {
       guard [.deleteStack, .pruneStack].contains(operation.kind) else { continue }
@@ -156,7 +156,7 @@ final class DataCluster {
     }
   }
 
-  /// As `DataUpkeep` does.
+  /// Disposes of given-up volumes, as `DataUpkeep` does.
   private func disposeOfVolumes() throws {
     try update { try DataUpkeep.keepRolledBackVolumes(in: &$0) }
     for volume in view.volumes where volume.disposal != nil && DataUpkeep.isDisposable(volume, in: view) {
@@ -174,7 +174,7 @@ final class DataCluster {
     reach(location.node)?.disk.dispose(of: location)
   }
 
-  /// As `DataUpkeep` does after a restore, and whenever a node returns.
+  /// Verifies the records against the disks, as `DataUpkeep` does after a restore and whenever a node returns.
   private func verify() throws {
     guard DataUpkeep.needsSurvey(view, isConnected: { reach($0) != nil }) else { return }
     var findings: [Finding] = []
@@ -194,7 +194,7 @@ final class DataCluster {
 
   // MARK: Nodes
 
-  /// The operator removes the nodes that the machine was under earlier names.
+  /// Registers the machine's node, after removing the nodes that the machine had under earlier names.
   private func register(_ machine: ModelMachine) throws {
     for node in machine.names.dropLast().compactMap(view.node) {
       try update { try NodeRemoval.removeNode(node, in: &$0) }
@@ -216,7 +216,7 @@ final class DataCluster {
     }
   }
 
-  /// Its containers run on.
+  /// Disconnects the machine from the managers. Its containers keep running.
   func cutOff(_ number: Int) throws {
     machine(number).isConnected = false
     judge.noteOutage(of: machine(number))
@@ -226,7 +226,7 @@ final class DataCluster {
     try update { try $0.put(NodeRegistration.wentAway(lost, silentFor: .seconds(10))) }
   }
 
-  /// As `ShutdownAnnouncement` does. The judge is told of no outage, so it accepts no loss of this machine's data.
+  /// Announces a reboot, as `ShutdownAnnouncement` does. The judge sees no outage, so it accepts no loss of data.
   func shutDown(_ number: Int) throws {
     let machine = machine(number)
     guard machine.isConnected, view.supports(.operability), var node = view.node(machine.id) else {
@@ -247,7 +247,7 @@ final class DataCluster {
     try verify()
   }
 
-  /// - Parameter point: a file system that is not mounted afterwards.
+  /// - Parameter point: the mount point of a file system that stays unmounted after the reboot.
   func reboot(_ number: Int, without point: String? = nil) {
     let machine = machine(number)
     judge.noteLoss(of: machine.disk.mount())
@@ -268,7 +268,7 @@ final class DataCluster {
 
   func backUp() { backups.append(Backup(view: view, time: now, ownVolumes: judge.account.ownVolumes)) }
 
-  /// Later backups are discarded.
+  /// Restores the store from the backup, and discards later backups.
   func restore(_ backup: Backup) throws {
     now = now + .seconds(1)
     backups.removeAll { $0.time > backup.time }

@@ -6,18 +6,18 @@ import WarrenProto
 
 /// A mount as the operator writes it.
 enum DataMount: Hashable {
-  /// In a stack, its name is made from the stack's.
+  /// A volume whose name gets the stack's prefix.
   case volume(String)
-  /// With `name:`.
+  /// A volume with an explicit `name:`.
   case named(String)
   case external(String)
-  /// With `type: none, o: bind`, of `DataMount.device`.
+  /// A volume with `type: none, o: bind` that mounts `DataMount.device`.
   case bindVolume(String)
   case anonymous
-  /// Absolute, or relative if it begins with a dot.
+  /// A written path: relative if it begins with a dot, and otherwise absolute.
   case path(String)
   case reads(String)
-  /// A bind mount without `create`, of `DataMount.existing`.
+  /// A bind mount of `DataMount.existing` that does not create its source.
   case existingPath
 
   /// Every machine has these two directories.
@@ -29,10 +29,10 @@ enum DataMount: Hashable {
 struct DataService: Hashable {
   var name: String
   var mounts: [DataMount]
-  /// Nil for a global service.
+  /// The number of replicas, or nil for a global service.
   var replicas: Int? = 1
   var spreads = false
-  /// An image named `db` has the `VOLUME` of `imageVolume`.
+  /// An image named `db` declares `imageVolume` as a `VOLUME`.
   var image = "app:1"
 
   static let imageVolume = "/var/lib/db"
@@ -47,7 +47,7 @@ struct DataService: Hashable {
 
 /// The machine and the checkout from which a command is given.
 struct DataClient: Hashable {
-  /// Nil for a laptop.
+  /// The machine's number, or nil for a laptop.
   var machine: Int?
   var checkout = "/home/a"
 
@@ -57,10 +57,10 @@ struct DataClient: Hashable {
 
 /// A Compose file, or the flags of one `service create`.
 struct DataFile: Hashable {
-  /// Nil for a plain service.
+  /// The stack's name, or nil for a plain service.
   var stack: String?
   var services: [DataService]
-  /// Constrains all of its services to this machine.
+  /// If set, constrains all of the file's services to this machine.
   var machine: Int?
 
   init(_ services: DataService..., stack: String? = "shop", machine: Int? = nil) {
@@ -78,7 +78,7 @@ struct DataFile: Hashable {
     }
   }
 
-  /// A volume that is external to one of its services is so to all.
+  /// The file's volumes. A volume that is external for one service is external for all.
   var declaredVolumes: [DataMount] {
     let mounts = services.flatMap(\.mounts)
     return mounts.filter { mount in
@@ -101,7 +101,7 @@ struct DataFile: Hashable {
     path.hasPrefix(".") ? "\(client.checkout)/\(stack ?? "")\(path.dropFirst())" : path
   }
 
-  /// The environment tells the judge what the operator wrote, since the managers rewrite relative mounts.
+  /// The service's spec. Its environment tells the judge the relative paths, since the managers rewrite those mounts.
   func spec(of service: DataService, from client: DataClient) -> ServiceSpec {
     var spec = StackFixture.service(fullName(service.name), image: service.image)
     spec.mode = service.replicas.map { .replicated(replicas: $0) } ?? .global
@@ -161,14 +161,14 @@ extension TaskSpec {
     container.env.first { $0.hasPrefix("\(key)=") }.map { String($0.dropFirst(key.count + 1)) }
   }
 
-  /// Its replicas were asked to have a directory each.
+  /// Whether the replicas were asked to have a directory each.
   var spreads: Bool { !placement.spread.isEmpty || namedVolumes.contains { $0.source.contains("{") } }
 
   var imageVolumes: [String] { container.image.hasPrefix("db:") ? [DataService.imageVolume] : [] }
 }
 
 extension ServiceSpec {
-  /// Whether it has a mount of the data that the finding names.
+  /// Whether the service mounts the data that the finding names.
   func mounts(_ finding: Finding, readOnly: Bool) -> Bool {
     task.container.mounts.filter { $0.readOnly == readOnly && !$0.source.isEmpty }.contains { mount in
       if finding.path.isEmpty { return finding.object.name.hasPrefix(mount.source.prefix { $0 != "{" }) }

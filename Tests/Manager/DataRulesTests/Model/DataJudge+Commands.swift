@@ -4,7 +4,7 @@ import ClusterModel
 @testable import DataRules
 @testable import ManagerTestKit
 
-/// What the operator's changes of services mean for the account, and what they have to say.
+/// How the operator's changes of services update the account, and what those commands have to report.
 extension DataJudge {
   /// A command that has changed services.
   struct Change {
@@ -12,7 +12,7 @@ extension DataJudge {
     let before: StoreView
     let after: StoreView
     let findings: [Finding]
-    /// It is a release, or has `--use-local`.
+    /// Whether the command is a release, or has `--use-local`.
     let givesUp: Bool
   }
 
@@ -41,7 +41,7 @@ extension DataJudge {
         sharers.formUnion(names.map { [name, $0] })
       }
     }
-    // A path that is made again is there for all services that mount it.
+    // A path that is recreated empty is new for all services that mount it.
     let remade = account.entries.filter { name, _ in
       place(of: name)?.isHidden == true && mentions(findings, [.dataMissing, .dataLeftBehind], place(of: name))
     }
@@ -62,7 +62,7 @@ extension DataJudge {
       for use in uses(of: old, upTo: new?.spec.mode.replicas)
       where use.isWritten && !kept.contains(where: use.name.overlaps) {
         if hasNewImage, use.target == DataService.imageVolume { continue }
-        // It was brought back, and its slot has not mounted it since.
+        // Skip an anonymous volume that was brought back, and that its slot has not mounted since.
         if use.name.kind == .anonymous, account.entries[use.name]?.isConfirmed == false { continue }
         guard let place = place(of: use.name), account.entries[use.name]?.isSaid == false,
           !isUsed(place, as: use.name, by: kept)
@@ -74,7 +74,7 @@ extension DataJudge {
     }
   }
 
-  /// 0.2.0 did not warn of services that write to the same path.
+  /// Accepts the sharing that exists under 0.2.0, which did not warn of services that write to the same path.
   private func noteSharers(among services: [ClusterService]) {
     let paths = services.map { service in
       service.spec.task.writtenPaths
@@ -87,7 +87,7 @@ extension DataJudge {
     }
   }
 
-  /// The cases in which a name may get other data, provided that the command warns of it.
+  /// Notes the cases in which a name may get other data, provided that the command warns of it.
   private func noteExceptions(for service: ClusterService, beside others: [ClusterService], _ change: Change) {
     let findings = change.findings
     let written = change.before.service(service.id).map { uses(of: $0).filter(\.isWritten).map(\.name) } ?? []
@@ -100,11 +100,11 @@ extension DataJudge {
       if sharing.contains(where: { $0.spec.task.placement.constraints != service.spec.task.placement.constraints }) {
         account.splitPaths.insert(use.name.inStack)
       }
-      // The stack's other writers keep their directory, unless the command is about them too.
+      // The stack's other writers keep their directory, unless the command changes them too.
       let staying = sharing.flatMap { uses(of: $0) }.filter(\.isWritten).map(\.name)
       for (name, entry) in related {
         guard let place = place(of: entry.marker) else { continue }
-        // A constraint does not take a service from data that it has had, unless that was asked for.
+        // A constraint must not separate a service from data that it has had, unless the operator has copied the files.
         let hasHad =
           name == use.name && !entry.isSaid && written.contains(name) && users[name]?.contains(service.id) == true
           && !use.mayStayBehind
@@ -120,7 +120,7 @@ extension DataJudge {
     }
   }
 
-  /// Whether a node that the service may run on has files in that path which the store takes for the operator's copy.
+  /// Whether an allowed node has files in that path, which the managers take for a copy made by the operator.
   private func hasCopy(of place: Place, for service: ClusterService, _ change: Change) -> Bool {
     machines.contains { machine in
       let markers = machine.disk.markers(in: place.directory)
@@ -136,14 +136,14 @@ extension DataJudge {
     place.directory == DataMount.device
       || kept.contains { other in
         let isSame = self.place(of: other).map { $0.machine === place.machine && $0.directory == place.directory }
-        // A copy that was mounted into the one above it has been known by the name of its volume.
+        // A copy that is mounted inside an outer copy is known by the name of its volume.
         let copy = ClusterVolume.Origin(project: String(other.project), path: other.text).name
         if other.kind == .relative, name == .volume(copy) { return true }
         return isSame == true || name.isPath && other.kind == name.kind && other.text.overlaps(path: name.text)
       }
   }
 
-  /// Of all its slots. A service without replicas counts as having one.
+  /// The mounts of all of the service's slots. A service without replicas counts as having one.
   func uses(of service: ClusterService, upTo limit: Int? = nil) -> [DataUse] {
     let spec = service.spec
     guard let replicas = spec.mode.replicas else {

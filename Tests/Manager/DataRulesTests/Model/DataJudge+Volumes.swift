@@ -4,7 +4,7 @@ import ClusterModel
 @testable import DataRules
 @testable import ManagerTestKit
 
-/// What commands on volumes, and events on machines, mean for the account.
+/// How commands on volumes, and events on machines, update the account.
 extension DataJudge {
   // MARK: Deletions
 
@@ -14,8 +14,8 @@ extension DataJudge {
     forget(markers)
   }
 
-  /// What the operator has deleted is given up, also if it survives on a disk that is not mounted, or on a node that
-  /// it was moved to after a restored backup.
+  /// Forgets data that the operator has deleted, even if it survives on an unmounted disk, or on a node that it was
+  /// moved to after the restored backup.
   func noteDisposal(of location: DataLocation) {
     if let marker = account.entries[.volume(location.volume)]?.marker, account.permits[marker] != nil {
       account.entries[.volume(location.volume)] = nil
@@ -39,7 +39,7 @@ extension DataJudge {
     for name in account.entries.keys where name.text == "\(stack)_device" { account.entries[name] = nil }
   }
 
-  /// A prune takes only what no service would mount at any scale, or after any failover.
+  /// Permits a prune to take only what no service would mount at any scale, or after any failover.
   func notePrune(all: Bool, _ view: StoreView) {
     let specs = view.services.filter { !$0.deleting }.map(\.spec)
     let sources = specs.flatMap(\.task.namedVolumes).flatMap { mount in
@@ -89,8 +89,8 @@ extension DataJudge {
       ?? candidates.first { $0.disk.state(of: choice.path) != .hasContent }
   }
 
-  /// The operator has deleted or released a record.
-  /// - Parameter directory: what it named, if that stays on the disk.
+  /// Notes that the operator has deleted or released a record.
+  /// - Parameter directory: the record's directory, if that stays on the disk.
   func noteGivenUp(_ volume: String, at directory: String?, on node: NodeID?) {
     let markers = directory.map { self.markers(in: $0, on: node) } ?? []
     for (name, entry) in account.entries where name == .volume(volume) || markers.contains(entry.marker) {
@@ -99,7 +99,7 @@ extension DataJudge {
     }
   }
 
-  /// The operator has undeleted or adopted a directory.
+  /// Notes that the operator has undeleted or adopted a directory.
   func noteReturn(of copy: VolumeCopy, on node: NodeID, isAnonymous: Bool) {
     hasReturnedData = true
     hasReturnedVolumes = true
@@ -107,9 +107,9 @@ extension DataJudge {
     account.entries[.volume(copy.name)] = nil
     for marker in markers(in: ModelDisk.directory(of: copy.dataID), on: node) {
       account.permits[marker] = nil
-      // Its slot may be running elsewhere, with other data.
+      // The volume's slot may be running elsewhere, with other data.
       let entry = DataAccount.Entry(marker: marker, isConfirmed: false, wasOutOfReach: true)
-      // 0.2.0 did not note whose an anonymous volume is, so it may come back as a named one.
+      // 0.2.0 did not note the owner of an anonymous volume, so it may come back as a named volume.
       let wasAnonymous = names[marker]?.contains { $0.kind == .anonymous } == true
       if !isAnonymous && wasAnonymous || copy.name.contains("-superseded-") {
         names[marker] = [.volume(copy.name)]
@@ -127,14 +127,14 @@ extension DataJudge {
     account.entries[.volume(volume)] = DataAccount.Entry(marker: marker)
   }
 
-  /// A move has taken the marker along. Its original, which goes to the trash, is other data from now on.
+  /// Gives the original of a moved directory, which goes to the trash, a new marker. The copy keeps the old one.
   func noteOriginal(of marker: Marker, at directory: String, on machine: ModelMachine) {
     let original = write(directory, on: machine)
     names[original] = names[marker]
     live.remove(original)
   }
 
-  /// A failover or a restore has copied a directory. Its names have to get the copy from now on.
+  /// Notes that a failover or a restore has copied a directory, whose names have to get the copy from now on.
   func checkReplacement(
     of directory: String, on node: NodeID?, by copy: String, on target: ModelMachine, _ findings: [Finding]
   ) throws {
@@ -142,7 +142,7 @@ extension DataJudge {
     hasReturnedVolumes = true
     for old in markers(in: directory, on: node).sorted() {
       guard let place = place(of: old), place.machine !== target || directory != copy else { continue }
-      // The copy has the files that cover those of an unmounted disk.
+      // Skip files of an unmounted disk that newer files hide: the copy has the newer ones.
       if place.isHidden, place.machine.disk.markers[place.directory] != nil { continue }
       let isSaid = findings.contains { [.kept, .dataLeftBehind].contains($0.kind) && $0.node == node }
       let wasStranded = stranded.contains(where: place.isNamed)
@@ -165,7 +165,7 @@ extension DataJudge {
     noteChoice(of: ClusterVolume(id: "", path: choice.path, on: ""))
   }
 
-  /// The operator has decided which data a name has, without waiting for the machines that may have newer data.
+  /// Notes that the operator has chosen a name's data, without waiting for the machines that may have newer data.
   func noteChoice(of record: ClusterVolume) {
     for name in account.entries.keys {
       guard let place = place(of: name), unanswered.contains(place.machine.number) else { continue }
@@ -189,20 +189,20 @@ extension DataJudge {
     }
   }
 
-  /// Something else than Warren has removed these markers.
+  /// Notes that something other than Warren has removed these markers.
   func noteLoss(of markers: [Marker]) {
     live.subtract(markers)
     forget(markers)
   }
 
-  /// Every name keeps the data that was mounted under it last.
+  /// Notes a restore of the store, after which every name must keep the data that was last mounted under it.
   func noteRestore(ownVolumes: [String: Set<String>]) {
     hasReturnedData = true
     unanswered = Set(machines.map(\.number))
     account.ownVolumes.merge(ownVolumes) { $0.union($1) }
   }
 
-  /// The restore undoes a change that no task has used, and has to name the directory that this leaves behind.
+  /// Notes the nodes' answers. A restore may undo a change that no task has used, if it reports the directory.
   func noteAnswers(_ findings: [Finding], _ view: StoreView) {
     unanswered.subtract(machines.filter(\.isConnected).map(\.number))
     for (name, entry) in account.entries

@@ -6,13 +6,13 @@ import ClusterModel
 
 /// Checks the rules of docs/design/data.md against what containers find in their directories.
 ///
-/// Of the store it reads only the nodes, the services and their tasks, and of a finding never the text. It accepts two
-/// exceptions: data that a finding says is left behind (`release`), and a wait whose findings are true (`checkWait`).
+/// The judge reads only the nodes, services and tasks of the store, and never a finding's text. It accepts two
+/// exceptions: data that a finding says is left behind, and a wait whose findings are true (`checkWait`).
 final class DataJudge {
   struct Place {
     let machine: ModelMachine
     let directory: String
-    /// Nil unless it is in a volume's directory.
+    /// The volume's record on the disk; nil unless the place is in a volume's directory.
     let copy: VolumeCopy?
     let isHidden: Bool
 
@@ -28,23 +28,23 @@ final class DataJudge {
   var account = DataAccount()
   /// While 0.2.0 runs, the judge only takes notes.
   var isLenient = false
-  /// All that each marker was mounted as.
+  /// All names under which each marker has been mounted.
   var names: [Marker: Set<DataName>] = [:]
   /// The markers that were outside the trash at the last check.
   var live: Set<Marker> = []
   /// Pairs of services that one file has declared, or whose sharing a command has warned of.
   var sharers: Set<Set<String>> = []
-  /// By service: the warnings about what it reads. They count until it is changed again.
+  /// The warnings about what each service reads. They count until the service is changed again.
   var readerWarnings: [String: [Finding]] = [:]
   /// The services that have started with each name.
   var users: [DataName: Set<ServiceID>] = [:]
-  /// What a restore of volumes has said that it could not bring along.
+  /// The data that a restore of volumes has reported as impossible to bring along.
   var stranded: [Finding] = []
   /// The machines that have not answered since a restore of the store.
   var unanswered: Set<Int> = []
-  /// The operator has brought data back, or restored the store. That data may be apart from its slot's other data.
+  /// Whether the operator has brought data back or restored the store, so that a slot's data may be on two nodes.
   var hasReturnedData = false
-  /// The same for data that a command has brought back, which a restore of the store does not do.
+  /// Like `hasReturnedData`, but only for data that a command has brought back, not for a restore of the store.
   var hasReturnedVolumes = false
   /// How often a task has had to find the data of an earlier one.
   private(set) var comparisons = 0
@@ -78,7 +78,7 @@ final class DataJudge {
 
   // MARK: Rule 1
 
-  /// A writer leaves a marker in each directory that has none.
+  /// Checks the data that a starting container gets, and leaves a marker in each written directory that has none.
   func checkStart(of container: inout ModelMachine.Container, on machine: ModelMachine) throws {
     let task = container.task
     let uses = uses(of: task)
@@ -92,9 +92,9 @@ final class DataJudge {
       if use.name.text.hasSuffix("device"), directory != DataMount.device {
         throw DataViolation(.sameData, "\(task.displayName) gets a plain directory for \(use.name)")
       }
-      // A container that starts again has the mounts that it was made with, whatever its names stand for by now.
+      // A restarted container keeps the mounts that it was created with, whatever its names stand for by now.
       if let had = earlier[use.target], had != entry?.marker { continue }
-      // A replica that was asked to spread has its own directory if the deploy found a node for it, and else shares.
+      // A replica that was asked to spread has its own directory only if the deploy found a node for it.
       let own = DataName(kind: .path, scope: task.displayName, text: use.name.text)
       if use.name.kind == .path, use.name != own, account.splitPaths.contains(own) { continue }
       if entry != nil { comparisons += 1 }
@@ -134,7 +134,7 @@ final class DataJudge {
     }
   }
 
-  /// A slot's first mount of a path joins its stack's directory, or else the tree of a path above or below it.
+  /// Checks that a slot's first mount of a path joins its stack's directory, or the tree of an overlapping path.
   private func checkFirstMount(of use: DataUse, on machine: ModelMachine, by task: ClusterTask) throws {
     let name = use.name.inStack
     guard name.kind == .path, !use.mayStayBehind,
@@ -214,7 +214,7 @@ final class DataJudge {
     }
   }
 
-  /// The container has outlasted an outage of its machine, so that is no excuse for a later task.
+  /// Notes that the container has outlasted an outage of its machine, which then no longer excuses a loss of data.
   private func endOutage(for container: ModelMachine.Container) {
     for use in uses(of: container.task) where account.entries[use.name]?.marker == container.markers[use.target] {
       account.entries[use.name]?.wasOutOfReach = false
@@ -234,7 +234,7 @@ final class DataJudge {
     for task in waiting { try checkWait(of: task, allowed: allowed) }
   }
 
-  /// A scale-down does not give up a replica with data in favour of one with a higher number.
+  /// Checks that a scale-down does not give up a replica with data in favour of one with a higher number.
   private func checkSlots(of service: ClusterService, _ tasks: [ClusterTask]) throws {
     guard let replicas = service.spec.mode.replicas, let kept = tasks.first(where: { $0.slot > replicas }) else {
       return
@@ -248,7 +248,7 @@ final class DataJudge {
     }
   }
 
-  /// After a deploy, a task waits for a removed node only if its machine has no note of the data.
+  /// Checks that after a deploy a task waits for a removed node only if its machine has no note of the data.
   func checkFollowed(by task: ClusterTask) throws {
     let places = uses(of: task).compactMap { place(of: $0.name) }.filter { $0.directory != DataMount.device }
     for finding in task.dataFindings where !task.isPlaced && !machines.contains(where: { $0.id == finding.node }) {
@@ -257,7 +257,7 @@ final class DataJudge {
     }
   }
 
-  /// The task has to name data that is out of reach, or that the operator has to bring to one allowed node.
+  /// Checks that a waiting task names data that is out of reach, or that the operator has to bring to an allowed node.
   private func checkWait(of task: ClusterTask, allowed: [ModelMachine]) throws {
     let violation = DataViolation(.progress, "\(task.displayName) waits: \(task.status.message)")
     if let container = machines.flatMap(\.containers).first(where: { $0.task.id == task.id }) {
@@ -285,7 +285,7 @@ final class DataJudge {
     }
   }
 
-  /// A reader sees what a service of its stack writes.
+  /// Checks that a reader sees what a service of its stack writes.
   private func checkReads(of container: ModelMachine.Container, on machine: ModelMachine, _ view: StoreView) throws {
     let task = container.task
     for use in uses(of: task) where !use.isWritten && task.slot > 0 {

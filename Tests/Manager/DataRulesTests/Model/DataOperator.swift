@@ -2,10 +2,10 @@ import TestKit
 
 @testable import ManagerTestKit
 
-/// Makes the steps of a run from a seed. It never looks at the cluster, so any step can be left out of a run.
+/// Generates the steps of a run from a seed, without looking at the cluster, so any step can be left out of a run.
 struct DataOperator {
   enum Profile: String, CaseIterable {
-    /// No restore of the store, renamed machine, data of 0.2.0, nested path or bind volume.
+    /// Leaves out restores of the store, renamed machines, data of 0.2.0, nested paths and bind volumes.
     case everyday
     case everything
   }
@@ -21,7 +21,7 @@ struct DataOperator {
   private var absolutePaths: [String] { ["/srv/db", isEveryday ? "/srv/wal" : "/srv/db/wal", "/srv/www", "/mnt/db"] }
   private var relativePaths: [String] { ["./data", isEveryday ? "./db" : "./data/db", "./logs"] }
   private var random: SeededGenerator
-  /// Of two stacks and two plain services.
+  /// The files of two stacks and two plain services.
   private var files: [DataFile] = []
   /// A run keeps to a few kinds of mount, so that it comes back to the same data.
   private var kinds: [Int] = []
@@ -48,7 +48,7 @@ struct DataOperator {
       files.append(file)
     }
     guard !isEveryday, chance(20) else { return deploy(0) }
-    // One service to a stack, whose data 0.2.0 cannot have put on several nodes.
+    // Under 0.2.0, deploy one service per stack with one replica, so that its data cannot be on several nodes.
     for index in files.indices where chance(70) {
       if files[index].stack != nil, files[index].services[0].replicas != nil { files[index].services[0].replicas = 1 }
       deploy(index)
@@ -136,7 +136,7 @@ struct DataOperator {
     return service
   }
 
-  /// These mounts, and another one.
+  /// Returns the old mounts plus a random new one.
   private mutating func mounts(adding old: ArraySlice<DataMount>, for service: DataService, in file: DataFile)
     -> [DataMount]
   {

@@ -5,7 +5,7 @@ import ClusterModel
 /// The steps of an operator, carried out on a new cluster until the judge objects.
 struct DataRun {
   static let actionsPerSeed = 40
-  /// Begins the line of a trace that names the rule which it has broken.
+  /// The prefix of the line in a trace that names the broken rule.
   static let rulePrefix = "# breaks: "
 
   let steps: [DataStep]
@@ -50,7 +50,7 @@ struct DataRun {
     self.steps = done
   }
 
-  /// The trace of the fewest of its steps that still break the same rule, in the form of `Traces/`.
+  /// Shrinks the run to the fewest steps that still break the same rule, and returns a trace in the form of `Traces/`.
   func shortestTrace() throws -> String {
     // With labels, a step picks the same thing when earlier steps are left out.
     var steps = try DataStep.parse(trace: DataRun(steps, traces: true).cluster.trace.joined(separator: "\n"))
@@ -59,7 +59,7 @@ struct DataRun {
       var start = steps.count - length
       while start >= 0 {
         let rest = Array(steps[..<start] + steps[(start + length)...])
-        // Without the upgrade, or what comes before it, the run would be of another version.
+        // Keep the upgrade unless it is the first step, since without it the earlier steps would run on this release.
         let keepsUpgrade = rest.contains(.upgrade) == steps.contains(.upgrade) || steps.first == .upgrade
         if keepsUpgrade, case let run = try DataRun(rest), run.violation?.rule == violation?.rule { steps = run.steps }
         start = min(start, steps.count) - length

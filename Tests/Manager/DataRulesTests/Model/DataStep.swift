@@ -5,7 +5,7 @@ import ClusterModel
 @testable import ManagerCore
 @testable import ManagerTestKit
 
-/// One thing that the operator does, or that happens to a machine. A `pick` chooses among what exists by then.
+/// One thing that the operator does, or that happens to a machine. A `pick` chooses among what exists at that time.
 enum DataStep: Hashable {
   /// A seed picks by number. A stored trace has the label of what was picked, so that it keeps its meaning.
   enum Pick: Hashable, CustomStringConvertible {
@@ -19,7 +19,7 @@ enum DataStep: Hashable {
       }
     }
 
-    /// Data that is on another node than the label says is still picked.
+    /// Matches a label without its node if need be, so that data which is now on another node is still picked.
     func index(among labels: [String]) -> Int? {
       switch self {
       case .number(let number): labels.isEmpty ? nil : number % labels.count
@@ -64,12 +64,12 @@ enum DataStep: Hashable {
   case backUp
   case restore(pick: Pick)
   case upgrade
-  /// Nil for as long as something happens.
+  /// Lets time pass; with nil, until nothing happens any more.
   case wait(seconds: Int?)
 
   static let kinds = 31
 
-  /// `deploy`.
+  /// The name of the case, such as `deploy`.
   var kind: String { Mirror(reflecting: self).children.first?.label ?? "\(self)" }
 
   /// - Throws: a `WarrenError` when the command is refused.
@@ -162,12 +162,12 @@ enum DataStep: Hashable {
     }
   }
 
-  /// Such a volume belongs to its node, so the operator gives it no other data.
+  /// A global service's volume belongs to its node, so the operator never gives it other data.
   private static func isOfGlobalService(_ name: String) -> Bool { name.contains(DataOperator.globalService) }
 }
 
 extension VolumeCopy {
-  /// Contains no id, since those change with the planner.
+  /// A label without ids, since those differ whenever the planner changes.
   fileprivate func label(on node: NodeID?) -> String {
     "\(owner.map { "\($0.serviceName).\($0.slot):\($0.target)" } ?? name)@\(node ?? "")"
   }

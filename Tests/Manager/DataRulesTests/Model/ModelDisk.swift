@@ -17,7 +17,7 @@ struct ModelDisk {
   private(set) var hiddenMarkers: [String: Marker] = [:]
   private var hiddenDirectories: Set<String> = []
   private var hiddenCopies: [VolumeCopy] = []
-  /// The notes that name the mount point.
+  /// The data ids of the noted paths below the unmounted mount point.
   private var hiddenNotes: Set<String> = []
 
   static func directory(of dataID: String) -> String { "\(volumesRoot)/\(dataID)" }
@@ -34,7 +34,7 @@ struct ModelDisk {
     return directories.contains(path) ? .empty : .missing
   }
 
-  /// Also if a reader has made it again, empty, below a mount point whose file system is not mounted.
+  /// Whether the path is missing, or is only an empty directory that a reader has made below an unmounted mount point.
   func isMissing(_ path: String, notedAs dataID: String?) -> Bool {
     state(of: path) == .missing || state(of: path) == .empty && hiddenNotes.contains(dataID ?? "")
   }
@@ -98,8 +98,8 @@ struct ModelDisk {
     if point == Self.volumesRoot { swap(&copies, &hiddenCopies) }
   }
 
-  /// What was written below the mount point meanwhile is kept, unless the file system has the same directory.
-  /// - Returns: the markers that it covers.
+  /// Mounts the file system again. Files written meanwhile are kept, unless it has the same directory.
+  /// - Returns: the markers that the file system now hides.
   mutating func mount() -> [Marker] {
     let covered = hiddenMarkers.keys.compactMap { markers[$0] }
     markers.merge(hiddenMarkers) { _, hidden in hidden }

@@ -4,7 +4,7 @@ import ClusterModel
 @testable import Dispatching
 @testable import Orchestration
 
-/// A worker, as far as data is concerned. It follows `Agent`, `PathGuard` and `VolumeDirectories`.
+/// A model of a worker's handling of data, after `Agent`, `PathGuard` and `VolumeDirectories`.
 final class ModelMachine {
   enum Obstacle: Equatable {
     case writer
@@ -13,21 +13,21 @@ final class ModelMachine {
 
   struct Container {
     var task: ClusterTask
-    /// By target: the directory on the machine. Empty until it first starts.
+    /// The directory on the machine for each mount target. Empty until the container first starts.
     var directories: [String: String] = [:]
-    /// By target: what it found or wrote at its last start.
+    /// The marker that the container found or wrote at each target, at its last start.
     var markers: [String: Marker] = [:]
     var starts = 0
     var isRunning = false
     var obstacle: Obstacle?
-    /// Set once it is no longer wanted.
+    /// Counts down once the container is no longer wanted.
     var ticksToStop: Int?
   }
 
   private static let stopTicks = 3
 
   let number: Int
-  /// All that it has had, the current one last.
+  /// All node names that the machine has had, the current one last.
   var names: [NodeID]
   var isConnected = true
   var isOff = false
@@ -45,7 +45,7 @@ final class ModelMachine {
     names = [NodeID("n\(number)")]
   }
 
-  /// Its containers start again by themselves, also without a manager.
+  /// Stops the containers, which start again by themselves, even without a manager.
   func reboot() {
     for index in containers.indices { containers[index].isRunning = false }
   }
@@ -61,9 +61,9 @@ final class ModelMachine {
     for index in containers.indices where containers[index].task.id == task { containers[index].isRunning = false }
   }
 
-  /// One second of the worker.
-  /// - Parameter started: told of each start, with the container as it is then.
-  /// - Returns: what it reports to the managers.
+  /// Runs one second of the worker.
+  /// - Parameter started: called with each container that starts.
+  /// - Returns: the worker's reports to the managers.
   func tick(_ view: StoreView, now: Timestamp, started: (inout Container) throws -> Void) throws -> [StatusReport] {
     if isOff { return [] }
     let assigned = isConnected ? view.tasks(onNode: id).filter { $0.isPlaced && !$0.status.state.isTerminal } : []
@@ -102,7 +102,7 @@ final class ModelMachine {
     }
   }
 
-  /// - Parameter hasStopped: it was told to. A restored store may still want it.
+  /// - Parameter hasStopped: whether the task was told to stop, although a restored store may still want it.
   private func report(on task: ClusterTask, hasStopped: Bool, now: Timestamp) -> StatusReport? {
     var status = task.status
     status.nextImage = task.nextImage.map { ImageFetch($0) }

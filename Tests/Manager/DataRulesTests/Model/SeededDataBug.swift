@@ -4,11 +4,11 @@ enum SeededDataBug: CaseIterable {
   case emptySurvey
   /// The records of paths vanish with their services, as pins did.
   case dropsPaths
-  /// Tasks start after a restore on what the backup says.
+  /// After a restore, tasks start on the backup's records, without the nodes' notes.
   case skipsVerification
   /// `volume prune` keeps only what the next task would mount.
   case prunesByUsers
-  /// `stack delete --volumes` takes the copy of a relative path for a volume.
+  /// `stack delete --volumes` deletes the copy of a relative path like an ordinary volume.
   case deletesCopies
   /// After a failover or a restore, the record still names the old directory.
   case keepsOldRecord

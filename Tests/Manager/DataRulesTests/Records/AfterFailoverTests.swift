@@ -51,7 +51,7 @@ import Testing
   }
 
   @Test(arguments: [DataMount.volume("data"), .path("./data")])
-  func deploysAndRollbacksKeepThePromotedData(mount: DataMount) throws {
+  func deploysAndRollbacksAfterAFailoverKeepThePromotedData(mount: DataMount) throws {
     try cluster.up(DataFile(DataService("db", mount)), from: .on(1))
     let file = DataFile(DataService("db", mount, image: "app:2"))
     try cluster.up(file, from: .on(1))
@@ -67,7 +67,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"] && cluster.data(of: "shop_db") == data)
   }
 
-  @Test(arguments: [false, true]) func aPathInsideAnotherComesAlong(hasOwnRecord: Bool) throws {
+  @Test(arguments: [false, true]) func aPathInsideAnotherFailsOverWithIt(hasOwnRecord: Bool) throws {
     let inner = DataService("db", .path("./data/db"))
     if hasOwnRecord { try cluster.up(DataFile(inner), from: .on(1)) }
     let file = DataFile(inner, DataService("app", .path("./data")))
@@ -101,7 +101,7 @@ import Testing
     #expect(cluster.starts.count == 2 && cluster.data(of: "shop_db") == data)
   }
 
-  @Test func eachFailoversOldDataOutlivesTheStack() throws {
+  @Test func supersededDataSurvivesTheDeletionOfItsStack() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     for (from, to) in [(1, 2), (2, 1)] {
       try failOver(from: from, to: to)
@@ -114,7 +114,7 @@ import Testing
     #expect(cluster.records.map(\.name) == ["shop_data-superseded-1", "shop_data-superseded-2"])
   }
 
-  @Test(arguments: [false, true]) func theAlertIsSentAtOnceAndEnds(byDeletion: Bool) throws {
+  @Test(arguments: [false, true]) func aFailoverAlertIsSentAtOnceAndLaterResolved(byDeletion: Bool) throws {
     var site = try AlertSite()
     try site.pass(2)
     var old = ClusterVolume(id: "old", name: "data-superseded-1")

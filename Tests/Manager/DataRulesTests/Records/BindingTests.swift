@@ -21,28 +21,28 @@ import WarrenProto
     return record
   }
 
-  @Test func claimsOnOneDirectoryBecomeTheKeyOfTheirStack() {
+  @Test func legacyClaimsOnOneDirectoryBecomeOneKeyOfTheirStack() {
     let records = [claimed(on: "n1", by: ("db", 1), ("job", 0)), claimed(on: "n2", by: ("db", 2))]
     let bindings = DataBindings(records, nodes: [])
     #expect(bindings.record("n1")?.allKeys == [.path("/srv", ofStack: "shop")])
     #expect(bindings.record("n2")?.allKeys == [.path("/srv", ofService: "db", slot: 2)])
   }
 
-  @Test func servicesWithADirectoryEachGetAKeyEachAndAnUndecidedOneGetsNone() {
+  @Test func legacyClaimsBecomePerServiceKeysUnlessAServiceClaimsTwoDirectories() {
     let records = [claimed(on: "n1", by: ("db", 0), ("web", 0)), claimed(on: "n2", by: ("job", 0), ("web", 0))]
     let bindings = DataBindings(records, nodes: [])
     #expect(bindings.record("n1")?.allKeys == [.path("/srv", ofService: "db", slot: 1)])
     #expect(bindings.record("n2")?.allKeys == [.path("/srv", ofService: "job", slot: 1)])
   }
 
-  @Test func aCounterRisesAlsoWhenTheClockIsSetBack() throws {
+  @Test func aKeysCounterRisesEvenWhenTheClockIsSetBack() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     let bindings = DataBindings(cluster.view)
     let counter = try #require(bindings.counter(of: .volume("shop_data")))
     #expect(bindings.nextCounter(of: .volume("shop_data"), at: .epoch) > counter)
   }
 
-  @Test func aChoiceThatWouldSplitASlotIsRefused() throws {
+  @Test func choosingAPathsNodeIsRefusedIfItWouldSplitASlotsData() throws {
     let db = DataService("db", .path("/srv/db"), .volume("data"))
     try cluster.up(DataFile(db), from: .on(1))
     try cluster.up(DataFile(db, machine: 2))
@@ -65,7 +65,7 @@ import WarrenProto
     #expect(cluster.nodes(of: "db") == ["n2", "n1"])
   }
 
-  @Test func aHigherReplicaRunsUntilTheRolloutReplacesItWithTheFirst() throws {
+  @Test func aSurvivingSecondReplicaRunsUntilARolloutReplacesItWithSlotOne() throws {
     try cluster.up(DataFile(DataService("db", replicas: 2), stack: nil))
     let first = try cluster.task(of: "db").id
     for machine in cluster.machines { machine.crash(first) }

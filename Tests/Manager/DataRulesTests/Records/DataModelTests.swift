@@ -3,20 +3,20 @@ import Testing
 
 @testable import ManagerTestKit
 
-/// A random operator against the managers' real decisions: docs/design/data.md.
+/// Runs a random operator against the managers' real decisions; see docs/design/data.md.
 ///
 /// `WARREN_DATA_SEEDS=7` replays one seed, `WARREN_DATA_SEEDS=1-2000` runs many, and `WARREN_DATA_PROFILE=everyday`
-/// runs only that profile. `WARREN_DATA_TRACE=FILE` prints what happens in the traces of a file.
-/// One test at a time, because two would take both threads of a small machine from the tests that have deadlines.
+/// runs only that profile. `WARREN_DATA_TRACE=FILE` prints what happens in the traces of a file. The tests run one at a
+/// time, because two would take both threads of a small machine from the tests that have deadlines.
 @Suite(.serialized) struct DataModelTests {
   private static let environment = ProcessInfo.processInfo.environment
   private static let profiles = DataOperator.Profile.allCases.filter {
     $0.rawValue == environment["WARREN_DATA_PROFILE", default: $0.rawValue]
   }
 
-  /// Making a trace short takes many runs.
+  /// Limits how many traces are shrunk, since each takes many runs.
   private static let mostTraces = 12
-  /// The profile `everything` may break a rule that destroys no data in one of so many seeds. This may only be raised.
+  /// The profile `everything` may break a rule that destroys no data once per this many seeds. Never lower this.
   private static let seedsPerToleratedFault = 200
 
   private static func seeds(of profile: DataOperator.Profile) -> ClosedRange<UInt64> {
@@ -49,7 +49,7 @@ import Testing
       print(report)
     }
     print("\(profile): \(faults) of \(seeds.count) seeds have found a fault")
-    // A planner that refused every command would break no rule.
+    // Require that commands succeed, since a planner that refused them all would break no rule.
     guard seeds.count >= 100 else { return }
     #expect(kinds.count == allKinds, "only \(kinds.sorted()) have succeeded")
     #expect(comparisons >= 10 * seeds.count)
@@ -64,7 +64,7 @@ import Testing
   }
 
   @Test(arguments: try FileManager.default.contentsOfDirectory(atPath: traceDirectory).filter { $0 != openFaults })
-  func aFixedFaultStaysFixed(file: String) throws {
+  func theTracesOfFixedFaultsBreakNoDataRule(file: String) throws {
     for trace in try Self.traces(in: "\(Self.traceDirectory)/\(file)") {
       let run = try DataRun(DataStep.parse(trace: trace))
       #expect(run.violation?.description == nil, "\(trace.prefix { $0 != "\n" })")
@@ -72,8 +72,8 @@ import Testing
     }
   }
 
-  /// This fails once such a fault is fixed. Its trace then belongs with the others.
-  @Test func anOpenFaultBreaksOnlyItsRule() throws {
+  /// This test fails once an open fault is fixed. Move its trace to the fixed ones then.
+  @Test func theTraceOfEachOpenFaultStillBreaksItsStatedRule() throws {
     for trace in try Self.traces(in: "\(Self.traceDirectory)/\(Self.openFaults)") {
       let name = trace.prefix { $0 != "\n" }
       let violation = try DataRun(DataStep.parse(trace: trace)).violation
@@ -82,7 +82,7 @@ import Testing
     }
   }
 
-  @Test(.enabled(if: environment["WARREN_DATA_TRACE"] != nil)) func theGivenTracesBreakNoRule() throws {
+  @Test(.enabled(if: environment["WARREN_DATA_TRACE"] != nil)) func tracesGivenInTheEnvironmentBreakNoRule() throws {
     for trace in try Self.traces(in: Self.environment["WARREN_DATA_TRACE", default: ""]) {
       let run = try DataRun(DataStep.parse(trace: trace), traces: true)
       print(run.cluster.trace.joined(separator: "\n"), terminator: "\n\n")
@@ -90,7 +90,7 @@ import Testing
     }
   }
 
-  @Test func theTraceOfASeedReplays() throws {
+  @Test func replayingTheTraceOfASeedGivesTheSameContainerStarts() throws {
     for seed in 1...3 as ClosedRange<UInt64> {
       let steps = DataOperator.steps(seed: seed, count: DataRun.actionsPerSeed, profile: .everything)
       let run = try DataRun(steps, traces: true)
@@ -100,7 +100,7 @@ import Testing
   }
 
   /// The search begins at a seed that is known to show the bug, and goes on in case the planner has changed since.
-  @Test(arguments: SeededDataBug.allCases) func theJudgeCatches(_ bug: SeededDataBug) throws {
+  @Test(arguments: SeededDataBug.allCases) func theJudgeCatchesEachSeededBug(_ bug: SeededDataBug) throws {
     let known: [SeededDataBug: UInt64] = [
       .emptySurvey: 8, .dropsPaths: 7, .skipsVerification: 5, .prunesByUsers: 36, .deletesCopies: 11,
       .keepsOldRecord: 6, .hidesLeftBehind: 3, .hidesVolumeNote: 3, .makesMissingPaths: 74, .makesMissingVolumes: 8,

@@ -5,13 +5,13 @@ import Testing
 @testable import DataRules
 @testable import ManagerTestKit
 
-/// What happened to paths and anonymous volumes between the backup of the store and its restore.
+/// Changes to paths and anonymous volumes that happened between the backup of the store and its restore.
 @Suite struct ForgottenDataTests {
   let cluster: DataCluster
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func replicasThatHaveSpreadSinceKeepTheirDirectories() throws {
+  @Test func replicasThatSpreadAfterTheBackupKeepTheirDirectoriesInARestore() throws {
     var db = DataService("db", .path("/srv/db"), replicas: 2)
     try cluster.deploy(DataFile(db), from: .on(1))
     cluster.backUp()
@@ -32,7 +32,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1", "n1"])
   }
 
-  @Test func aPathThatWasRestoredOnAnotherNodeStaysThere() throws {
+  @Test func aPathRestoredOnAnotherNodeStaysThereWhenTheStoreIsRestored() throws {
     try cluster.up(DataFile(DataService("db", .path("./data"))), from: .on(2))
     cluster.backUp()
     cluster.backUpVolumes()
@@ -56,7 +56,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") + cluster.nodes(of: "shop_job") == ["n2", "n2"])
   }
 
-  @Test func aMovedAnonymousVolumeIsUsedWhileItsFormerNodeIsSilent() throws {
+  @Test func aVolumeMovedAfterTheBackupIsUsedWhileItsFormerNodeIsSilent() throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
     let data = cluster.data(of: "shop_db")
     cluster.backUp()
@@ -66,7 +66,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func aReplacedAnonymousVolumeThatWasDeletedForGoodIsForgotten() throws {
+  @Test func aRestoreDropsTheRecordOfAReplacedAnonymousVolumeThatWasDeleted() throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
     try cluster.cutOff(1)
     try cluster.settle()
@@ -78,7 +78,7 @@ import Testing
     #expect(cluster.records.map(\.nodeID) == ["n2"])
   }
 
-  @Test func aConstraintDoesNotTakeAServiceFromWhatItHasWrittenSince() throws {
+  @Test func aConstraintDoesNotSeparateAServiceFromDataWrittenAfterTheBackup() throws {
     let db = DataService("db", .path("/srv/db"))
     try cluster.deploy(DataFile(db), from: .on(1))
     cluster.backUp()
@@ -87,7 +87,7 @@ import Testing
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
   }
 
-  @Test func aRelativePathThatHasGotAnotherDirectoryKeepsThat() throws {
+  @Test func aRelativePathKeepsTheDirectoryThatItGotAfterTheBackup() throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.deploy(file, from: .on(1, "/mnt/b"))
     cluster.backUp()

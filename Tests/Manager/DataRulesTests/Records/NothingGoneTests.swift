@@ -13,7 +13,7 @@ import Testing
 
   enum Deletion: CaseIterable { case delete, prune, withStack, importOver, renew }
 
-  /// Leaves the database's volume without users, unless the command is for one that runs.
+  /// Deploys a database and deletes its data, first taking the stack down if the command needs an unused volume.
   private func perform(_ deletion: Deletion, now: Bool) throws -> (file: DataFile, data: [Marker]) {
     let file = DataFile(DataService("db", deletion == .renew ? .anonymous : .volume("data")))
     try cluster.up(file)
@@ -39,7 +39,7 @@ import Testing
   }
 
   @Test(arguments: [Deletion.delete, .withStack, .importOver, .renew])
-  func nowSkipsTheTrash(deletion: Deletion) throws {
+  func deletingWithTheNowFlagSkipsTheTrash(deletion: Deletion) throws {
     let marker = try #require(try perform(deletion, now: true).data.first)
     #expect(cluster.judge.place(of: marker) == nil)
   }

@@ -32,7 +32,7 @@ import Testing
     #expect(cluster.data(of: "db") == data)
   }
 
-  @Test func aNodeThatDoesNotReturnFromItsRebootIsLost() throws {
+  @Test func aTaskStartsWithoutItsDataWhenItsNodeDoesNotReturnFromAReboot() throws {
     _ = try deployDatabase()
     try cluster.shutDown(1)
     try cluster.cutOff(1)
@@ -40,7 +40,7 @@ import Testing
     #expect(try cluster.task(of: "shop_db").volumeNote.hasPrefix("started without its earlier /var/lib/db"))
   }
 
-  @Test func aContainerRuntimeThatIsSlowToStartIsWaitedFor() throws {
+  @Test func aTaskWithDataWaitsForItsNodesSlowContainerRuntime() throws {
     let data = try deployDatabase()
     var node = try #require(cluster.view.node("n1"))
     node.runtimeProblem = "containerd does not answer"
@@ -54,21 +54,21 @@ import Testing
   }
 
   @Test(arguments: [DataMount.path("./backups"), .path("/srv/backups"), .reads("./conf"), .volume("backups")])
-  func aNewMountGoesToTheData(mount: DataMount) throws {
+  func aNewMountIsPlacedOnTheNodeWithTheServicesData(mount: DataMount) throws {
     let data = try deployDatabase()
     try cluster.up(DataFile(DataService("cron", mount), DataService("db", mount, image: "db:2")), from: .on(2))
     #expect(cluster.nodes(of: "shop_db") + cluster.nodes(of: "shop_cron") == ["n1", "n1"])
     #expect(cluster.data(of: "shop_db").contains(data))
   }
 
-  @Test func theFirstCopyOfARelativePathIsSentToTheData() throws {
+  @Test func theFirstCopyOfARelativePathGoesToTheNodeWithTheServicesData() throws {
     _ = try deployDatabase()
     cluster.judge.write("/home/a/shop/backups", on: cluster.machine(2))
     try cluster.deploy(DataFile(DataService("db", .path("./backups"), image: "db:1")), from: .on(2))
     #expect(try cluster.volume("./backups").nodeID == "n1")
   }
 
-  @Test func aVolumeOnAnotherNodeIsRefusedUntilItHasMoved() throws {
+  @Test func mountingAVolumeOfAnotherNodeIsRefusedUntilItHasMoved() throws {
     let data = try deployDatabase()
     try cluster.importVolume("common", on: 2)
     let file = DataFile(DataService("db", .external("common"), image: "db:1"))
@@ -78,7 +78,7 @@ import Testing
     #expect(cluster.data(of: "shop_db").contains(data))
   }
 
-  @Test func theUsersOwnConstraintStillMovesTheService() throws {
+  @Test func aUsersConstraintMovesAServiceAwayFromItsImagesVolume() throws {
     _ = try deployDatabase()
     let findings = try cluster.up(DataFile(database, machine: 2))
     #expect(findings.text(.dataMissing).contains("which its constraints exclude; its task may start without it"))

@@ -20,21 +20,21 @@ import WarrenProto
     #expect(cluster.nodes(of: "one") == ["n1"] && cluster.nodes(of: "agent") == ["n2"])
   }
 
-  @Test(arguments: [nil, 2]) func sharingIsWarnedOfBeforeTheSchedulerHasChosenTheNodes(replicas: Int?) throws {
+  @Test(arguments: [nil, 2]) func aSharedPathIsWarnedOfBeforeTheSchedulerChoosesNodes(replicas: Int?) throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 2))
     let other = DataService("agent", .path("/srv/db/wal"), replicas: replicas)
     let findings = try cluster.deploy(DataFile(other, stack: nil), from: .on(1))
     #expect(findings.text(.dataShared).contains("shop_db of stack shop"))
   }
 
-  @Test func aRenameIsRefusedThoughTheOldServiceHasNoTaskYet() throws {
+  @Test func aRenameWithoutPruneIsRefusedEvenIfTheOldServiceHasNoTaskYet() throws {
     try cluster.deploy(DataFile(DataService("db", .volume("data"))))
     let refusal = try cluster.refusal { try cluster.deploy(DataFile(DataService("store", .volume("data")))) }
     #expect(refusal.contains("deploy with --prune"))
   }
 
   @Test(arguments: [DataMount.path("./data"), .volume("data")])
-  func aRenamedServiceWaitsForItsOldSelf(mount: DataMount) throws {
+  func aRenamedServiceWaitsUntilItsOldTaskStopsWriting(mount: DataMount) throws {
     try cluster.up(DataFile(DataService("db", mount)), from: .on(1))
     let data = cluster.data(of: "shop_db")
     try cluster.deploy(DataFile(DataService("store", mount)), from: .on(1), prunes: true)
@@ -45,7 +45,7 @@ import WarrenProto
   }
 
   @Test(arguments: [DataMount.path("./data"), .volume("data")])
-  func aRenameWithoutPruneIsRefused(mount: DataMount) throws {
+  func renamingAServiceWithDataIsRefusedWithoutPrune(mount: DataMount) throws {
     try cluster.up(DataFile(DataService("db", mount)), from: .on(1))
     let refusal = try cluster.refusal { try cluster.deploy(DataFile(DataService("store", mount)), from: .on(1)) }
     #expect(refusal.hasPrefix("service shop_db, which the file no longer has, still writes to"))
@@ -66,13 +66,13 @@ import WarrenProto
     #expect(findings.text(.dataShared).contains("volume common was created by stack shop, and blog shares its data"))
   }
 
-  @Test func namesThatAreEqualByChanceAreRefused() throws {
+  @Test func volumeNamesOfTwoStacksThatCollideByChanceAreRefused() throws {
     try cluster.up(DataFile(DataService("db", .volume("b_c")), stack: "a"))
     let refusal = try cluster.refusal { try cluster.deploy(DataFile(DataService("db", .volume("c")), stack: "a_b")) }
     #expect(refusal.hasPrefix("volume a_b_c belongs to stack a,"))
   }
 
-  @Test func namesThatAreEqualByChanceStayIfTheOldVersionDeployedThem() throws {
+  @Test func collidingVolumeNamesFromAnOldReleaseAreOnlyWarnedOf() throws {
     let cluster = try DataCluster(isOld: true)
     let second = DataFile(DataService("db", .volume("c")), stack: "a_b")
     try cluster.up(DataFile(DataService("db", .volume("b_c")), stack: "a"))

@@ -18,7 +18,7 @@ import Testing
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
   }
 
-  @Test func aNewWriterJoinsItsStacksServiceAndNotAGlobalOne() throws {
+  @Test func aNewWriterOfAPathJoinsItsStacksReplicatedWriterNotTheGlobalOne() throws {
     let db = DataService("db", .path("/srv/db"))
     let agent = DataService("agent", .path("/srv/db"), replicas: nil)
     try cluster.up(DataFile(db, agent), from: .on(2))
@@ -79,13 +79,13 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") + cluster.nodes(of: "shop_job") == ["n1", "n1", "n1"])
   }
 
-  @Test func aNewRelativePathDoesNotTakeAServiceFromItsAbsoluteOne() throws {
+  @Test func aNewRelativePathDoesNotMoveAServiceAwayFromItsAbsolutePath() throws {
     try cluster.up(DataFile(DataService("web", .path("/srv/www"))), from: .on(1))
     try cluster.up(DataFile(DataService("job", .path("/srv/www"), .path("./data"))), from: .on(2), prunes: true)
     #expect(cluster.nodes(of: "shop_job") == ["n1"])
   }
 
-  @Test func aRollbackToACopyThatHasBecomeAPathGetsThePath() throws {
+  @Test func aRollbackMountsTheDirectoryThatHasReplacedARelativePathsCopy() throws {
     try cluster.up(DataFile(DataService("db", .path("./data"))))
     try cluster.up(DataFile(DataService("db", .anonymous)))
     try cluster.delete(volume: cluster.volume("./data"))
@@ -133,7 +133,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
 
-  @Test func useLocalSaysWhatItLeavesBehindThoughNoServiceHasThat() throws {
+  @Test func useLocalReportsTheDirectoryLeftBehindEvenIfNoServiceMountsIt() throws {
     let db = DataService("db", .path("./data"))
     try cluster.up(DataFile(db), from: .on(1))
     try cluster.down()
@@ -143,7 +143,7 @@ import Testing
     #expect(findings.text(.dataLeftBehind).contains("/home/a/shop/data on node n1 is left behind"))
   }
 
-  @Test func aNewVolumeGoesWhereTheNewConstraintSays() throws {
+  @Test func aNewVolumeIsPlacedOnTheNodeThatTheNewConstraintNames() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     try cluster.up(DataFile(DataService("db", .volume("files")), machine: 2))
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
@@ -158,7 +158,7 @@ import Testing
     #expect(findings.text(.dataLeftBehind).hasPrefix("/srv/db on node n2 is left behind"))
   }
 
-  @Test func aRelativePathOnANodeThatIsDownIsUsedWhenThatReturns() throws {
+  @Test func aRelativePathOnADownNodeIsUsedWhenTheNodeReturns() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     try cluster.cutOff(2)
     try cluster.up(DataFile(DataService("db", .path("./data"))), from: .on(2))
@@ -167,7 +167,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
 
-  @Test func deployingAReaderDoesNotMakeTheMissingPathOfAWriter() throws {
+  @Test func deployingAReaderDoesNotRecreateAWritersMissingPath() throws {
     try cluster.up(DataFile(DataService("db", .path("/mnt/db"))), from: .on(1))
     cluster.reboot(1, without: "/mnt")
     let findings = try cluster.up(DataFile(DataService("backup", .reads("/mnt/db")), stack: nil))

@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aDeployFollowsAVolumeThatWasUndeleted() throws {
+  @Test func aDeployFindsAnUndeletedVolumeOnARenamedMachine() throws {
     let file = DataFile(DataService("db", .volume("data")))
     try cluster.up(file)
     let data = cluster.data(of: "shop_db")
@@ -22,7 +22,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func aBindVolumeFollowsItsMachineTogetherWithAnotherVolume() throws {
+  @Test func aBindVolumeAndAPlainVolumeBothFollowTheirRenamedMachine() throws {
     try cluster.choose(.init(path: DataMount.device, user: "shop_db"), on: 1)
     let file = DataFile(DataService("db", .bindVolume("device"), .volume("files")))
     try cluster.up(file)
@@ -31,7 +31,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1r1"])
   }
 
-  @Test func aDeployFollowsAPathThatAnotherServiceHasMountedUnderTheNewName() throws {
+  @Test func aDeployFindsAPathOnARenamedMachineEvenIfAnotherServiceMountedIt() throws {
     let file = DataFile(DataService("db", .path("/srv/db")))
     try cluster.up(file, from: .on(1))
     let data = cluster.data(of: "shop_db")
@@ -50,7 +50,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db").count == 1)
   }
 
-  @Test func aDeployFollowsTheDeviceOfABindVolume() throws {
+  @Test func aDeployFindsTheDirectoryOfABindVolumeOnARenamedMachine() throws {
     cluster.machine(2).disk.remove(DataMount.device)
     cluster.judge.noteLoss(of: Array(cluster.judge.live))
     let file = DataFile(DataService("db", .bindVolume("device")))
@@ -67,7 +67,7 @@ import Testing
     #expect(cluster.nodes(of: "blog_wal") == ["n1r1"])
   }
 
-  @Test func aConstraintDoesNotTakeAServiceFromARenamedMachine() throws {
+  @Test func aConstraintDoesNotSeparateAServiceFromItsDataOnARenamedMachine() throws {
     let db = DataService("db", .path("/srv/db"))
     try cluster.up(DataFile(db), from: .on(1))
     try cluster.rejoin(1)

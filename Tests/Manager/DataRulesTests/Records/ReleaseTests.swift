@@ -5,13 +5,13 @@ import Testing
 @testable import DataRules
 @testable import ManagerTestKit
 
-/// A release gives up no more than it must, and says what it does.
+/// A release gives up no more data than it must, and reports what it gives up.
 @Suite struct ReleaseTests {
   let cluster: DataCluster
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aReaderOfThePathKeepsWhatItWrites() throws {
+  @Test func releasingAPathLeavesItsReadersOwnDataInPlace() throws {
     let db = DataService("db", .path("/srv/db"), .reads("/srv/www"))
     try cluster.up(DataFile(db, DataService("web", .path("/srv/www"))), from: .on(1))
     try cluster.release(cluster.volume("/srv/www"))
@@ -19,14 +19,14 @@ import Testing
     #expect(try cluster.volume("/srv/db").hasUser("shop_db"))
   }
 
-  @Test func aPathThatIsNotMountedKeepsItsEntry() throws {
+  @Test func releasingAPathKeepsTheServicesPathThatIsNoLongerMounted() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
     try cluster.up(DataFile(DataService("db", .path("/srv/db"))))
     try cluster.release(cluster.volume("/srv/db"))
     #expect(try cluster.volume("/srv/www").hasUser("shop_db"))
   }
 
-  @Test func aSlotThatIsScaledAwayKeepsItsOtherPaths() throws {
+  @Test func releasingAPathOfAScaledAwaySlotKeepsItsOtherPaths() throws {
     let file = DataFile(DataService("db", .path("/srv/db"), .path("/srv/www"), replicas: 2), stack: nil)
     try cluster.up(file, from: .on(1))
     try cluster.scale("db", to: 1)
@@ -35,13 +35,13 @@ import Testing
     #expect(try cluster.volume("n2:/srv/www").hasUser("db", slot: 2))
   }
 
-  @Test func writersThatHaveNotStartedAreNotParted() throws {
+  @Test func aReleaseIsRefusedIfItWouldSeparateWritersThatHaveNotStarted() throws {
     let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
     try cluster.deploy(DataFile(db, DataService("job", .path("/srv/db"))), from: .on(1))
     #expect(try cluster.refusal { try cluster.release(cluster.volume("/srv/www")) }.contains("cannot be released"))
   }
 
-  @Test func writersOfAnInnerPathAreReleasedTogether() throws {
+  @Test func releasingAnInnerPathMovesAllOfItsWritersTogether() throws {
     let db = DataService("db", .path("/srv/db"), .path("/srv/db/wal"))
     try cluster.up(DataFile(db, DataService("job", .path("/srv/db/wal"))), from: .on(1))
     let inner = try cluster.volume("/srv/db/wal")
@@ -53,14 +53,14 @@ import Testing
     #expect(cluster.nodes(of: "shop_db").count == 1 && cluster.nodes(of: "shop_db") != ["n1"])
   }
 
-  @Test func theFilesOfAnUnusedPathAreNamed() throws {
+  @Test func releasingAnUnusedPathSaysThatItsFilesStay() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
     try cluster.up(DataFile(DataService("db", .path("/srv/db"))))
     let findings = try cluster.release(cluster.volume("/srv/www"))
     #expect(findings.map(\.text) == ["no service uses /srv/www on node n1; its files stay there"])
   }
 
-  @Test func theUsersOfABindVolumeFollowTheirMachine() throws {
+  @Test func releasingABindVolumeLetsItsUsersFollowTheirRenamedMachine() throws {
     try cluster.choose(PathChoice(path: DataMount.device, user: "shop_db"), on: 1)
     try cluster.up(DataFile(DataService("db", .bindVolume("device"), .volume("data"))))
     try cluster.rejoin(1)
@@ -69,7 +69,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1r1"])
   }
 
-  @Test func aWriterThatWaitedForARemovedNodeIsWarnedOfOthers() throws {
+  @Test func releasingARemovedNodesPathWarnsOfOtherWritersOnTheNewNode() throws {
     try cluster.deploy(DataFile(DataService("one", .path("/srv/db")), stack: nil), from: .on(2))
     try cluster.deploy(DataFile(DataService("db", .path("/srv/db")), machine: 1))
     try cluster.rejoin(2)
@@ -84,7 +84,7 @@ import Testing
     #expect(refusal.contains("is in use by service shop_db"))
   }
 
-  @Test func aDeletedServiceReturnsToWhereItsStackHasGone() throws {
+  @Test func aRecreatedServiceJoinsItsStackOnTheNodeThatAReleaseMovedItTo() throws {
     let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
     let file = DataFile(db, DataService("job", .path("/srv/db")))
     try cluster.up(file, from: .on(1))

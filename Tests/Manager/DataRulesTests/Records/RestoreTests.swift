@@ -7,13 +7,13 @@ import Testing
 @testable import ManagerCore
 @testable import ManagerTestKit
 
-/// The store is older than the disks.
+/// After a restore of the store, which is then older than the disks.
 @Suite struct RestoreTests {
   let cluster: DataCluster
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aVolumeThatWasDeletedSinceDoesNotHoldUpAFailover() throws {
+  @Test func aVolumeDeletedAfterTheBackupDoesNotBlockAFailoverAfterARestore() throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
     try cluster.cutOff(1)
     try cluster.settle()
@@ -27,7 +27,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db").contains("n1"))
   }
 
-  @Test func aGlobalServiceFindsItsVolumeOnEveryNode() throws {
+  @Test func afterARestoreAGlobalServiceFindsItsVolumeOnEveryNode() throws {
     let file = DataFile(DataService("agent", .volume("state"), replicas: nil))
     cluster.backUp()
     try cluster.up(file)
@@ -46,7 +46,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test(arguments: [0, 1]) func theAnonymousVolumeThatWasMountedLastIsUsed(failoversBeforeBackup: Int) throws {
+  @Test(arguments: [0, 1]) func aRestoreUsesTheAnonymousVolumeThatWasMountedLast(failoversBeforeBackup: Int) throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
     for (failovers, node) in [1, 2].enumerated() {
       if failovers == failoversBeforeBackup { cluster.backUp() }
@@ -60,7 +60,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func aDeployWarnsOfANodeThatMayHaveNewerData() throws {
+  @Test func afterARestoreADeployWarnsOfASilentNodeThatMayHaveNewerData() throws {
     let file = DataFile(DataService("db", .volume("data")))
     cluster.backUp()
     try cluster.up(file)
@@ -69,7 +69,7 @@ import Testing
     #expect(try cluster.up(file).text(.dataMissing).contains("node n1 could not be asked"))
   }
 
-  @Test func aPathFollowsItsNewestNote() throws {
+  @Test func afterARestoreAPathIsOnTheNodeThatMountedItLast() throws {
     let db = DataService("db", .path("/srv/db"))
     try cluster.deploy(DataFile(db), from: .on(2))
     cluster.backUp()

@@ -28,7 +28,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == first)
   }
 
-  @Test(arguments: [true, false]) func anAnonymousVolumeOnAnotherNodeIsRefusedUntilItIs(moved: Bool) throws {
+  @Test(arguments: [true, false]) func remountingAnotherNodesAnonymousVolumeNeedsAMoveOrRelease(moved: Bool) throws {
     let first = try leaveAnAnonymousVolume()
     let second = cluster.data(of: "shop_db")
     let deploy = "deploy shop from=2:/home/a | db db:1 1 anonymous; wait"
@@ -40,7 +40,7 @@ import Testing
     #expect((cluster.data(of: "shop_db").first == first.first) == moved)
   }
 
-  @Test func anImageThatReturnsToItsVolumeOnAnotherNodeIsRefused() throws {
+  @Test func returningToAnImageWhoseVolumeIsOnAnotherNodeIsRefused() throws {
     _ = try leaveAnAnonymousVolume()
     try perform("rollBackService shop_db; wait")
     let unused = try #require(cluster.records.first { $0.nodeID == "n2" }).name
@@ -49,7 +49,7 @@ import Testing
     #expect(refusal.contains("'warren volume release \(unused)'"))
   }
 
-  /// The slot leaves its `/anonymous` on n1, and gets the `VOLUME` of another image on n2.
+  /// Makes the slot leave its `/anonymous` on n1, and get the `VOLUME` of another image on n2.
   /// - Returns: the data on n1.
   private func leaveAnAnonymousVolume() throws -> [Marker] {
     try perform("deploy shop from=2:/home/a | db app:1 1 anonymous; wait")
@@ -87,7 +87,7 @@ import Testing
     #expect(try cluster.refusal { try cluster.restore(volume: volume) }.contains("has its own volume on node"))
   }
 
-  @Test func aReturnToAPathApartFromTheAnonymousVolumeIsRefused() throws {
+  @Test func remountingAPathOnAnotherNodeThanTheAnonymousVolumeIsRefused() throws {
     try cluster.up(DataFile(DataService("db", .existingPath, image: "db:1")), from: .on(1))
     try cluster.up(DataFile(DataService("db", image: "db:1")))
     try cluster.move(try #require(cluster.records.first { !$0.isPath }), to: 2)
@@ -110,7 +110,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_job") == ["n2"] && cluster.data(of: "shop_db") == data)
   }
 
-  @Test func useLocalNamesADirectoryThatOnlyAnEarlierTemplateHad() throws {
+  @Test func useLocalReportsALeftBehindDirectoryThatOnlyAnEarlierTemplateMounted() throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.up(file, from: .on(1))
     try cluster.deploy(file, from: .on(1, "/mnt/b"), usesLocal: true)
@@ -128,7 +128,7 @@ import Testing
     #expect(cluster.records.filter { $0.isPath && $0.hasData }.map(\.nodeID) == cluster.nodes(of: "db"))
   }
 
-  @Test func aWriterThatHasOnlyReadItsPathSinceWaitsForIt() throws {
+  @Test func aServiceThatWritesToAPathAgainWaitsForTheDownNodeThatHasIt() throws {
     let writer = DataFile(DataService("one", .path("/srv/db")), stack: nil)
     try cluster.up(writer, from: .on(1))
     try cluster.up(DataFile(DataService("one", .reads("/srv/db")), stack: nil, machine: 2))
@@ -136,7 +136,7 @@ import Testing
     #expect(try cluster.up(writer).text(.dataMissing).contains("/srv/db on node n1, which is down"))
   }
 
-  @Test func aRollbackGetsTheDirectoryThatItsStackHasGoneTo() throws {
+  @Test func aStackRollbackUsesThePathsCurrentNode() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/db"))), from: .on(1))
     try cluster.up(DataFile(DataService("web", .path("/srv/db")), machine: 2), prunes: true)
     try cluster.rollBack(stack: "shop")

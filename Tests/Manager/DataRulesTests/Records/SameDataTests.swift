@@ -45,7 +45,7 @@ import WarrenProto
   }
 
   @Test(arguments: [DataClient.on(2, "/home/fresh"), .on(1), .laptop], [false, true])
-  func aRelativePathIsTheSameFromEveryCheckout(client: DataClient, isDeleted: Bool) throws {
+  func aRelativePathKeepsItsDataFromEveryCheckout(client: DataClient, isDeleted: Bool) throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.up(file, from: .on(2))
     let data = cluster.data(of: "shop_db")
@@ -66,7 +66,7 @@ import WarrenProto
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func scalingDoesNotMakeAMissingPathAgain() throws {
+  @Test func scalingDoesNotRecreateAMissingPath() throws {
     try cluster.up(DataFile(DataService("db", .path("/mnt/db"))), from: .on(1))
     cluster.reboot(1, without: "/mnt")
     for replicas in [0, 1] {
@@ -84,7 +84,7 @@ import WarrenProto
     #expect(cluster.data(of: "shop_db") == [copy])
   }
 
-  @Test func aDeployMakesAMissingPathAgainAndWarns() throws {
+  @Test func aDeployRecreatesAMissingPathAndWarns() throws {
     let file = DataFile(DataService("db", .path("/mnt/db")))
     try cluster.up(file, from: .on(1))
     cluster.reboot(1, without: "/mnt")
@@ -115,7 +115,7 @@ import WarrenProto
     #expect(findings.text(.dataKept).contains("volume shop_data on node n1, with its data"))
   }
 
-  @Test func aVolumeBelowThatOfTheImageLeavesTheRestAnonymous() throws {
+  @Test func mountingAVolumeInsideAnImagesVolumeKeepsBoth() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"), image: "db:1"), stack: nil))
     var spec = try cluster.find("db").spec
     spec.task.container.mounts[0].target = "\(DataService.imageVolume)/data"
@@ -138,7 +138,7 @@ import WarrenProto
 
   @Test(
     arguments: [DataMount.path("/srv/db"), .path("./data"), .volume("data"), .anonymous], [DataClient.on(2), .laptop])
-  func theUpgradeMovesNothingAndARedeployRestartsNothing(mount: DataMount, client: DataClient) throws {
+  func anUpgradeMovesNoDataAndARedeployRestartsNoTask(mount: DataMount, client: DataClient) throws {
     let cluster = try DataCluster(isOld: true)
     let file = DataFile(DataService("db", mount))
     try cluster.up(file, from: client)

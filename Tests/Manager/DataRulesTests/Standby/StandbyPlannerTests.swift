@@ -15,7 +15,7 @@ import WarrenProto
     try site.enable { $0.failover = .auto }
   }
 
-  @Test func sharedVolumesAndNetworksJoinOneGroup() throws {
+  @Test func volumesTiedByMountsOrASharedNetworkJoinOneStandbyGroup() throws {
     try site.deploy("archiver", ["wal", "archive"])
     try site.deploy("sidecar", ["cache"]) { $0.task.networkOf = "db" }
     try site.deploy("other", ["unrelated"])
@@ -25,7 +25,7 @@ import WarrenProto
     #expect(site.group?.volumeIDs == ["cache", "rows"])
   }
 
-  @Test func onlyItsTwoNodesGetTheKey() {
+  @Test func onlyThePrimaryAndTheStandbyNodeGetTheGroupsKey() {
     let keys = ["n1", "n2", "n3"].map {
       StandbyPlanner.standbyPlans(of: NodeID($0), sealer: site.sealer, in: site.view).map(\.key)
     }
@@ -33,14 +33,14 @@ import WarrenProto
     #expect(keys.map { $0.map(\.count) } == [[32], [32], []])
   }
 
-  @Test func aStackThatIsDownKeepsItsGroup() throws {
+  @Test func aStackThatIsDownKeepsItsStandbyGroup() throws {
     let before = site.group
     site.view.remove(try #require(site.view.service("db")))
     try site.align()
     #expect(site.group == before)
   }
 
-  @Test func aRebootKeepsTheNodeButALongAbsenceReplacesIt() throws {
+  @Test func aStandbyNodeIsKeptThroughARebootButReplacedAfterALongAbsence() throws {
     try site.node("n2") { $0.state = .down }
     #expect(site.group?.standbyNode == "n2")
     site.now = site.now + .seconds(301)
@@ -51,7 +51,7 @@ import WarrenProto
     #expect(site.group?.generation == 2)
   }
 
-  @Test func aNamedNodeIsWaitedFor() throws {
+  @Test func aStandbyNodeThatThePolicyNamesIsKeptWhileItIsDown() throws {
     try site.enable { $0.nodeID = "n3" }
     try site.node("n3") { $0.state = .down }
     site.now = site.now + .seconds(3600)
@@ -59,12 +59,12 @@ import WarrenProto
     #expect(site.group?.standbyNode == "n3")
   }
 
-  @Test func aNewConstraintMovesTheStandby() throws {
+  @Test func aConstraintThatExcludesTheStandbyNodeMovesTheStandby() throws {
     try site.deploy { $0.task.placement.constraints = ["node.id!=n2"] }
     #expect(site.group?.standbyNode == "n3")
   }
 
-  @Test func theOnlySurvivingCopyIsKept() throws {
+  @Test func aStandbyThatIsTheOnlyCopyIsRemovedOnlyByForce() throws {
     let before = site.group
     site.view.remove(try #require(site.view.node("n1")))
     try site.node("n2") {
@@ -82,7 +82,7 @@ import WarrenProto
     #expect(site.group == nil)
   }
 
-  @Test func dataOnTheNamedNodeGetsANewStandbyAndEpoch() throws {
+  @Test func dataThatMovesToItsStandbyNodeGetsANewStandbyAndEpoch() throws {
     try site.enable { $0.nodeID = "n2" }
     let id = site.group?.id
     try site.node("n1") { $0.state = .down }
@@ -102,13 +102,13 @@ import WarrenProto
     #expect(site.group == group)
   }
 
-  @Test func deletedVolumesEndTheGroup() throws {
+  @Test func deletingItsVolumesRemovesAStandbyGroup() throws {
     for volume in site.view.volumes { site.view.remove(volume) }
     try site.align()
     #expect(site.view.standbyGroups.isEmpty)
   }
 
-  @Test func withoutASurvivingQuorumTheFenceIsLifted() throws {
+  @Test func automaticFailoverTurnsManualWhileNoQuorumWouldSurviveThePrimary() throws {
     try site.node("n3") { $0.roles = [.worker] }
     #expect(site.group?.policy.failover == .manual)
     #expect(site.conditions().map(\.kind) == ["standby-unusable"])

@@ -12,7 +12,7 @@ import WarrenProto
 
   init() throws { site = try StandbySite() }
 
-  @Test func aChangeKeepsTheOtherSettingsOfTheGroup() throws {
+  @Test func changingOneStandbySettingKeepsTheGroupsOtherSettings() throws {
     try site.enable { $0.failover = .auto }
     try site.enable("wal") { $0.interval = Duration.seconds(120).wire }
     #expect(site.group?.policy.interval == .seconds(120))
@@ -20,7 +20,7 @@ import WarrenProto
     site.refuses("maximum loss") { try site.enable { $0.maxLoss = Duration.seconds(60).wire } }
   }
 
-  @Test func unfitNodesAreRefused() throws {
+  @Test func aStandbyOnAnUnfitNodeIsRefused() throws {
     site.refuses("has the data itself") { try site.enable { $0.nodeID = "n1" } }
     try site.deploy { $0.task.placement.constraints = ["node.id!=n2"] }
     try site.node("n3") {
@@ -31,7 +31,7 @@ import WarrenProto
   }
 
   @Test(arguments: ["host's network", "NET_ADMIN", "/srv/logs", "global service"])
-  func autoIsRefusedInEitherOrder(reason: String) throws {
+  func autoFailoverAndAnIncompatibleServiceAreRefusedInEitherOrder(reason: String) throws {
     func spoil(_ spec: inout ServiceSpec) {
       switch reason {
       case "host's network": spec.task.network = .host
@@ -47,7 +47,7 @@ import WarrenProto
     site.refuses(reason) { try site.enable { $0.failover = .auto } }
   }
 
-  @Test func autoIsRefusedThroughAnotherServicesNetwork() throws {
+  @Test func autoFailoverIsRefusedForAServiceThatJoinsAHostNetworkService() throws {
     try site.deploy("vpn", []) { $0.task.network = .host }
     try site.deploy { $0.task.networkOf = "vpn" }
     site.refuses("host's network") { try site.enable { $0.failover = .auto } }
@@ -62,7 +62,7 @@ import WarrenProto
     #expect(site.group?.standbyNode == "n3")
   }
 
-  @Test func theLaterOfFileAndCommandHolds() throws {
+  @Test func theLaterOfComposeFileAndCommandDecidesTheStandbyPolicy() throws {
     var policy = StandbyPolicy()
     #expect(try site.deploy { $0.standbys["/rows"] = policy }.contains(StandbyPolicy.lossWarning))
     try site.update { try StandbyPolicies.removeStandby(of: "rows", force: false, in: &$0) }
@@ -75,14 +75,14 @@ import WarrenProto
     #expect(site.group == nil)
   }
 
-  @Test func anotherUserDoesNotEndTheStandbyOfAStackThatIsDown() throws {
+  @Test func anotherServiceMountingAVolumeKeepsTheStandbyOfAStackThatIsDown() throws {
     try site.deploy { $0.standbys["/rows"] = StandbyPolicy() }
     site.view.remove(try #require(site.view.service("db")))
     try site.deploy("repair", ["rows"])
     #expect(site.group?.volumeIDs == ["rows", "wal"])
   }
 
-  @Test func aMoveDoesNotEndAStandby() throws {
+  @Test func movingAVolumeWithAStandbyToANodeTooOldForStandbysIsRefused() throws {
     let site = try StandbySite()
     try site.enable()
     try site.node("n3") { $0.description.featureLevel = .volumes }

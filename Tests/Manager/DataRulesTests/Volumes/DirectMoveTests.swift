@@ -9,7 +9,7 @@ import WarrenProto
 @testable import ManagerTestKit
 
 @Suite(.timeLimit(.minutes(10))) struct DirectMoveTests {
-  @Test func theUsersStopOnlyForTheLastChanges() async throws {
+  @Test func aDirectMoveStopsTheUsersOnlyForTheLastChanges() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.connectNodes()
       try await fixture.addUser()
@@ -26,7 +26,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRunThatStartsDuringTheCopyIsWaitedFor() async throws {
+  @Test func aDirectMoveWaitsForARunThatStartsDuringTheCopy() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.connectNodes()
       try await fixture.addUser()
@@ -45,7 +45,8 @@ import WarrenProto
     }
   }
 
-  @Test(arguments: ["sync", "final sync", "promote"]) func theNextLeaderFinishesIt(at call: String) async throws {
+  @Test(arguments: ["sync", "final sync", "promote"])
+  func theNextLeaderFinishesADirectMove(at call: String) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.connectNodes()
       let id = try await fixture.client.startMove(ofVolume: "data", to: "n2", .defaults).id
@@ -56,7 +57,7 @@ import WarrenProto
   }
 
   @Test(arguments: [WarrenError.Code.unavailable, .unimplemented, .resourceExhausted])
-  func theLeaderRelaysUnlessTheDiskIsFull(code: WarrenError.Code) async throws {
+  func aFailedDirectCopyGoesThroughTheLeaderUnlessTheDiskIsFull(code: WarrenError.Code) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.connectNodes()
       fixture.disks.change { $0.syncError = WarrenError(code, "no") }
@@ -67,7 +68,8 @@ import WarrenProto
     }
   }
 
-  @Test(arguments: [["", "n2", "n1"], ["n3", "n3", "n2"]]) func theStandbyGroupFollows(nodes: [String]) async throws {
+  @Test(arguments: [["", "n2", "n1"], ["n3", "n3", "n2"]])
+  func aMoveGivesTheStandbyGroupANewPrimaryAndEpoch(nodes: [String]) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
       let id = try await fixture.client.startMove(ofVolume: "data", to: nodes[0], .defaults).id

@@ -68,7 +68,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aMoveThatHasSwitchedIsPastCancelling() async throws {
+  @Test func cancellingAMoveAfterItsSwitchHasNoEffect() async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.held = "delete" }
       let id = try await fixture.startMove()
@@ -121,7 +121,8 @@ extension VolumeFixture {
     }
   }
 
-  @Test(arguments: [false, true]) func aMoveFollowsAUserThatChangedMeanwhile(mayFollow: Bool) async throws {
+  @Test(arguments: [false, true])
+  func aMoveIsPlannedAgainWhenAVolumesUserChangesMeanwhile(mayFollow: Bool) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("extra", "more")
       fixture.disks.change { $0.held = "checksum" }
@@ -141,7 +142,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aMoveIsNotTriedForever() async throws {
+  @Test func aMoveFailsAfterItsLastAllowedAttempt() async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.importError = ConnectedWorkers.lost("n2") }
       let id = try await fixture.startMove()
@@ -196,7 +197,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func anExportUnlocksBeforeItReturns() async throws {
+  @Test func anExportUnlocksItsVolumeBeforeItReturns() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addUser()
       try await fixture.leading {
@@ -210,7 +211,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func anExportThatStallsEndsItsStopAndFails() async throws {
+  @Test func aStalledExportUnlocksItsVolumeAndFails() async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.held = "export" }
       try await fixture.leading {
@@ -227,7 +228,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theNextLeaderUndoesTheStopOfAnExport() async throws {
+  @Test func theNextLeaderFailsAnExportAndUnlocksItsVolume() async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.held = "export" }
       async let error = failure { _ = try await fixture.export(stop: true) }

@@ -85,7 +85,7 @@ import Testing
     #expect(nodes("db") == ["n1"])
   }
 
-  @Test mutating func aNetworkVolumeDoesNotPin() throws {
+  @Test mutating func aNetworkVolumeDoesNotPinItsServiceToANode() throws {
     var volume = ClusterVolume(id: "v", name: "media")
     volume.options = VolumeOptions(["type": "nfs", "device": ":/media"])
     try store.put(volume)
