@@ -6,13 +6,13 @@ import Restic
 
 /// When a destination is checked, and what is known about damage to it. Pure.
 enum BackupChecks {
-  /// The part of the data that is to be read now: one a day, or all of it if the period is under two days.
+  /// The part of the data that is due to be read: one part a day, or everything if the period is under two days.
   static func dueSubset(at destination: BackupDestination, now: Timestamp, in view: StoreView) -> Restic.Subset? {
     guard destination.verifyEvery > .zero else { return nil }
     let parts = min(max(Int(destination.verifyEvery / .seconds(86_400)), 1), Restic.Subset.mostParts)
     let interval = destination.verifyEvery / parts
     let record = view.backupRecord(BackupRecord.check, at: destination.id)
-    // A time in the future is from a clock that was set back.
+    // A time in the future means that the clock was set back.
     let hasPassed = { (time: Timestamp) in now - time >= interval || time - now > .seconds(3600) }
     guard hasPassed(record.progress?.partReadAt ?? destination.meta.createdAt) else { return nil }
     if !record.error.isEmpty, record.attemptedAt.map(hasPassed) == false {
@@ -22,7 +22,7 @@ enum BackupChecks {
     return Restic.Subset(read + 1, of: parts)
   }
 
-  /// Starts the reading of all data over, so that only reading the damaged data again can end this.
+  /// Records damage, and restarts the cycle of reads, so that only a full read of the data can clear the damage.
   static func noteDamage(
     _ text: String, at destination: BackupDestination.ID, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -33,7 +33,7 @@ enum BackupChecks {
     try transaction.put(record)
   }
 
-  /// - Parameter start: when the reading began.
+  /// - Parameter start: when the read of this subset began.
   static func noteRead(
     _ subset: Restic.Subset, at destination: BackupDestination.ID, start: Timestamp,
     in transaction: inout StoreTransaction
@@ -47,7 +47,7 @@ enum BackupChecks {
     progress.partReadAt = start
     if subset.number == subset.parts {
       progress.allReadAt = start
-      // A restore may have found damage in what had been read by then.
+      // Keep damage that was found after this read began: a restore may have hit it in data that was already read.
       if record.damage.map({ $0.foundAt <= start }) == true { record.damage = nil }
     }
     record.progress = progress
@@ -56,7 +56,7 @@ enum BackupChecks {
 }
 
 extension StoreView {
-  /// A failed result that says so, if the destination is known to be damaged.
+  /// A failed result that describes the destination's known damage, or nil if there is none.
   func damageResult(at destination: BackupDestination) -> BackupRecord? {
     guard let damage = backupRecord(BackupRecord.check, at: destination.id).damage else { return nil }
     var result = BackupRecord(BackupRecord.check, at: destination.id)

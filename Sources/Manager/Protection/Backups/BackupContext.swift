@@ -6,7 +6,6 @@ import NIOConcurrencyHelpers
 import Restic
 package import WarrenAPI
 
-/// What the leader's work on backups needs.
 package struct BackupContext: Sendable {
   package typealias Report = @Sendable (BackupProgress) async throws -> Void
   /// Writes the archive of an image from a node that has it.
@@ -15,7 +14,7 @@ package struct BackupContext: Sendable {
   let store: ClusterStore
   let nodes: VolumeCopier
   let sealer: SecretSealer
-  /// This manager.
+  /// The node of this manager.
   let node: NodeID
   let dataDirectory: String
   let logger: Logger
@@ -24,7 +23,7 @@ package struct BackupContext: Sendable {
   /// The destinations that are being checked, pruned or repaired.
   private let maintained = NIOLockedValueBox<Set<BackupDestination.ID>>([])
 
-  /// - Parameter state: what `cluster backup` would write now.
+  /// - Parameter state: produces what `cluster backup` would write now.
   package init(
     store: ClusterStore, nodes: VolumeCopier, sealer: SecretSealer, node: NodeID, dataDirectory: String, logger: Logger,
     exportImage: @escaping ImageExport, state: @escaping @Sendable () async throws -> Backup
@@ -58,7 +57,7 @@ package struct BackupContext: Sendable {
     try await store.update { try BackupChecks.noteDamage(text, at: destination.id, now: store.now(), in: &$0) }
   }
 
-  /// Checks, prunes and repairs of one destination wait for each other: each would take another's work for damage.
+  /// Serialises the checks, prunes and repairs of a destination, since each would take another's work for damage.
   func maintaining<Value>(_ destination: BackupDestination, _ work: () async throws -> Value) async throws -> Value {
     while !maintained.withLockedValue({ $0.insert(destination.id).inserted }) {
       try await Task.sleep(for: .milliseconds(200))
@@ -67,8 +66,8 @@ package struct BackupContext: Sendable {
     return try await work()
   }
 
-  /// Does work of the leader's own, and stores how it went.
-  /// - Throws: only when that cannot be stored, or on cancellation.
+  /// Runs one of the leader's backup jobs, and stores its result.
+  /// - Throws: only when the result cannot be stored, or on cancellation.
   @discardableResult
   func attempt(
     _ subject: String, at destination: BackupDestination, _ work: (inout BackupRecord) async throws -> Void

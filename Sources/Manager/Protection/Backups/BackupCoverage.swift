@@ -7,11 +7,11 @@ import Orchestration
 struct BackupCoverage {
   struct Entry {
     var item: BackupPlan.Item
-    /// The stacks that own or use it.
+    /// The stacks that own or use the data.
     var stacks: Set<String>
-    /// What `ClusterVolume.inheritedBackup` should be.
+    /// The value that `ClusterVolume.inheritedBackup` should have.
     var inherited: BackupPolicy?
-    /// Why it is not backed up.
+    /// Why the data is not backed up, or nil if it is.
     var exclusion: String?
 
     func isIn(stack: String) -> Bool { stack.isEmpty || stacks.contains(stack) }
@@ -25,10 +25,10 @@ struct BackupCoverage {
     var ofService: BackupPolicy?
   }
 
-  /// Sorted by name. Volumes that have never had data are left out.
+  /// The data, sorted by name. Volumes that have never had data are left out.
   private(set) var entries: [Entry] = []
 
-  /// - Parameter node: only what is on this node; nil for all.
+  /// - Parameter node: limits the entries to this node; nil for all nodes.
   init(_ view: StoreView, on node: NodeID? = nil) {
     let volumes = view.volumes.filter { $0.hasData && $0.disposal == nil && (node == nil || $0.nodeID == node) }
     let uses = Self.uses(by: Set(volumes.compactMap(\.nodeID)).flatMap(view.tasks(onNode:)), in: view)
@@ -40,7 +40,7 @@ struct BackupCoverage {
     assignGroups(in: view)
   }
 
-  /// A snapshot of outdated data would be the newest one. Data that a task has kept using is saved as usual.
+  /// Whether an awaited node may have newer data, so that a backup now would make stale data the newest snapshot.
   private static func mayBeOutdated(_ volume: ClusterVolume, in view: StoreView) -> Bool {
     guard view.isOpen(volume) else { return false }
     let tree = [volume] + view.volumes.filter { $0.isInside(volume) }
@@ -57,7 +57,7 @@ struct BackupCoverage {
   private static func uses(by tasks: [ClusterTask], in view: StoreView) -> [VolumeID: [Use]] {
     var uses: [VolumeID: [Use]] = [:]
     for task in tasks.sorted(by: { ($0.serviceName, $0.id) < ($1.serviceName, $1.id) }) where !task.isOneOff {
-      // An ended task counts too: a job has no other between its runs.
+      // An ended task counts too, since a job has no other task between its runs.
       guard let service = view.service(task.serviceID),
         task.revision == service.revision || !task.status.state.isTerminal
       else { continue }
@@ -72,7 +72,7 @@ struct BackupCoverage {
     return uses
   }
 
-  /// A mount's policy overrides a service's. Among services the safest wins, so a sidecar cannot opt a database out.
+  /// The use whose policy applies: a mount's before a service's, then the safest, so no sidecar opts a database out.
   private static func deciding(_ uses: [Use]) -> Use? {
     let order: [BackupPolicy.Method?] = [.command, .copy, nil, .live, .off]
     let rank = { (use: Use) in
@@ -106,10 +106,10 @@ struct BackupCoverage {
     return "it is an absolute path; cover it with 'warren volume update \(volume.backupName) --backup'"
   }
 
-  /// A group is named after its first member.
+  /// Groups the data that must be copied at the same moment. A group is named after its first member.
   private mutating func assignGroups(in view: StoreView) {
     var records = view.volumes.indexed(by: \.id)
-    // The stored policy may lag behind the services.
+    // Use the computed policies, because the stored ones may lag behind the services.
     for entry in entries { records[entry.item.volume.id]?.inheritedBackup = entry.inherited }
     lazy var graph = DataGraph(services: view.services, records: Array(records.values), nodes: view.nodes)
     var groups: [VolumeID: String] = [:]

@@ -6,9 +6,8 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// What opens the two repositories of a destination.
 package struct BackupCredentials: Sendable {
-  /// Opens both. It never leaves the managers.
+  /// Opens both repositories, and never leaves the managers.
   package let owner: BackupAccess
   /// Opens only the repository of volumes.
   package private(set) var node: BackupAccess

@@ -29,7 +29,7 @@ extension BackupDestination {
     try validate(in: view)
   }
 
-  /// Nil if it has no scheduled drills.
+  /// The schedule of drills, or nil if there is none.
   var drills: JobSchedule? {
     var drills = schedule
     drills.expression = drillSchedule
@@ -59,7 +59,7 @@ extension BackupDestination {
     if others.contains(where: { $0.name.lowercased() == name.lowercased() }) {
       throw WarrenError(.alreadyExists, "backup destination \(name) exists; change it with 'warren backup update'")
     }
-    // Each would thin out the other's snapshots.
+    // Two destinations on one repository would prune each other's snapshots.
     if let other = others.first(where: { $0.repository == repository }) {
       throw WarrenError(.alreadyExists, "backup destination \(other.name) uses \(repository); choose another path")
     }

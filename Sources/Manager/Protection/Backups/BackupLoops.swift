@@ -16,7 +16,7 @@ package struct BackupLoops: Sendable {
   }
   private var store: ClusterStore { context.store }
 
-  /// Until cancelled. Each destination and job has its own loop, because a prune or a check can take hours.
+  /// Runs until cancelled. Each destination and job has its own loop, because a prune or a check can take hours.
   package func run() async {
     await withDiscardingTaskGroup { group in
       group.addTask { await align() }
@@ -36,7 +36,7 @@ package struct BackupLoops: Sendable {
     }
   }
 
-  /// Until the destination is deleted.
+  /// Repeats `work` until the destination is deleted.
   private func repeating(
     _ name: String, at id: BackupDestination.ID, _ work: (BackupDestination) async throws -> Void
   ) async {
@@ -54,7 +54,7 @@ package struct BackupLoops: Sendable {
     }
   }
 
-  /// A cluster without destinations sets no timer.
+  /// Repeats `work` while there are destinations, so that a cluster without any sets no timer.
   private func repeating(_ name: String, _ work: () async throws -> Void) async {
     await LeaderLoop(name, in: loops).run(wakingOn: [.backupDestination]) {
       if store.view.backupDestinations.isEmpty { return .done }
@@ -64,20 +64,20 @@ package struct BackupLoops: Sendable {
   }
 
   private func collectRecords() async throws {
-    // The end of a task can change what is covered, too.
+    // Align here too, because the end of a task can change what is covered.
     try await store.update(in: loops.term) { try BackupRecords.alignBackups(in: &$0) }
     let before = store.view.backupRecords
     await withDiscardingTaskGroup { group in
       for node in Set(before.compactMap { store.view.volume(VolumeID($0.subject))?.nodeID }) {
-        // Only workers of 0.3.0 are asked. Later ones report on their session.
+        // Only workers of 0.3.0 are polled. Later ones report on their session.
         guard store.view.featureLevel(of: node) < .verification else { continue }
-        // The volumes of a node that does not answer become overdue.
+        // Errors are ignored: the volumes of a node that does not answer show as overdue.
         group.addTask { try? await collect(from: node, unchangedSince: before) }
       }
     }
   }
 
-  /// - Parameter before: a record that has changed since has the result of a `backup run`, which may be newer.
+  /// - Parameter before: the records before the poll. One that has changed since may have a newer result, and is kept.
   private func collect(from node: NodeID, unchangedSince before: StoreTable<BackupRecord>) async throws {
     let records = try await withDeadline(Self.interval, clock: loops.clock) {
       try await context.operations(on: node).backupRecords()

@@ -8,8 +8,8 @@ extension StoreView {
     throw WarrenError(.notFound, "backup destination \(name.quoted) does not exist; see: warren backup list")
   }
 
-  /// - Parameter name: empty for all.
-  /// - Throws: when that gives none.
+  /// The destination with this name, or all of them if the name is empty.
+  /// - Throws: when there is none.
   package func findBackupDestinations(_ name: String) throws(WarrenError) -> [BackupDestination] {
     if !name.isEmpty { return [try findBackupDestination(name)] }
     if backupDestinations.isEmpty {
@@ -18,22 +18,21 @@ extension StoreView {
     return backupDestinations.sorted(on: \.name)
   }
 
-  /// The time of its newest good backup at any destination.
+  /// The time of the volume's newest good backup at any destination.
   package func lastBackup(of volume: VolumeID) -> Timestamp? {
     backupDestinations.compactMap { backupRecord(volume.rawValue, at: $0.id).succeededAt }.max()
   }
 
-  /// A blank one if none is stored.
+  /// The stored record, or a blank one if there is none.
   func backupRecord(_ subject: String, at destination: BackupDestination.ID) -> BackupRecord {
     let blank = BackupRecord(subject, at: destination)
     return backupRecords[blank.id] ?? blank
   }
 }
 
-/// What each node is told to back up.
 package enum BackupPlans {
-  /// A node gets a destination's credentials only while it has something to back up there.
-  /// A destination whose credentials cannot be opened is left out; the backup of the state reports that.
+  /// The node's plans. A node gets a destination's credentials only while it has something to back up there. A
+  /// destination whose credentials cannot be unsealed is left out; the backup of the state reports that error.
   package static func backupPlans(of node: NodeID, sealer: SecretSealer, in view: StoreView) -> [BackupPlan] {
     guard !view.backupDestinations.isEmpty, view.featureLevel(of: node) >= .safeguards else { return [] }
     let coverage = BackupCoverage(view, on: node)
@@ -51,7 +50,7 @@ package enum BackupPlans {
     plan.destination.sealedCredentials = []
     plan.generation = view.cluster?.backupGeneration ?? ""
     plan.items = items.map { item in
-      // These change with every new task, and would have the plan sent and journaled again.
+      // Clear the fields that change with every new task, or the plan would be sent and journaled again each time.
       var item = item
       item.volume.meta = Meta(version: 0, createdAt: item.volume.meta.createdAt, updatedAt: .epoch)
       item.volume.bindings = 0
@@ -68,14 +67,14 @@ extension Cluster {
 }
 
 extension ClusterVolume {
-  /// Why no policy can make a node back it up.
+  /// Why the volume cannot be backed up under any policy.
   package var obstacleToBackups: String? {
     options.isEmpty || hostPath != nil ? nil : "it is a mount of type \(options.type); back up its source"
   }
 }
 
 extension StoreChange {
-  /// Whether it may change what is backed up, besides the changes of tasks.
+  /// Whether the change may alter what is backed up. Changes of tasks may too, but are left to polling.
   package var affectsBackups: Bool {
     switch self {
     case .backupDestination, .volume: true

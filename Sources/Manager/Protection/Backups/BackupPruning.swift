@@ -2,9 +2,9 @@ package import ClusterModel
 package import ClusterStore
 import Orchestration
 
-/// When a repository is pruned, and of which snapshots.
+/// Decides when a repository is pruned, and which snapshots are removed.
 enum BackupPruning {
-  /// For how long after a repair the owner can get the readable files of a damaged snapshot.
+  /// How long a damaged snapshot is kept after a repair, so that its readable files can still be restored.
   static let damagedPeriod = Duration.seconds(7 * 86_400)
 
   /// Pruning locks the repository, so it waits until the nodes have been quiet for a while.
@@ -22,8 +22,8 @@ enum BackupPruning {
     return hasNews || BackupTiming.isRetryDue(pruning, now: now)
   }
 
-  /// Only snapshots of this cluster since its last restore can expire, and only of volumes that it still backs up.
-  /// Volumes go by id, so a new one of an old name starts a series of its own.
+  /// The snapshots to remove. Only those of this cluster since its last restore expire by retention, and only for
+  /// volumes that it still backs up. A series is keyed by volume id, so a new volume of an old name starts its own.
   static func expired(
     of snapshots: [BackupSnapshot], at destination: BackupDestination.ID, now: Timestamp, in view: StoreView
   ) throws(WarrenError) -> [BackupSnapshot] {
@@ -43,7 +43,7 @@ enum BackupPruning {
     let removed = expired.filter { !moments.contains($0.moment) && !held.contains($0.id) } + damaged
     let removedIDs = Set(removed.map(\.id))
     let needed = Set(snapshots.filter { !removedIDs.contains($0.id) }.flatMap(\.images))
-    // An image is saved before the state that needs it.
+    // Unneeded images are kept for a day, because an image is saved before the state that refers to it.
     let images = snapshots.filter {
       $0.kind == .image && $0.cluster == view.cluster?.id && now - $0.time > .seconds(86_400)
         && !needed.contains($0.shortID) && !lastGood.contains($0.id) && !removedIDs.contains($0.id)
@@ -64,7 +64,7 @@ enum BackupPruning {
     return Set(held.map(\.id))
   }
 
-  /// The cluster's damaged snapshots whose data has a newer snapshot without any flaw.
+  /// The cluster's damaged snapshots whose data has a newer, intact snapshot.
   static func replacedDamaged(of snapshots: [BackupSnapshot], in view: StoreView) -> [BackupSnapshot] {
     let own = snapshots.markingSuperseded(record: view.volume).filter(view.hasMade)
     let whole = own.filter { !($0.isDamaged || $0.isEmpty || $0.isIncomplete || $0.isRewritten || $0.isSuperseded) }
@@ -75,20 +75,20 @@ enum BackupPruning {
 }
 
 extension BackupSnapshot {
-  /// A volume keeps its id when it moves, and a new volume of an old name has other data.
+  /// Compares ids, since a volume keeps its id when it moves, and a new volume of an old name has other data.
   fileprivate func isOfSameData(as other: BackupSnapshot) -> Bool {
     volumeID == other.volumeID && (volumeID != nil || name == other.name)
   }
 }
 
 extension StoreView {
-  /// It may need a snapshot that has expired, and takes no lock.
+  /// A running restore or drill. Pruning waits for it, since it takes no lock and may need an expired snapshot.
   package var operationReadingBackups: ClusterOperation? {
     operations.first { [.restoreBackup, .drill].contains($0.kind) && !$0.isFinished }
   }
 }
 
 extension StackUpdate {
-  /// For how long the backup from before a failed deploy is not pruned.
+  /// How long the backup from before a failed deploy is protected from pruning.
   static let backupHold = Duration.seconds(7 * 86_400)
 }

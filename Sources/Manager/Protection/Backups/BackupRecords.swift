@@ -2,10 +2,9 @@ package import ClusterModel
 package import ClusterStore
 import DataRules
 
-/// Stores the policies and results of backups.
 package enum BackupRecords {
-  /// Gives each covered volume a record, whose age tells when a first backup is overdue, and removes the others.
-  /// It also notes in each volume the policy that its services give it.
+  /// Gives each covered volume a record, whose age tells when a first backup is overdue, and removes stale records.
+  /// Also stores in each volume the policy that it inherits from its services.
   static func alignBackups(in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let isUsed =
@@ -51,7 +50,7 @@ package enum BackupRecords {
     if record == stored { return }
     try transaction.put(record)
     guard let damage = reported.damage, reported.subject != BackupRecord.check else { return }
-    // A node may report late, when a repair has already read all data.
+    // Ignore a late report of damage that was found before the last full read of the data.
     let check = transaction.view.backupRecord(BackupRecord.check, at: record.destinationID)
     if let read = check.progress?.allReadAt, damage.foundAt < read { return }
     // The node's clock may be ahead, and damage with a time in the future would outlast its repair.
@@ -59,7 +58,7 @@ package enum BackupRecords {
     try BackupChecks.noteDamage(damage.text, at: record.destinationID, now: foundAt, in: &transaction)
   }
 
-  /// - Parameter sharesDisk: with the leader's data; nil if that was not looked at.
+  /// - Parameter sharesDisk: whether the repository is on the disk of the leader's data; nil if not checked.
   package static func store(
     _ destination: BackupDestination, sharesDisk: Bool? = nil, in transaction: inout StoreTransaction
   ) throws {
@@ -71,7 +70,7 @@ package enum BackupRecords {
     try transaction.put(state)
   }
 
-  /// - Parameter policy: nil for what its services say, or the default.
+  /// - Parameter policy: nil to use the services' policy, or else the default.
   package static func setBackupPolicy(
     _ policy: BackupPolicy?, of name: String, in transaction: inout StoreTransaction
   ) throws -> VolumeID {

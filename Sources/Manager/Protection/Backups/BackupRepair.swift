@@ -4,11 +4,11 @@ import Restic
 
 /// `backup repair`: drops what cannot be read, saves all live data again, and marks the snapshots that stay damaged.
 ///
-/// It can be repeated after any interruption. The damage stays known until its last step has read all data.
+/// A repair can be repeated after any interruption. The damage stays recorded until the last step has read all data.
 package struct BackupRepair: Sendable {
   package enum Event: Sendable {
     case progress(BackupProgress)
-    /// For people: something that is about to be dropped or rebuilt.
+    /// A message about something that is about to be dropped or rebuilt.
     case change(String)
     /// The snapshot could not be healed.
     case damaged(BackupSnapshot)
@@ -28,7 +28,7 @@ package struct BackupRepair: Sendable {
     self.report = report
   }
 
-  /// - Parameter isDryRun: reports the changes, and makes none. The damage that it finds is recorded all the same.
+  /// - Parameter isDryRun: reports the changes without making them. Damage that is found is still recorded.
   package func run(isDryRun: Bool) async throws {
     try await announce("waiting for a check or a prune")
     try await context.maintaining(destination) {
@@ -76,7 +76,7 @@ package struct BackupRepair: Sendable {
     } catch {
       failure = error
     }
-    // Also after a failure or a cancellation, because only a marked snapshot can be restored in part.
+    // Mark even after a failure or a cancellation, because only a marked snapshot can be restored in part.
     let marking = await Task { [repairs] in
       var damaged: [String] = []
       for repair in repairs { damaged += try await repair.markRemainingDamage() }
@@ -90,7 +90,7 @@ package struct BackupRepair: Sendable {
       .failedPrecondition, "the repair of \(destination.name) is not complete; it has kept \(kept), and repair again")
   }
 
-  /// A snapshot file that cannot be read may be all that refers to the newest data of a lost machine or cluster.
+  /// Why unreadable snapshot files are kept: they may be the only reference to a lost machine's or cluster's data.
   private func reasonToKeep(unreadableIn listing: Restic.Listing, of part: Restic.Part) -> String? {
     let view = context.store.view
     if part == .volumes, view.volumes.contains(where: { $0.hold == .lost }) {
@@ -102,7 +102,7 @@ package struct BackupRepair: Sendable {
     return "it may be another cluster's; if 'restic recover' finds no data that is needed, delete it"
   }
 
-  /// A backup that fails is reported, and stops nothing: another repair can heal what it would have healed.
+  /// Backs up all live data again. A failed backup is only reported, since a later repair can still heal its data.
   private func saveAgain() async throws {
     for var run in try BackupRun.select(destination: destination.name, volume: "", stack: "", in: context.store.view) {
       run.rereadsAll = true

@@ -1,9 +1,8 @@
 package import ClusterModel
 package import ClusterStore
 
-/// What nodes report about their backups.
 package enum BackupReports {
-  /// A node is believed only about the volumes that it holds. Storing a report twice changes nothing.
+  /// Stores a node's report, but only for the volumes that it holds. Storing a report twice changes nothing.
   package static func store(
     _ records: [BackupRecord], from node: NodeID, in transaction: inout StoreTransaction
   ) throws {

@@ -15,7 +15,7 @@ package struct BackupRepository: Sendable {
     self.context = context
   }
 
-  /// Oldest first, those of other clusters too.
+  /// All snapshots, oldest first, including those of other clusters.
   package func snapshots() async throws -> [BackupSnapshot] { try await listing().snapshots }
 
   /// The snapshots of both repositories, and the ids of those whose files cannot be read.
@@ -26,13 +26,13 @@ package struct BackupRepository: Sendable {
     let all = try await states.snapshots + volumes.snapshots.markingSuperseded(record: context.store.view.volume)
     let unreadable = try await states.unreadable + volumes.unreadable
     if let id = unreadable.first {
-      // The listing is of use even if this cannot be stored.
+      // The listing is useful even if the damage cannot be recorded.
       try? await context.noteDamage("the file of snapshot \(id.prefix(8)) cannot be read", at: destination)
     }
     return (all.sorted(on: \.time), unreadable)
   }
 
-  /// Saves the images first, so that the state knows their snapshots.
+  /// Saves the images and then the cluster's state, which refers to their snapshots.
   /// - Returns: the results of the images that have failed, and that of the state.
   @discardableResult
   func saveState(rereadsAll: Bool = false) async throws -> [BackupRecord] {
@@ -82,14 +82,14 @@ package struct BackupRepository: Sendable {
     return (result, removed)
   }
 
-  /// - Parameter note: told of the snapshots that were removed.
+  /// - Parameter note: called with the snapshots that were removed.
   private func prune(_ part: Restic.Part, always: Bool, note: ([BackupSnapshot]) -> Void) async throws {
     let restic = try context.restic(part, of: destination)
     let listing = try await RepositoryRepair.tidy(restic)
     let expired = try expired(of: listing.snapshots)
     let damaged = Set(listing.damaged).subtracting(expired.map(\.id))
     if expired.isEmpty, !always, !(listing.hasMarks && damaged.isEmpty) { return }
-    // The snapshots that stay must have their data, before they take the place of others.
+    // Check first that the remaining snapshots have their data, since they are about to be the only ones.
     try await restic.check(reading: nil)
     try await restic.forget(expired.map(\.id))
     note(expired)
@@ -106,7 +106,7 @@ package struct BackupRepository: Sendable {
   }
 
   /// Checks both repositories, and that they still have each last good snapshot.
-  /// - Returns: a failure also while damage that was found earlier has not been read again.
+  /// - Returns: a failed result if the check fails, or if earlier damage has not been cleared by a full read.
   package func check(readingData: Bool) async throws -> BackupRecord {
     let result = try await context.maintaining(destination) { try await check(reading: readingData ? .all : nil) }
     return result.error.isEmpty ? context.store.view.damageResult(at: destination) ?? result : result

@@ -13,7 +13,7 @@ package struct BackupRun: Sendable {
   /// See `BackupPlan.rereadsAll`.
   var rereadsAll = false
 
-  /// An empty argument selects all. A volume takes along those that must be of the same moment.
+  /// Selects what to save; an empty argument means all. A volume brings those that must be saved at the same moment.
   /// - Throws: when no destination covers the selection.
   package static func select(destination: String, volume: String, stack: String, in view: StoreView) throws -> [Self] {
     let destinations = try view.findBackupDestinations(destination)
@@ -34,8 +34,8 @@ package struct BackupRun: Sendable {
     throw WarrenError(.failedPrecondition, "\(id == nil ? stack : volume) is not backed up; \(reason)")
   }
 
-  /// Reports one result for each item, and one for the state. The nodes work side by side.
-  /// - Returns: whether all were saved.
+  /// Runs the backup on all nodes in parallel, and reports one result for each item and one for the state.
+  /// - Returns: whether everything was saved.
   @discardableResult
   package func perform(_ context: BackupContext, report: @escaping BackupContext.Report) async throws -> Bool {
     try await context.store.update { try BackupRecords.alignBackups(in: &$0) }
@@ -85,7 +85,7 @@ package struct BackupRun: Sendable {
     } catch let error as WarrenError {
       reason = error.message
     }
-    // Not stored: the node may still succeed, and reports that later.
+    // These failures are not stored, because the node may still succeed and report that later.
     for item in open {
       var result = plan.blankRecord(of: item)
       result.fail(reason)

@@ -4,7 +4,7 @@ import Orchestration
 import WarrenAPI
 package import WarrenProto
 
-/// How the backups of one destination stand. A pure function of the store and the time.
+/// The state of one destination's backups. A pure function of the store and the time.
 package struct BackupStatus {
   package enum State: String {
     case ok, pending, running, failed, incomplete, overdue, excluded
@@ -13,9 +13,9 @@ package struct BackupStatus {
   package struct Entry {
     package var name: String
     package var record: BackupRecord
-    /// Nil for the leader's subjects.
+    /// The volume or path; nil for the leader's own work, such as the state or an image.
     package var item: BackupPlan.Item?
-    /// Of a volume or a drill.
+    /// The stack of a volume or a drill.
     package var stack = ""
     package var state = State.ok
     package var reason = ""
@@ -24,7 +24,7 @@ package struct BackupStatus {
 
   let destination: BackupDestination
   package private(set) var entries: [Entry] = []
-  /// One for each stack, by its name.
+  /// The drill of each stack, sorted by the stack's name.
   package private(set) var drills: [Entry] = []
   package let check: BackupRecord
   private let now: Timestamp
@@ -59,7 +59,7 @@ package struct BackupStatus {
   private func judged(_ entry: Entry, _ timing: BackupTiming?, _ view: StoreView) -> Entry {
     var entry = entry
     let record = entry.record
-    // A node's clock may be ahead.
+    // A node's clock may be ahead, so cap its time of success at the time when the record was stored.
     let success = min(record.succeededAt ?? record.meta.createdAt, record.meta.updatedAt)
     let deadline = record.meta.version == 0 ? nil : timing?.deadline(after: success)
     if !record.error.isEmpty {

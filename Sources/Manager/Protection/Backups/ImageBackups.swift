@@ -3,17 +3,17 @@ package import ClusterStore
 import ManagerCore
 import Restic
 
-/// Backups of the built and loaded images that services use. They are beside the state, where no worker can write.
+/// Backs up the built and loaded images that services use, in the state's repository, where no worker can write.
 package enum ImageBackups {
   private static let fileName = "image.tar"
 
-  /// Sorted by name.
+  /// The images that the destination covers, sorted by name.
   static func images(for destination: BackupDestination, in view: StoreView) -> [ImageRecord] {
     let services = view.services.filter { !$0.deleting && ["", $0.spec.project].contains(destination.stack) }
     return services.compactMap(view.imageRecord(of:)).distinct(by: \.id).sorted(on: \.id)
   }
 
-  /// Loading other content under the same name makes another subject.
+  /// The subject of the image's record. It includes a digest, so new content under the same name is saved anew.
   static func subject(of image: ImageRecord) -> String {
     "\(BackupRecord.imagePrefix)\(image.id) \(image.digests.min()?.suffix(12) ?? "")"
   }
@@ -25,8 +25,8 @@ package enum ImageBackups {
     }
   }
 
-  /// Saves those that the repository lacks.
-  /// - Parameter rereadsAll: saves the others too, if a node still has them.
+  /// Saves the images that the repository lacks.
+  /// - Parameter rereadsAll: saves the other images too, if a node still has them.
   static func save(
     to destination: BackupDestination, rereadsAll: Bool, _ context: BackupContext
   ) async throws -> [BackupRecord] {
@@ -48,7 +48,7 @@ package enum ImageBackups {
           record.snapshotID = saved.id
           record.sizeBytes = saved.sizeBytes
         } catch is WarrenError where present.contains(record.snapshotID) {
-          // The earlier snapshot may be whole. If the repair marks it as damaged, the next backup fails for it.
+          // Keep the earlier snapshot, which may be intact. If the repair marks it as damaged, the next backup fails.
         }
       }
       records.append(record)
@@ -56,7 +56,7 @@ package enum ImageBackups {
     return records
   }
 
-  /// Writes the image's archive.
+  /// Streams the image's archive from the backup to `write`.
   package static func read(
     _ image: ImageRecord, from destination: BackupDestination, _ context: BackupContext,
     to write: @escaping ArchiveWriter
@@ -80,6 +80,6 @@ package enum ImageBackups {
 }
 
 extension BackupRecord {
-  /// `image web:1`, for people.
+  /// The image's name for messages, such as `image web:1`; nil for other subjects.
   var imageName: String? { subject.hasPrefix(Self.imagePrefix) ? String(subject.dropLast(13)) : nil }
 }

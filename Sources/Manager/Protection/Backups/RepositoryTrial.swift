@@ -5,15 +5,15 @@ import Restic
 
 /// Creates or opens a destination's repositories, and tries them from every connected node.
 ///
-/// Only this creates a repository. So a disk that is not mounted fails a backup, and does not get a second repository.
+/// Nothing else creates a repository. So if a disk is not mounted, the backup fails instead of starting a second one.
 package struct RepositoryTrial: Sendable {
   package let credentials: BackupCredentials
   package private(set) var nodes: [NodeID] = []
   package private(set) var notes: [String] = []
-  /// With the data of this manager.
+  /// Whether the repository is on the same file system as this manager's data.
   package private(set) var sharesDisk = false
 
-  /// - Parameter given: a stored destination keeps what this leaves empty.
+  /// - Parameter given: the new credentials. Empty fields keep the values of a stored destination.
   package init(_ given: BackupAccess, for destination: BackupDestination, _ context: BackupContext) async throws {
     var access = given
     access.repository = destination.repository
@@ -44,7 +44,7 @@ package struct RepositoryTrial: Sendable {
     }
   }
 
-  /// Each backup would store the earlier ones again. Nodes check this too, for links and for later paths.
+  /// Refuses a repository inside a path that it backs up. Nodes check this too, for links and for later paths.
   private static func requireOutsideData(_ destination: BackupDestination, in view: StoreView) throws {
     guard destination.repository.hasPrefix("/") else { return }
     let copied = BackupCoverage(view).covered(by: destination).filter { $0.item.policy.method != .command }

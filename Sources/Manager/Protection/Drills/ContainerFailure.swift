@@ -2,18 +2,18 @@ import ClusterModel
 import Orchestration
 import Stacks
 
-/// How a service failed in a drill, a rehearsal or an update. The summary is apart from the container's output, which
-/// may hold data and so must not go into an alert.
+/// How a service failed in a drill, a rehearsal or an update. The summary is kept apart from the container's output,
+/// which may contain data and so must not go into an alert.
 struct ContainerFailure: Error {
-  /// The name of the original, also if its copy has failed.
+  /// The name of the original service, even if it was a copy that failed.
   let service: String
   let summary: String
   let lastLines: [String]
-  /// The whole story in one line, with the output.
+  /// The full description in one line, including the output.
   let details: String
   /// False if the task never came to a node, so its image is not to blame.
   private(set) var hasStarted = true
-  /// It may only have been slow.
+  /// Whether the service may only have been slow to start.
   private(set) var isTimeout = false
 
   init(of service: String, _ summary: String, output: [String] = []) {
@@ -50,7 +50,7 @@ struct ContainerFailure: Error {
     }
   }
 
-  /// The summary, with the key that gives a slow start more time.
+  /// The summary, plus advice on how to give a slow start more time.
   var explanation: String {
     summary + (isTimeout ? " (if it needs more time, give it a healthcheck with a longer start_period)" : "")
   }

@@ -3,12 +3,12 @@ import ClusterStore
 package import ManagerCore
 import Stacks
 
-/// Starts the isolated copy of a stack, runs its checks, and removes it. Drills and rehearsals share it.
+/// Starts the isolated copy of a stack, runs its checks, and removes the copy. Used by drills and rehearsals.
 package struct DrillCopy: Sendable {
   private static let verifyTimeout = Duration.seconds(3600)
-  /// A service without a health check may need this long before it answers the user's check.
+  /// How long a failing verify command is retried, since a service without a health check may not be ready yet.
   private static let verifyGrace = Duration.seconds(60)
-  /// For how long the copy has to keep running once it is up. A first good probe says little about the data.
+  /// How long the copy has to keep running once it is up, since a first good probe says little about the data.
   private static let settleTime = Duration.seconds(5)
 
   private let context: OperationContext
@@ -28,8 +28,7 @@ package struct DrillCopy: Sendable {
     try Task.checkCancellation()
   }
 
-  /// Waits for earlier drills and rehearsals, because each takes memory and room. It then removes what an interrupted
-  /// attempt has left.
+  /// Waits for earlier drills and rehearsals, to save memory and disk space, then cleans up an interrupted attempt.
   func awaitTurn() async throws {
     _ = await store.until([.operation]) { view in
       let first = view.operations.filter(\.mayHaveDrillCopy).min {
@@ -53,9 +52,9 @@ package struct DrillCopy: Sendable {
   /// Creates the copy, whose volumes must be on their nodes, waits until it is up, and runs its checks.
   /// - Parameters:
   ///   - patience: see `DeployVerdict.Watch`.
-  ///   - ports: by the names of the originals, the ports on which their copies have to listen.
-  /// - Returns: the time that it needed to start, and a finding for each service.
-  /// - Throws: `ContainerFailure`, or `resourceExhausted` if it fills a disk.
+  ///   - ports: the ports on which each copy has to listen, keyed by its original's name.
+  /// - Returns: the time that the copy needed to start, and a finding for each service.
+  /// - Throws: `ContainerFailure`, or `resourceExhausted` if the copy fills a disk.
   func run(
     _ plan: DrillPlan, patience: Duration? = nil, ports: [String: Set<UInt16>] = [:]
   ) async throws -> (startTime: Duration, findings: [Finding]) {
@@ -96,7 +95,7 @@ package struct DrillCopy: Sendable {
     return findings
   }
 
-  /// Returns once the copy has used up the room on one of the nodes, which has then suspended its containers.
+  /// Returns an error once the copy has filled a node's disk, and that node has suspended the copy's containers.
   private func fullDisk(on nodes: Set<NodeID>) async throws -> WarrenError {
     let full = try await withThrowingTaskGroup(of: NodeID.self) { group in
       for node in nodes { group.addTask { try await awaitFullDisk(on: node) } }
@@ -111,7 +110,7 @@ package struct DrillCopy: Sendable {
 
   private func awaitFullDisk(on node: NodeID) async throws -> NodeID {
     let stack = Drill.stack(of: id)
-    // The verdict reports a node that stays away.
+    // Retry without limit, since the verdict reports a node that stays away.
     while (try? await context.operations(on: node, needing: .operability).guardReserve(from: stack)) == nil {
       try await context.clock.sleep(for: .seconds(1))
     }
@@ -120,7 +119,7 @@ package struct DrillCopy: Sendable {
 
   private func report(_ step: String) { context.activity.report(CopyProgress(step), of: id) }
 
-  /// The copy of a service is taken to need as much as the service uses now.
+  /// Throws if the node lacks memory, assuming that each copy needs as much as its original uses now.
   private func requireMemory(for services: [DrillPlan.Service], on node: NodeID) async throws {
     let usage = try await context.operations(on: node, needing: .verification).usage()
     guard let machine = usage.first(where: { $0.owner == nil }) else { return }
@@ -140,7 +139,7 @@ package struct DrillCopy: Sendable {
     task(of: service)?.readinessCheck != nil || !service.verifyCommands.isEmpty
   }
 
-  /// A new image can pass every check, and yet not serve the old one's data.
+  /// Throws if the new image has dropped a `VOLUME`, since it could pass every check without the old image's data.
   private func requireImageVolumes(_ service: DrillPlan.Service) throws {
     guard let task = task(of: service) else { return }
     let name = service.original.spec.name

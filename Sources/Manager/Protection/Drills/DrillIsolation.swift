@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// Makes the template of a service one that can affect nothing outside its drill. Pure.
+/// Rewrites a service's template so that its copy can affect nothing outside the drill. Pure.
 enum DrillIsolation {
-  /// Those that act only within the container's own namespaces and files.
+  /// The capabilities that act only within the container's own namespaces and files.
   private static let harmlessCapabilities: Set = [
     "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "IPC_LOCK", "KILL", "MKNOD", "NET_BIND_SERVICE",
     "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT", "SYS_NICE", "SYS_PTRACE", "SYS_RESOURCE",
   ]
-  /// Other paths of the system may hold sockets or devices, which a read-only mount does not disable.
+  /// The system paths that a copy may mount. Others may hold sockets or devices, which work even if read-only.
   private static let harmlessSystemPaths = [
     "/etc/localtime", "/etc/timezone", "/etc/machine-id", "/usr/share/zoneinfo", "/lib/modules",
   ]
@@ -33,7 +33,7 @@ enum DrillIsolation {
     return system.map { "it mounts \($0.source)" }
   }
 
-  /// One replica on this node, with no ports, host names or labels. The caller replaces its mounts and networks.
+  /// The copy's spec: one replica on this node, without ports, ingress or labels. The caller sets mounts and networks.
   static func copy(of service: ClusterService, named name: String, on node: NodeID) -> ServiceSpec {
     let original = service.spec
     var spec = ServiceSpec(name: name, task: original.task)
@@ -51,7 +51,7 @@ enum DrillIsolation {
     spec.task.container.labels = [:]
     spec.task.container.stopGrace = .zero
     spec.task.container.options.preStop = []
-    // Short of memory, the kernel ends the copy before the application.
+    // When memory runs out, the kernel should kill the copy before the live application.
     spec.task.container.options.oomScoreAdjust = 1000
     if spec.task.container.options.pullPolicy == .always { spec.task.container.options.pullPolicy = .missing }
     return spec

@@ -12,41 +12,41 @@ struct DrillPlan: Sendable {
     let original: ClusterService
     let node: NodeID
     var spec: ServiceSpec
-    /// For people: the mounts that do not have their data.
+    /// Notes for the report, such as which mounts lack their data.
     var caveats: [String] = []
-    /// The names of the backups that it starts on, or loads with its `verify`.
+    /// The names of the backups that the service starts on, or loads with its `verify` command.
     var restored: Set<String> = []
 
     var verifyCommands: [[String]] = []
-    /// In a rehearsal: the original is up, so an exit with 0 is a failure.
+    /// Whether a rehearsal's original is a running server, so that even an exit with 0 is a failure.
     var isServer = false
     /// In a rehearsal: the paths at which the original has data only because its image declares a `VOLUME`.
     var imageVolumes: [String] = []
   }
 
   struct Volume: Sendable {
-    /// The name of the data that it stands for.
+    /// The name of the live data that this scratch volume stands in for.
     let source: String
     var record: ClusterVolume
-    /// The contents in a drill. With neither this nor `original`, the volume starts empty.
+    /// The snapshot that fills the volume in a drill. With neither this nor `original`, the volume starts empty.
     let snapshot: BackupSnapshot?
-    /// The contents in a rehearsal: a copy of this live data.
+    /// The live data that is copied into the volume in a rehearsal.
     let original: ClusterVolume?
-    /// The name of the copied files in the volume; empty if they are the volume.
+    /// The name under which the files lie in the volume; empty if they are at its root.
     let fileName: String
     /// See `DataClone.isOverlay`.
     var isOverlay = false
   }
 
-  /// A dump cannot replace a database's files. The check of the service finds it here, as the file `dump`.
+  /// Where a verify command finds the backup's dump, as the file `dump`, since a dump cannot replace database files.
   static let dumpDirectory = "/warren-drill"
 
   private(set) var services: [Service] = []
   private(set) var volumes: [Volume] = []
   private(set) var skipped: [Finding] = []
-  /// In a rehearsal: by name, why each service that runs has no copy.
+  /// In a rehearsal, the reason why each running service has no copy, by its name.
   private(set) var leftOut: [String: String] = [:]
-  /// The names of all that the destination has of the stack's data.
+  /// The names of the stack's data that the destination has.
   private var saved: Set<String> = []
   private var networks: [String: ClusterNetwork] = [:]
   private let name: String
@@ -55,12 +55,12 @@ struct DrillPlan: Sendable {
   private let isRehearsal: Bool
   /// The records that the destination is meant to have, or that a rehearsal copies.
   private let covered: [ClusterVolume]
-  /// Those of them that a rehearsal shows through an overlay.
+  /// The covered records that a rehearsal mounts through an overlay instead of copying them.
   private var overlaid: Set<VolumeID> = []
 
   private var labels: [String: String] { [ServiceSpec.stackLabel: name, Drill.label: name] }
 
-  /// - Parameter name: of the stack that is the copy.
+  /// - Parameter name: the stack name of the copy.
   /// - Throws: if data that is meant to be backed up has no snapshot, or nothing would be tested.
   init(
     of stack: String, as name: String, from destination: BackupDestination, _ listing: RestoreSources.Listing,
@@ -102,9 +102,9 @@ struct DrillPlan: Sendable {
     }
   }
 
-  /// Plans a copy on today's data.
+  /// Plans a rehearsal, which runs on a copy of the live data.
   /// - Parameters:
-  ///   - unfit: by name, why further services are left out.
+  ///   - unfit: further services to leave out, by name, each with the reason.
   ///   - view: the store as it would be after the change.
   init(rehearsing stack: String, as name: String, without unfit: [String: String] = [:], in view: StoreView) throws {
     self.name = name
@@ -129,15 +129,15 @@ struct DrillPlan: Sendable {
     !service.deleting && !service.control.isStopped && service.spec.mode.replicas != 0
   }
 
-  /// A finding for each backup that none of these services has had.
-  /// - Parameter checked: those that have passed a check.
+  /// A finding for each backup that none of the checked services has used.
+  /// - Parameter checked: the services that have passed a check.
   func untested(after checked: [Service]) -> [Finding] {
     saved.subtracting(checked.flatMap(\.restored)).sorted().map {
       Finding(.drillSkipped, ObjectName(.volume, $0), text: "no check has tested the backup of \($0)")
     }
   }
 
-  /// Stores the copy. Its volumes must be on their nodes.
+  /// Stores the copy's networks, volumes and services. The volumes' data must already be on their nodes.
   func create(sealer: SecretSealer, in transaction: inout StoreTransaction) throws {
     for network in networks.values { try NetworkRules.create(network, in: &transaction) }
     for volume in volumes { try VolumeRecords.create(volume.record, in: &transaction) }
@@ -151,7 +151,7 @@ struct DrillPlan: Sendable {
     try StackRecords.syncStack(name, in: &transaction)
   }
 
-  /// A rehearsed file may bring a secret or a config that only its deploy will store.
+  /// Stores a temporary copy of a secret or config that the rehearsed file brings, and that is not deployed yet.
   private func copyIfUnstored(
     _ reference: inout SecretReference, _ sealer: SecretSealer, in transaction: inout StoreTransaction
   ) throws {
@@ -169,7 +169,7 @@ struct DrillPlan: Sendable {
   }
 
   private mutating func add(_ originals: [ClusterService], _ resolver: MountResolver) throws {
-    // A service that shares another's network can be copied only after that one.
+    // A service that shares another service's network has to be copied after that service.
     for service in originals.sorted(on: \.spec.task.networkOf.count) {
       let name = service.spec.name
       let data = resolver.data(of: service)
@@ -192,7 +192,7 @@ struct DrillPlan: Sendable {
     return share.map { "its volume \($0.name) is a mount of type \($0.options.type)" }
   }
 
-  /// The copy's networks cannot have the subnets of the live ones, so only names lead to its services.
+  /// A fixed address of the stack that the service calls. A copy has other subnets, so only names work in it.
   private func calledAddress(of service: ClusterService) -> String? {
     let container = service.spec.task.container
     let texts =
@@ -203,7 +203,7 @@ struct DrillPlan: Sendable {
     return others.flatMap(\.spec.task.fixedAddresses).map(\.description).first { words.contains($0[...]) }
   }
 
-  /// Nil if it is not up.
+  /// The node for the service's copy, or nil if that node is not up.
   private func node(of service: ClusterService, data: [MountedData]) -> NodeID? {
     let running = view.wantedTasks(of: service).sorted(on: \.slot).compactMap(\.nodeID)
     let homes = data.filter(\.isWritten).compactMap(\.record.nodeID)
@@ -228,7 +228,7 @@ struct DrillPlan: Sendable {
     if !task.networkOf.isEmpty, copy(of: task.networkOf) == nil {
       return "it uses the network of \(task.networkOf)"
     }
-    // Through a directory above it, it would reach the sockets of a running service.
+    // Through a parent of a written path, the copy could reach the sockets of a live service.
     let written = Set(view.services.flatMap(\.spec.task.writtenPaths))
     let above = task.container.mounts.filter(\.readOnly).compactMap(\.dataPath).first { path in
       !written.contains(where: path.isWithin) && written.contains { $0.isWithin(path) }
@@ -277,7 +277,7 @@ struct DrillPlan: Sendable {
     services.append(service)
   }
 
-  /// The copy stays anonymous, so that the new image gets it only if it would get the live volume.
+  /// Adds the copy of an anonymous volume. The copy stays anonymous, so the new image must declare it to get it.
   private mutating func addImageVolume(_ data: MountedData, to service: inout Service) {
     let name = volume(for: data.record.backupName, on: service.node, from: nil, original: data.record)
     guard let index = volumes.firstIndex(where: { $0.record.name == name }) else { return }
@@ -340,11 +340,11 @@ struct DrillPlan: Sendable {
     }
   }
 
-  /// The record whose backup has the files of a mount: its own, or that of the outermost directory around it.
+  /// The record whose backup has the files of a mount: the mount's own, or that of the outermost directory around it.
   private func savedRecord(for record: ClusterVolume?, path: String?, on node: NodeID) -> ClusterVolume? {
     guard let path else { return covered.first { $0.id == record?.id } }
     let around = covered.filter { $0.nodeID == node && $0.hostPath.map(path.isWithin) == true }
-    // An overlay does not show one moment, which a database inside a library needs.
+    // Prefer a real copy: an overlay is not a point-in-time view, which a database inside a media library needs.
     let copied = around.filter { !overlaid.contains($0.id) }
     return (copied.isEmpty ? around : copied).min {
       ($0.hostPath?.count ?? 0, $0.id) < ($1.hostPath?.count ?? 0, $1.id)

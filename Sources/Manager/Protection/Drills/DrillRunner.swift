@@ -3,7 +3,7 @@ import ClusterStore
 import DataRules
 package import ManagerCore
 
-/// Carries out a stored drill: restore into scratch volumes, start the copy, run the user's checks.
+/// Carries out a stored drill: restores into scratch volumes, starts the copy, and runs the user's checks.
 ///
 /// An interrupted attempt is removed and begun again. `DrillCopy.remove` ends every drill, whatever its result.
 package struct DrillRunner: Sendable {

@@ -4,7 +4,6 @@ import ManagerCore
 import Orchestration
 import Stacks
 
-/// The transactions that start and end drills.
 package enum Drills {
   /// The deployed stacks that have data in the destination, sorted.
   static func stacks(at destination: BackupDestination, _ coverage: BackupCoverage, in view: StoreView) -> [String] {
@@ -13,8 +12,8 @@ package enum Drills {
   }
 
   /// - Parameters:
-  ///   - stack: empty for all that have a backup.
-  ///   - destination: empty for the one with each stack's newest backup.
+  ///   - stack: empty for all stacks that have a backup.
+  ///   - destination: empty for the destination with each stack's newest backup.
   package static func start(
     stack: String, destination: String, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [OperationID] {
@@ -45,7 +44,7 @@ package enum Drills {
       guard let timing = destination.drills.flatMap(BackupTiming.init) else { continue }
       for stack in stacks(at: destination, coverage, in: view) {
         var record = view.backupRecord(BackupRecord.drillPrefix + stack, at: destination.id)
-        // A drill takes memory and room, so one that has failed waits for its next time.
+        // A drill needs memory and disk space, so a failed one is not retried before its next scheduled time.
         record.failures = 0
         let since = max(record.meta.createdAt, destination.meta.updatedAt)
         guard record.meta.version != 0, timing.isDue(record, since: since, now: now),
@@ -73,14 +72,14 @@ package enum Drills {
     try BackupRecords.report(record, in: &transaction)
   }
 
-  /// - Returns: the deletion of the drill's copy; nil if there is none.
+  /// - Returns: the operation that deletes the drill's copy, or nil if there is no copy.
   static func removeCopy(of id: OperationID, in transaction: inout StoreTransaction) throws -> OperationID? {
     let stack = Drill.stack(of: id)
     guard copies(in: transaction.view).contains(stack) else { return nil }
     return try StackOperations.startDeletion(of: stack, volumes: .delete, in: &transaction)
   }
 
-  /// A copy outlives its drill if its node was down, or if the cluster was restored from a state that has it.
+  /// Removes copies that have outlived their drill, because a node was down or a restored state contained them.
   static func removeAbandonedCopies(in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let running = view.operations.filter(\.mayHaveDrillCopy).map { Drill.stack(of: $0.id) }
@@ -103,7 +102,7 @@ package enum Drills {
       .compactMap { view.backupRecord($0.item.volume.id.rawValue, at: destination.id).succeededAt }.max()
   }
 
-  /// - Returns: the drill of the stack that is under way, if there is one.
+  /// - Returns: the id of the new drill, or of the stack's drill that is already under way.
   private static func start(
     _ stack: String, at destination: BackupDestination, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> OperationID {

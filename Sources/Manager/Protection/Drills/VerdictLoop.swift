@@ -5,23 +5,23 @@ import Stacks
 
 /// Waits for the `DeployVerdict` on a drill, a rehearsal or the deploy of an update.
 struct VerdictLoop {
-  /// For how long a start may make no progress, besides the times of the services' own checks and policies.
+  /// How long a start may make no progress, on top of the times that the services' checks and policies allow.
   static let stallLimit = Duration.seconds(15 * 60)
-  /// For how long a service may need to reconnect to one that was replaced.
+  /// How long a service may take to reconnect to a service that was replaced.
   private static let recoveryLimit = Duration.seconds(120)
-  /// After this time the progress says what is awaited.
+  /// After this time without progress, the progress message names what is awaited.
   private static let quietTime = Duration.seconds(15)
 
   let context: OperationContext
   let id: OperationID
   let step: String
-  /// By the names of copies, those of their originals.
+  /// The name of each copy's original, keyed by the copy's name.
   var originals: [String: String] = [:]
 
   private var store: ClusterStore { context.store }
 
-  /// - Parameter subject: the services and what is asked of them, from the current store.
-  /// - Returns: nil once they are up.
+  /// - Parameter subject: reads the services, and what is required of them, from the current store.
+  /// - Returns: nil once the services are up.
   func failure(
     of subject: (StoreView) throws -> (services: [ClusterService], watch: DeployVerdict.Watch)
   ) async throws -> ContainerFailure? {
@@ -75,7 +75,7 @@ struct VerdictLoop {
 }
 
 extension OperationContext {
-  /// Nil if its node cannot say.
+  /// The ports on which the task listens, or nil if its node cannot tell.
   func listeningPorts(of task: ClusterTask) async -> Set<UInt16>? {
     guard let node = task.nodeID else { return nil }
     return try? await operations(on: node, needing: .operability).listeningPorts(of: task.id)

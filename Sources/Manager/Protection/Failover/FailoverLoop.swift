@@ -10,7 +10,7 @@ package import Orchestration
 package struct FailoverLoop: Sendable {
   let context: OperationContext
   let leaseObstacle: @Sendable (StandbyGroup, Promotion.Replica?) async -> Promotion.Obstacle?
-  /// For `FailoverConditions`.
+  /// Why each group's failover has not started. `FailoverConditions` reports these reasons.
   let obstacles: NIOLockedValueBox<[StandbyGroupID: String]>
   let loops: LoopContext
 
@@ -30,7 +30,6 @@ package struct FailoverLoop: Sendable {
 
   private var store: ClusterStore { context.store }
 
-  /// Until cancelled.
   package func run() async {
     await LeaderLoop("start-failovers", in: loops).run(wakingOn: [.node, .standbyGroup]) {
       await pass() ? .again(after: Self.pollInterval) : .done
@@ -54,7 +53,7 @@ package struct FailoverLoop: Sendable {
     return !groups.isEmpty
   }
 
-  /// - Returns: why it has not started.
+  /// - Returns: why the failover has not started, or nil.
   private func start(_ group: StandbyGroup) async -> String? {
     let view = store.view
     if let obstacle = storedObstacle(to: group, in: view) { return obstacle }
@@ -89,7 +88,7 @@ package struct FailoverLoop: Sendable {
     if view.unfinishedFailover(of: group.id) != nil { return "\(Promotion.Obstacle.underWay)" }
     let fault = view.isReady(group.primary) ? group.fault : nil
     if let fault, store.now() - fault.since < fault.grace { return "its node is given time to recover" }
-    // Promotions of this group that were tried since the primary went down.
+    // The promotions of this group that were tried since the primary went down.
     let earlier = view.operations.filter {
       $0.isPromotion && $0.failover?.group == group.id.rawValue && $0.failover?.epoch == group.epoch
         && $0.meta.version > view.node(group.primary)?.meta.version ?? 0 && $0.meta.createdAt >= fault?.since ?? .epoch

@@ -6,13 +6,13 @@ import ManagerCore
 /// What a failover of one standby group would do now. Pure.
 package struct FailoverPlan: Sendable {
   package let group: StandbyGroup
-  /// Sorted by name.
+  /// The group's volumes, sorted by name.
   package let volumes: [ClusterVolume]
   package let target: NodeID
-  /// The primary is up, so nothing has to be lost.
+  /// Whether the primary is up, so that no write has to be lost.
   package let isSwitchover: Bool
 
-  /// Two readings of one replica's time differ by the delay of the answers, and by the clocks of two leaders.
+  /// How far two readings of a copy's time may differ, through network delay and the clocks of different leaders.
   private static let timeTolerance = Duration.seconds(5)
 
   /// - Throws: `failedPrecondition` saying why the standby cannot take over.
@@ -24,7 +24,7 @@ package struct FailoverPlan: Sendable {
     isSwitchover = view.hasPrimary(group)
   }
 
-  /// - Throws: `failedPrecondition` also when the request no longer describes what would happen.
+  /// - Throws: `failedPrecondition` if the standby cannot take over, or the request no longer fits the situation.
   init(_ request: FailoverRequest, in view: StoreView) throws(WarrenError) {
     guard let group = view.standbyGroups[StandbyGroupID(request.group)], group.epoch == request.epoch else {
       throw WarrenError(
@@ -52,7 +52,7 @@ package struct FailoverPlan: Sendable {
     guard view.isReady(target) else { return "node \(target), which has its standby, is down" }
     let placement = StandbyPlacement(volumes, in: view)
     if view.hasPrimary(group) { return placement.obstacleToServing(on: target) }
-    // Now part of the data is better than none, and a drained node better than no node.
+    // With the primary lost, part of the data is better than none, and a drained node is better than no node.
     let isDrained = view.node(target)?.drainedByAdministrator == true
     return isDrained ? placement.lastingObstacle(on: target) : placement.obstacle(on: target)
   }
@@ -71,7 +71,7 @@ package struct FailoverPlan: Sendable {
     return texts
   }
 
-  /// - Parameter reading: of the target; a switchover needs none.
+  /// - Parameter reading: the target's report of its copy; a switchover needs none.
   /// - Throws: `failedPrecondition` when writes would be lost and the standby has no copy of this data.
   package func request(with reading: ReplicaReading?) throws(WarrenError) -> FailoverRequest {
     var request = FailoverRequest(group: group.id.rawValue, epoch: group.epoch)
@@ -88,7 +88,7 @@ package struct FailoverPlan: Sendable {
     return request
   }
 
-  /// - Returns: the time of the replica.
+  /// - Returns: the time up to which the standby has all writes.
   /// - Throws: `failedPrecondition` when more would be lost than was accepted.
   func dataTime(of reading: ReplicaReading?, accepted: FailoverRequest) throws(WarrenError) -> Timestamp {
     let current = try request(with: reading)
@@ -106,8 +106,8 @@ package struct FailoverPlan: Sendable {
     WarrenError(.failedPrecondition, "volume \(volumes.map(\.name).abridgedList) cannot fail over; \(reason)")
   }
 
-  /// Unless it is a switchover, this also commits the intent to promote, which ends the primary's lease.
-  /// - Returns: the failover that is under way, if there is one.
+  /// Starts a failover. Except in a switchover, this commits the intent to promote, which ends the primary's lease.
+  /// - Returns: the id of the new operation, or of the failover that is already under way.
   package static func start(
     _ request: FailoverRequest, of name: String, in transaction: inout StoreTransaction
   ) throws -> OperationID {

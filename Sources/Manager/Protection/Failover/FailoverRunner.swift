@@ -8,7 +8,7 @@ package struct FailoverRunner {
   let context: OperationContext
   let id: OperationID
   let request: FailoverRequest
-  /// Returns once the primary of a group with a promotion has no lease, and can get none.
+  /// Returns once the primary of a group that is being promoted has no lease, and cannot get a new one.
   let revoke: @Sendable (StandbyGroup) async throws -> Void
 
   package init(
@@ -43,7 +43,7 @@ package struct FailoverRunner {
       group.promotion = nil
       try transaction.put(group)
     }
-    // They may be the only copy that is left, so they are never deleted.
+    // The promoted directories may be the only copy that is left, so they are reported and never deleted.
     operation.findings += operation.copies.map { copy in
       let text =
         "node \(copy.node) may have the standby of \(copy.volume) as an unknown volume; "
@@ -76,7 +76,7 @@ package struct FailoverRunner {
 
   private func switchOver(_ plan: FailoverPlan) async throws {
     let copy = DirectCopy(context: context, id: id, group: plan.group, target: plan.target)
-    // The services of a node with a fault may never stop.
+    // Give up if the primary develops a fault, since its services may then never stop.
     let volumes = try await withCancellation(when: { await faultOfPrimary() }) {
       try await copy.sendMost()
       let action = "switched over to node \(plan.target)"
@@ -101,7 +101,7 @@ package struct FailoverRunner {
     throw WarrenError(.conflict, "the standby was changed during the switchover")
   }
 
-  /// Waits out the old writer's lease, and stores the directories to be made. Until then a primary that returns wins.
+  /// Waits out the old writer's lease, and stores the new directories. Until then a returning primary keeps the data.
   private func fence() async throws {
     let group = try FailoverPlan(request, in: store.view).group
     try await revokeLeases(of: group)
@@ -119,7 +119,7 @@ package struct FailoverRunner {
     }
   }
 
-  /// The node may have promoted its replica already, so this is repeated for as long as there is no other data.
+  /// Promotes the standby. Its node may have done so already, so errors are retried unless the primary is back.
   private func promote() async throws {
     let view = store.view
     let copies = try view.findOperation(id.rawValue).copies
@@ -147,7 +147,7 @@ package struct FailoverRunner {
     do {
       try await withCancellation(when: { await firstObstacle() }) { try await revoke(group) }
     } catch {
-      // The next attempt's plan tells whether this is final.
+      // Throw a retryable error: the next attempt's plan decides whether the failure is final.
       throw WarrenError(.unavailable, "the lease of node \(group.primary) was not revoked", cause: error)
     }
   }

@@ -24,7 +24,7 @@ struct FailoverSwitch {
     for data in promoted {
       let record = transaction.view.volume(data.old.id) ?? data.old
       if record.disposal != nil || record.isRetired && record.standby == nil {
-        // It only comes along with other data, and its slot has written to another volume since.
+        // This volume only moves with the group. Its slot has written to another since, so do not make it current.
         try rebinding.repoint(record, to: data.dataID, on: target, in: &transaction)
       } else {
         try VolumeRecords.makeCurrent(record, data: data.dataID, on: target, now: now, in: &transaction)
@@ -52,7 +52,7 @@ struct FailoverSwitch {
     }
   }
 
-  /// - Throws: unless the lock or the intent has held, and the volumes still have the data that was copied.
+  /// - Throws: unless the lock or the intent to promote still holds, and the volumes have the data that was copied.
   private func current(in view: StoreView, isSwitchover: Bool) throws -> [PromotedData] {
     let stored = view.standbyGroups[group.id]
     return try promoted.map { data in
@@ -87,7 +87,7 @@ struct FailoverSwitch {
     }
   }
 
-  /// The services could not start on a drained node.
+  /// Activates a drained target, since the services could not start there otherwise.
   private func activateTarget(in transaction: inout StoreTransaction) throws -> [Finding] {
     guard var node = transaction.view.node(target), node.drainedByAdministrator else { return [] }
     node.availability = .active
@@ -97,7 +97,7 @@ struct FailoverSwitch {
     return promoted.prefix(1).map { $0.record.finding(.updated, "node \(target) is active again") }
   }
 
-  /// A node with a fault may never report that they have stopped. Without its lease, no client reaches them.
+  /// Orphans the old tasks, since a faulty node may never report their end. Without a lease, no client reaches them.
   private func orphanUsers(of records: [ClusterVolume], in transaction: inout StoreTransaction) throws {
     guard let fault = group.fault, transaction.view.isReady(group.primary) else { return }
     let current = records.map(\.id).compactMap(transaction.view.volume)
@@ -124,7 +124,7 @@ struct FailoverSwitch {
     return [moved, data.old.finding(.dataLeftBehind, text)]
   }
 
-  /// The record has no owner, label or user, so no deploy, prune or deletion of a stack finds it.
+  /// Records the old data as superseded, with no owner, label or user, so no deploy, prune or stack deletion hits it.
   private func supersede(
     _ old: ClusterVolume, dataTime: Timestamp, in transaction: inout StoreTransaction
   ) throws -> Finding {

@@ -3,7 +3,7 @@ package import ClusterStore
 import DataRules
 import Orchestration
 
-/// Grants leases during one term of a leader. It writes nothing to the log.
+/// Grants leases during one term of a leader, without writing to the log.
 package actor LeaderGrantor {
   private let store: ClusterStore
   private let confirmLeadership: @Sendable () async throws -> Void
@@ -22,7 +22,7 @@ package actor LeaderGrantor {
 
   package func answer(_ requests: [LeaseRequest], of node: NodeID) async throws -> [LeaseAnswer] {
     try await confirmLeadership()
-    // No suspension from here on: a status that shows an intent includes every grant made without it.
+    // Do not suspend from here on, so that a status which shows an intent to promote includes every earlier grant.
     let view = store.view
     return requests.map { request in
       switch request {

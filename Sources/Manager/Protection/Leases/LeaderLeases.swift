@@ -4,13 +4,13 @@ import DataRules
 package import ManagerCore
 package import Orchestration
 
-/// Gives `Promotion` what both grantors know, during one term of a leader.
+/// Collects the state of both lease grantors for `Promotion`, during one term of a leader.
 package struct LeaderLeases: Sendable {
   let store: ClusterStore
   let grantor: LeaderGrantor
   let nodes: VolumeCopier
   let clock = ContinuousClock()
-  /// Nil for a node without a session.
+  /// How long a node's session has lasted, or nil if it has none.
   let sessionAge: @Sendable (NodeID) async -> Duration?
 
   package init(
@@ -23,7 +23,7 @@ package struct LeaderLeases: Sendable {
     self.sessionAge = sessionAge
   }
 
-  /// Nil when an automatic failover may begin. The intent must be committed for the same epoch and generation.
+  /// Why an automatic failover may not begin, or nil. The intent must be committed for the same epoch and generation.
   package func obstacle(toPromoting group: StandbyGroup, replica: Promotion.Replica?) async -> Promotion.Obstacle? {
     var standby: Promotion.Standby?
     if let node = group.standbyNode, let status = try? await standbyStatus(group), let age = await sessionAge(node) {
@@ -34,11 +34,11 @@ package struct LeaderLeases: Sendable {
     let obstacle = Promotion.obstacle(
       group.leaseTerms, maxLoss: group.policy.maxLoss, isPrimaryDown: !view.hasPrimary(group), replica: replica,
       leader: leader, standby: standby)
-    // A primary with a fault is heard, and loses its lease with the intent.
+    // Do not wait for a faulty primary that is still connected: it loses its lease once the intent is committed.
     return obstacle == .primaryMayReturn && view.isReady(group.primary) ? nil : obstacle
   }
 
-  /// Returns when both grantors have stopped for the group's committed promotion, and their grants have run out.
+  /// Returns once both grantors refuse leases because of the committed promotion, and their grants have run out.
   /// - Throws: when the promotion was cancelled, or the standby's node does not answer or cannot store its refusal.
   package func revoke(_ group: StandbyGroup) async throws {
     let cancelled = WarrenError(.cancelled, "the failover of \(name(of: group)) was cancelled")

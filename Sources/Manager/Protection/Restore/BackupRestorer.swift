@@ -3,9 +3,9 @@ import ClusterStore
 import DataRules
 package import ManagerCore
 
-/// Carries out a stored restore: fetch while the services run, stop them, install the paths, switch the records.
+/// Carries out a stored restore: fetches while the services run, stops them, installs the paths, switches the records.
 ///
-/// Until that last transaction the old data counts, so an interrupted attempt is undone and begun again.
+/// The old data stays in force until that last transaction, so an interrupted attempt is undone and begun again.
 package struct BackupRestorer {
   let context: OperationContext
   let id: OperationID
@@ -26,7 +26,7 @@ package struct BackupRestorer {
     try await context.settlePaths(of: id)
     if request.scope == .lost { return try await LostDataRestorer(restorer: self).run() }
     for node in Set(request.choices.values) { try await context.awaitReturn(of: node, for: id) }
-    // An earlier attempt's copies may fill the disk.
+    // Remove an earlier attempt's copies first, since they may fill the disk.
     try await context.collectGarbage(of: id)
     if let rollback { return try await carryOut(try await rollback.plan(), from: RestoreSources.Listing()) }
     report("reading the snapshots")
@@ -37,7 +37,7 @@ package struct BackupRestorer {
   func carryOut(_ plan: RestorePlan, from listing: RestoreSources.Listing) async throws {
     defer { context.activity.report(nil, of: id) }
     let locations = try await beginAttempt(at: plan)
-    // Before the fetch, since files cannot be staged in a directory that a container writes to.
+    // A rollback stops the stack before the fetch: files cannot be staged in a directory that a container writes to.
     try await rollback?.stopStack(for: id)
     var unreadable: [Finding] = []
     for (item, location) in zip(plan.items, locations) {
@@ -91,7 +91,7 @@ package struct BackupRestorer {
 
   func report(_ step: String) { context.activity.report(CopyProgress(step), of: id) }
 
-  /// Stores what is about to be written, so that any leader can remove it.
+  /// Stores the locations that are about to be written, so that any leader can clean them up.
   private func beginAttempt(at plan: RestorePlan) async throws -> [DataLocation] {
     let attempts = try store.view.findOperation(id.rawValue).attempts
     guard attempts < VolumeMover.mostAttempts else {
@@ -132,13 +132,13 @@ package struct BackupRestorer {
     guard let destination = listing.destinations[item.snapshot.id] else {
       throw WarrenError(.internalError, "snapshot \(item.snapshot.id) has no destination; try again")
     }
-    // An older node restores a marked snapshot only while the repository has placeholders.
+    // An older node can restore a snapshot that is marked as damaged only while the repository has placeholders.
     let level: FeatureLevel = item.snapshot.isDamaged ? .operability : .resilience
     if request.isPartial, store.view.featureLevel(of: item.node) < level {
       throw WarrenError(.failedPrecondition, "node \(item.node) is too old for --partial; upgrade Warren there")
     }
     var fetch = SnapshotFetch(item.snapshot, from: try sources.access(destination), into: volume)
-    // Nothing has been confirmed, and the files may be the newer ones of a disk that survived.
+    // Lost data is restored without confirmation, so it must not overwrite newer files on a disk that survived.
     fetch.requiresEmptyPath = request.scope == .lost
     fetch.isPartial = request.isPartial
     if !request.newName.isEmpty { fetch.fileName = item.snapshot.top }

@@ -5,15 +5,15 @@ package import ManagerCore
 import Stacks
 
 /// What `stack rollback --with-data` adds to a restore. The data comes from a deploy's checkpoint, the whole stack is
-/// stopped for the switch, and one transaction returns images and data.
+/// stopped for the switch, and one transaction brings back both images and data.
 ///
-/// The replaced data becomes the checkpoint of the deploy that is left, so the same command undoes it.
+/// The replaced data becomes the checkpoint of the outgoing deploy, so the same command can undo the rollback.
 package struct DataRollback: Sendable {
   private let stack: String
   private let request: RestoreRequest.Rollback
   private let context: OperationContext
 
-  /// Nil for a restore from a backup.
+  /// Returns nil if the request is a restore from a backup, not a rollback.
   package init?(_ restore: RestoreRequest, _ context: OperationContext) {
     guard let request = restore.rollback else { return nil }
     stack = restore.name
@@ -23,7 +23,7 @@ package struct DataRollback: Sendable {
 
   private var store: ClusterStore { context.store }
 
-  /// - Throws: unless all of the checkpoint can return.
+  /// - Throws: unless the whole checkpoint can be restored.
   package func plan() async throws -> RestorePlan {
     let view = store.view
     _ = try deploy(in: view)
@@ -54,7 +54,7 @@ package struct DataRollback: Sendable {
       items: items, warnings: warnings.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0) })
   }
 
-  /// A service without data of its own is stopped too, since its new image could migrate the returned data again.
+  /// Stops all services, even those without data of their own, whose new image could migrate the restored data again.
   func stopStack(for id: OperationID) async throws {
     let stopped = try await context.update { transaction in
       _ = try deploy(in: transaction.view)
@@ -76,8 +76,8 @@ package struct DataRollback: Sendable {
     await context.survey(forDeploy: request.to, ofStack: stack)
   }
 
-  /// Follows `RestoreSteps.commit` in its transaction.
-  /// - Parameter fetched: as there.
+  /// Rolls the stack back. Call it after `RestoreSteps.commit`, in the same transaction.
+  /// - Parameter fetched: where each item's data was fetched to.
   func commit(
     _ plan: RestorePlan, fetched: [DataLocation], survey: DataSurvey, for id: OperationID,
     in transaction: inout StoreTransaction
@@ -103,7 +103,7 @@ package struct DataRollback: Sendable {
     try transaction.put(operation)
   }
 
-  /// Starts the services that a rollback has stopped, whatever its result. The caller stores the operation.
+  /// Starts the services that a rollback has stopped, whether or not it succeeded. The caller stores the operation.
   package static func startStack(
     after operation: inout ClusterOperation, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -111,7 +111,7 @@ package struct DataRollback: Sendable {
       guard var service = transaction.view.service(named: name), !service.deleting else { continue }
       service.request(.start)
       try transaction.put(service)
-      // Unlike `compose start`, this does not repeat a job that has succeeded, which could overwrite the returned data.
+      // Restart only failed tasks. Rerunning a completed job, as `compose start` does, could overwrite the data.
       let failed = transaction.view.wantedTasks(of: service).filter { $0.status.state == .failed }
       try VolumeRecords.stop(failed, now: now, in: &transaction)
     }
@@ -124,7 +124,7 @@ package struct DataRollback: Sendable {
       rollingBack: stack, from: request.from, to: request.to, in: view, sealer: context.sealer, newID: ServiceID.random)
   }
 
-  /// A rollout would start slots on the image that is being left, until their turn.
+  /// Completes the rollouts at once, since a rollout would start slots on the outgoing image until their turn came.
   private func skipRollouts(now: Timestamp, in transaction: inout StoreTransaction) throws {
     for var service in transaction.view.services(ofStack: stack) where service.isRolling && !service.deleting {
       service.rollout?.state = .completed

@@ -15,7 +15,7 @@ struct LostDataRestorer {
   private var view: StoreView { context.store.view }
 
   func run() async throws {
-    // A node that has survived has newer data than any backup, and the verification finds it.
+    // Wait for the verification, which finds the data of surviving nodes. That data is newer than any backup.
     while view.cluster?.verifiesData == true || !hasWorkers {
       restorer.report("waiting for nodes")
       try await context.pause()
@@ -69,7 +69,7 @@ struct LostDataRestorer {
     }
   }
 
-  /// No client waits for an error here, and a new machine's network or mounts may come up late.
+  /// Lists the snapshots, with retries: no client waits for an error, and a new machine's mounts may come up late.
   private func listing() async throws -> RestoreSources.Listing {
     restorer.report("reading the snapshots")
     while true {
@@ -82,7 +82,7 @@ struct LostDataRestorer {
     }
   }
 
-  /// The lost records that it has not given up on.
+  /// The lost records that this restore has not given up on.
   private func remaining() throws -> [ClusterVolume] {
     let failed = try view.findOperation(id.rawValue).findings.filter { $0.kind == .dataMissing }
     let lost = view.volumes.filter { record in

@@ -2,10 +2,9 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// What restores and drills ask of nodes.
 extension OperationContext {
-  /// Notes in the store if the snapshot turns out to be damaged.
-  /// - Parameter advice: what to do about such damage.
+  /// Has a node fetch a snapshot, and records any damage that this reveals.
+  /// - Parameter advice: the text that tells the user what to do about such damage.
   /// - Returns: the files that a partial fetch could not read.
   @discardableResult
   func fetch(
@@ -33,7 +32,7 @@ extension OperationContext {
     return unreadable
   }
 
-  /// A lost session is worth another attempt. Any other failure ends the operation.
+  /// Calls the node. A lost session becomes `unavailable`, which is retried; any other failure ends the operation.
   func restoring(_ name: String, on node: NodeID, _ body: (any VolumeOperations) async throws -> Void) async throws {
     do {
       try await body(try nodes.operations(on: node, for: name))

@@ -6,7 +6,7 @@ import ManagerCore
 extension OperationContext {
   /// Undoes the paths that a restore has staged, and finishes those that it has switched.
   ///
-  /// The attempt must have been abandoned, which voids a switch that is still in flight.
+  /// The caller must have abandoned the attempt first, which voids a switch that is still in flight.
   package func settlePaths(of id: OperationID) async throws {
     while case .restoreBackup(_, let paths, _) = store.view.operation(id)?.work,
       let location = paths.staged.first ?? paths.switched.first
@@ -39,7 +39,7 @@ extension OperationContext {
     }
   }
 
-  /// - Returns: what is left on the node, for people.
+  /// - Returns: a message about what is left on the node, or an empty string.
   private func settle(_ location: DataLocation, _ step: PathSwitchStep, for id: OperationID) async throws -> String {
     try await awaitReturn(of: location.node, for: id)
     while true {
@@ -47,7 +47,7 @@ extension OperationContext {
         return try await nodes.operations(on: location.node, for: location.volume).switchPath(location.dataID, step)
       } catch {
         try Task.checkCancellation()
-        // A path that may be half replaced is held for as long as its node is in the cluster.
+        // A path that may be half replaced stays on hold, and is retried, for as long as its node is in the cluster.
         guard store.view.switchingRecord(at: location) != nil, store.view.node(location.node) != nil else {
           return "node \(location.node) may still have .warren-restore-\(location.dataID) beside the path of "
             + "\(location.volume); delete it when you no longer need it (\(error))"

@@ -7,7 +7,7 @@ import Orchestration
 /// Which snapshots replace which data, and on which nodes. Pure.
 package struct RestorePlan: Sendable {
   struct Item: Sendable {
-    /// As it is before the restore. That of a deleted or a new volume is not stored yet.
+    /// The record before the restore. For a deleted or new volume, it is not stored yet.
     var record: ClusterVolume
     let snapshot: BackupSnapshot
     let node: NodeID
@@ -40,11 +40,11 @@ package struct RestorePlan: Sendable {
     if request.scope == .volume, request.newName.isEmpty, !request.isAlone {
       let isLeaving = records.contains { $0.nodeID != nil && !view.isReady($0.nodeID) }
       let isLost = records.contains { $0.hold == .lost }
-      // While its stack is down, only the snapshot tells what belongs together.
+      // While the volume's stack is down, only the snapshot tells which data belongs together.
       if let record = records.first, !graph.isWritten(record) {
         records += choice.records(savedWith: record).filter { !graph.isWritten($0) }
       }
-      // The rest of a service has been restored or released already, if only this is still lost.
+      // If this data is lost, take only what is lost too: the rest has been restored or released already.
       records = (isLeaving ? graph.sameNode(as: records).records : graph.sameMoment(as: records).records).filter {
         !isLost || $0.hold == .lost
       }
@@ -92,7 +92,7 @@ package struct RestorePlan: Sendable {
       if wantsNewest { try fitness.requireNewest(chosen[record.id], of: record) }
       guard let snapshot = chosen[record.id] else { continue }
       if !request.isPartial { try fitness.requireWhole(snapshot) }
-      // Nobody sees the plan for lost data, and its warnings, before the services start.
+      // Refuse an unexpectedly empty snapshot, since nobody sees this plan's warnings before the services start.
       if wantsNewest, request.scope == .lost { try fitness.requireData(in: snapshot, of: record) }
     }
     if request.at != nil, let id = listing.unreadable.first {

@@ -3,23 +3,22 @@ package import ClusterStore
 package import ManagerCore
 import Restic
 
-/// Reads the cluster's backup destinations for a restore.
 package struct RestoreSources: Sendable {
   package struct Listing: Sendable {
     var snapshots: [BackupSnapshot] = []
-    /// By the id of the snapshot.
+    /// The destination of each snapshot, by the snapshot's id.
     var destinations: [String: BackupDestination] = [:]
     /// The destinations that could be read.
     var read: [BackupDestination.ID] = []
     /// The ids of the snapshots whose own files cannot be read.
     var unreadable: [String] = []
-    /// Of the destinations that could not be read.
+    /// An error for each destination that could not be read.
     var errors: [WarrenError] = []
 
     var warnings: [Finding] { errors.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0.message) } }
   }
 
-  /// With the nodes' password.
+  /// The access to a destination, with the password that nodes use.
   let access: @Sendable (BackupDestination) throws -> BackupAccess
   let snapshots: @Sendable (BackupAccess) async throws -> Restic.Listing
 
@@ -42,7 +41,7 @@ package struct RestoreSources: Sendable {
           listing.destinations[snapshot.id] = destination
         }
       } catch let error as WarrenError {
-        // Not `unavailable`, which clients and operations take for a change of leader, and retry.
+        // Avoid `unavailable`, which clients and operations take for a change of leader, and retry.
         let message = "backup destination \(destination.name) cannot be read; \(error.message)"
         listing.errors.append(WarrenError(.failedPrecondition, message))
       }
@@ -51,7 +50,7 @@ package struct RestoreSources: Sendable {
     return listing
   }
 
-  /// Side by side. The results are sorted by name.
+  /// Lists the destinations in parallel. The results are sorted by name.
   private func read(_ destinations: [BackupDestination]) async -> [(
     BackupDestination, Result<Restic.Listing, any Error>
   )] {

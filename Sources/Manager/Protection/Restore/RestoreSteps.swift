@@ -4,7 +4,6 @@ import DataRules
 import ManagerCore
 import Orchestration
 
-/// The transactions of a restore.
 package enum RestoreSteps {
   /// - Parameter plan: nil for lost data, which is planned service by service.
   package static func startRestore(
@@ -23,8 +22,8 @@ package enum RestoreSteps {
     return try Operations.start(operation, in: &transaction)
   }
 
-  /// Locks the data, and stops all tasks that see it.
-  /// - Returns: false when it has to wait for a run or for another lock.
+  /// Locks the data, and stops all tasks that can see it.
+  /// - Returns: false if the restore has to wait for a run or for another lock.
   static func stopUsers(
     of plan: RestorePlan, for id: OperationID, term: UInt64, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> Bool {
@@ -44,8 +43,8 @@ package enum RestoreSteps {
     return true
   }
 
-  /// Switches all records at once.
-  /// - Parameter fetched: where each item's snapshot is.
+  /// Switches all records to the restored data at once.
+  /// - Parameter fetched: where each item's snapshot was fetched to.
   static func commit(
     _ plan: RestorePlan, fetched: [DataLocation], for id: OperationID, now: Timestamp,
     in transaction: inout StoreTransaction
@@ -84,8 +83,8 @@ package enum RestoreSteps {
     }
   }
 
-  /// Nil for a volume that is still to be made.
-  /// - Throws: when another command has given it other data since the plan.
+  /// The item's stored record, or nil for a volume that has yet to be created.
+  /// - Throws: when another command has given the volume other data since the plan was made.
   private static func currentRecord(
     of item: RestorePlan.Item, in view: StoreView
   ) throws(WarrenError) -> ClusterVolume? {
@@ -100,7 +99,7 @@ package enum RestoreSteps {
       .failedPrecondition, "\(planned.placeText) was changed during the restore; it is left as it is; try again")
   }
 
-  /// Those that have not ended, and mount the data or a path above or below it.
+  /// The tasks that have not ended, and that mount the data or a path above or below it.
   static func tasks(affectedBy plan: RestorePlan, in view: StoreView) -> [ClusterTask] {
     let ids = Set(plan.items.map(\.record.id))
     return view.tasks.filter { task in

@@ -9,14 +9,14 @@ import Orchestration
 /// Any node can write a snapshot with any tags, so a path on a node is only ever taken from the store.
 struct SnapshotChoice {
   private let view: StoreView
-  /// The cluster's own first, then the newest first.
+  /// The usable snapshots: the cluster's own before foreign ones, and newest first within each.
   private let snapshots: [BackupSnapshot]
-  /// Those that `--at` misses by less than an hour, as when it names the beginning of a backup.
+  /// The snapshots that `--at` misses by less than an hour, as when it names the start of a backup.
   private let nearMisses: [BackupSnapshot]
-  /// The `--at` of the cluster's restore, unless the request has its own. It holds for data that is still lost.
+  /// The `--at` of the cluster's restore, which applies to data that is still lost unless the request has its own.
   private let lostDataLimit: Timestamp?
   private let hasOwnLimit: Bool
-  /// Those that are passed over because restic has rewritten them.
+  /// The snapshots that are passed over because restic has rewritten them.
   private let rewritten: [BackupSnapshot]
 
   init(_ listed: [BackupSnapshot], for request: RestoreRequest, in view: StoreView) {
@@ -31,7 +31,7 @@ struct SnapshotChoice {
     let usable = all.filter { snapshot in
       if !snapshot.isUsable(at: request.at) || snapshot.kind == .state { return false }
       if request.scope == .lost, snapshot.cluster != view.cluster?.id { return false }
-      // A dump is never confirmed, but the result has to name it.
+      // A dump is never among the confirmed snapshots, but stays listed so that the result can name it.
       if request.scope == .stack, snapshot.kind == .dump, !confirmed.contains(snapshot.name) { return true }
       return request.choices.isEmpty || request.choices[snapshot.id] != nil
     }
@@ -39,7 +39,7 @@ struct SnapshotChoice {
     snapshots = sorted.filter(view.hasMade) + sorted.filter { !view.hasMade($0) }
   }
 
-  /// Whether the owner has chosen a time, and does not ask for the newest snapshot.
+  /// Whether the user has chosen a time, instead of asking for the newest snapshot.
   func hasTimeLimit(for record: ClusterVolume) -> Bool { hasOwnLimit || record.hold == .lost && lostDataLimit != nil }
 
   /// The stored record, or a new one for data that was deleted.
@@ -48,7 +48,7 @@ struct SnapshotChoice {
     return (snapshots + rewritten).first { $0.name.lowercased() == name.lowercased() }.map(record)
   }
 
-  /// Of a stack with services, what those mount. Of a deleted one, all that has a snapshot.
+  /// For a stack that has services, the data that they mount. For a deleted stack, everything that has a snapshot.
   func records(ofStack stack: String) -> [ClusterVolume] {
     let resolver = MountResolver(view)
     let services = view.services.filter { $0.spec.project == stack && !$0.deleting }
@@ -65,7 +65,7 @@ struct SnapshotChoice {
     return found.filter { !$0.options.isShared && seen.insert($0.id).inserted }.sorted(on: \.backupName)
   }
 
-  /// The newest snapshot of each. A moment of which only some were saved is passed over, if an earlier one is whole.
+  /// The newest snapshot of each record. A backup that saved only part of a group yields to an earlier, complete one.
   func snapshots(of records: [ClusterVolume]) -> [VolumeID: BackupSnapshot] {
     let series = records.map(self.series(of:))
     let copied = series.filter { $0.first?.kind == .copy }
@@ -78,7 +78,7 @@ struct SnapshotChoice {
     return chosen
   }
 
-  /// The other records that were saved at the same moment as the snapshot which this one gets.
+  /// The other records that were saved at the same moment as the snapshot chosen for this record.
   func records(savedWith record: ClusterVolume) -> [ClusterVolume] {
     let own = series(of: record)
     let whole = own.first { first in snapshots.count { $0.moment == first.moment } >= first.members }
@@ -86,7 +86,7 @@ struct SnapshotChoice {
     return snapshots.filter { $0.moment == chosen.moment && !$0.isOf(record) }.map(self.record(of:))
   }
 
-  /// For people: why the newest snapshot of the record is passed over, if it is.
+  /// A message that says why the record's newest snapshot is passed over, or nil if it is not.
   func refusal(ofNewerThan chosen: BackupSnapshot?, of record: ClusterVolume) -> String? {
     guard let newest = rewritten.filter({ $0.isOf(record) }).max(by: { $0.time < $1.time }),
       newest.time > chosen?.time ?? .epoch
@@ -95,7 +95,7 @@ struct SnapshotChoice {
       + "lost data out of files; if it was only tagged or copied, restore it with --accept-rewritten"
   }
 
-  /// For people: other snapshots that may have been meant.
+  /// Messages about other snapshots that the user may have meant.
   func alternatives(to chosen: BackupSnapshot, of record: ClusterVolume) -> [String] {
     var texts = [refusal(ofNewerThan: chosen, of: record)].compactMap(\.self)
     if let next = nearMisses.filter({ $0.isOf(record) }).min(by: { $0.time < $1.time }) {
@@ -124,19 +124,19 @@ struct SnapshotChoice {
     record.origin = saved.origin
     record.labels = saved.labels
     record.lastUsers = saved.lastUsers.suffix(16)
-    // Without a node, `RestorePlan` refuses a device. As a plain volume it would clash with its Compose file.
+    // Keep the options, so that `RestorePlan` refuses a device. A plain volume would clash with its Compose file.
     record.options = saved.options
     return record
   }
 }
 
 extension BackupSnapshot {
-  /// As the value of `--at`, it selects this snapshot.
+  /// The snapshot's time, in a form that selects it as the value of `--at`.
   var timeText: String { time.inWholeSeconds }
 
   fileprivate func isOf(_ record: ClusterVolume) -> Bool {
     if volumeID == record.id || name == record.backupName { return true }
-    // A slot's anonymous volume gets another name each time that it is made.
+    // Match an anonymous volume by its owner, since it gets another name each time that it is created.
     return volume?.owner.map { record.ownKey == .anonymous($0, on: node) } ?? false
   }
 }

@@ -4,21 +4,21 @@ import NIOConcurrencyHelpers
 /// What the leader last heard from the two nodes of a group.
 package struct ReplicaReport: Sendable {
   var replica: Replica?
-  /// The standby's node has answered this leader, so a nil `replica` means that it has none.
+  /// Whether the standby's node has answered this leader, so that a nil `replica` means that it has no copy.
   var hasAnswered = false
-  /// On the group's former standby's node.
+  /// The copy on the node that used to have the group's standby.
   var formerReplica: Replica?
-  /// Nil until the primary has answered this leader.
+  /// The directories that the primary cannot write to; nil until it has answered this leader.
   var unwritableDataIDs: Set<String>?
   var isStandbyUnwritable = false
   package var verification = ReplicaVerification()
   var isOutOfRoom = false
-  /// Why the last copy failed. It may quote rsync.
+  /// Why the last copy failed, possibly in rsync's words.
   package var problem = ""
   var progress: ReplicaStatus.Progress?
   /// How long the last copy froze the writers.
   package var frozenFor = Duration.zero
-  /// Why the standby's node lacks an image of the group's services. It may quote a registry.
+  /// Why the standby's node lacks an image of the group's services, possibly in a registry's words.
   package var imageProblem = ""
 }
 
@@ -29,7 +29,7 @@ package final class ReplicaMonitor: Sendable {
     let standbyNode: NodeID?
     var formerStandby: NodeID?
     var report = ReplicaReport()
-    /// Runs since the standby's node was asked.
+    /// Measures the time since the standby's node was asked.
     var asked: Stopwatch?
 
     init(_ group: StandbyGroup) {
@@ -44,8 +44,8 @@ package final class ReplicaMonitor: Sendable {
 
   package init() {}
 
-  /// Empty on a follower. An age goes on growing while its node does not answer.
-  /// - Parameter groups: as they are now. What was heard about their earlier nodes is left out.
+  /// The latest reports; empty on a follower. A copy's age keeps growing while its node does not answer.
+  /// - Parameter groups: the current groups. Reports from their earlier nodes are left out.
   package func reports(
     of groups: some Sequence<StandbyGroup>, now: Timestamp
   ) -> [StandbyGroupID: ReplicaReport] {
@@ -61,7 +61,7 @@ package final class ReplicaMonitor: Sendable {
     }
   }
 
-  /// Forgets other groups, and what the former nodes of these have said.
+  /// Tracks only these groups, and drops what their former nodes have reported.
   func track(_ groups: [StandbyGroup]) {
     entries.withLockedValue { entries in
       let old = exchange(&entries, with: [:])
@@ -74,7 +74,7 @@ package final class ReplicaMonitor: Sendable {
     }
   }
 
-  /// A node is believed only about its own side of its own groups.
+  /// Stores a node's report, but only for its own groups and its own role in them.
   func record(_ statuses: [ReplicaStatus], from node: NodeID, asked: Stopwatch) {
     entries.withLockedValue { entries in
       for (id, var entry) in entries {

@@ -10,7 +10,7 @@ package typealias ImageProvider = @Sendable (ClusterService, NodeID) async throw
 /// The leader's background work on standbys. The nodes copy the data by themselves.
 package struct StandbyLoops: Sendable {
   private static let interval = Duration.seconds(2)
-  /// An image may have been pruned, or its registry may be back.
+  /// How often the images are checked again, since one may have been pruned, or its registry may be back.
   private static let imageInterval = Duration.seconds(60)
 
   let loops: LoopContext
@@ -34,7 +34,6 @@ package struct StandbyLoops: Sendable {
   private var clock: any Clock<Duration> { loops.clock }
   private var groups: [StandbyGroup] { store.view.standbyGroups.filter { $0.move == nil } }
 
-  /// Until cancelled.
   package func run() async {
     await withDiscardingTaskGroup { group in
       group.addTask { await repeating("plan-standbys") { try await align(silent: await poll()) } }
@@ -46,7 +45,7 @@ package struct StandbyLoops: Sendable {
     monitor.track([])
   }
 
-  /// A cluster without standbys sets no timer. There is no back-off, which would leave the copies' ages out of date.
+  /// Repeats `work` while the cluster uses standbys. There is no back-off, which would leave the copies' ages stale.
   private func repeating(_ name: String, _ work: () async throws -> Void) async {
     await LeaderLoop(name, in: loops, retryDelay: Self.interval).run(wakingOn: .matching(\.asksForStandby)) {
       guard store.view.usesStandbys else { return .done }
@@ -82,7 +81,7 @@ package struct StandbyLoops: Sendable {
     }
   }
 
-  /// A loaded image may exist only on the primary, and a pull would delay the failover.
+  /// Keeps images on the standbys' nodes: a loaded image may exist only on the primary, and a pull delays a failover.
   private func provideImages() async {
     var checked: [StandbyGroupID: (inputs: [String], since: Stopwatch)] = [:]
     await repeating("provide-standby-images") {

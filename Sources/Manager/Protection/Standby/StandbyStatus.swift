@@ -6,7 +6,7 @@ import Orchestration
 import WarrenAPI
 package import WarrenProto
 
-/// How the standby of one group stands. A pure function of the store and the nodes' report.
+/// The state of one group's standby. A pure function of the store and the nodes' report.
 package struct StandbyStatus {
   package enum State: String {
     case ok, pending, failing, old, missing, promoting
@@ -14,14 +14,14 @@ package struct StandbyStatus {
 
   package let group: StandbyGroup
   package let placement: StandbyPlacement
-  /// Nil on a follower.
+  /// What the nodes last reported; nil on a follower.
   package let report: ReplicaReport?
-  /// Only one that has all of the group's present data, from after its writers were first healthy.
+  /// The standby's copy, if it has all of the group's current data and was made after the writers were first healthy.
   package let replica: Replica?
   package private(set) var state = State.ok
-  /// In Warren's own words, so an alert may carry it.
+  /// The reason for the state. It quotes no other program's output, so an alert may carry it.
   package private(set) var cause = ""
-  /// Why a failover would not work as the user has set it.
+  /// Why a failover would not work as the user has configured it.
   package private(set) var failoverObstacle: String?
 
   package static func all(
@@ -44,7 +44,7 @@ package struct StandbyStatus {
     failoverObstacle = obstacle(in: view)
   }
 
-  /// An older standby is a condition. One slow or failed copy is not.
+  /// The age at which a standby becomes a condition. One slow or failed copy stays below it.
   package var oldAfter: Duration {
     let late = max(group.policy.interval * 3, .seconds(30))
     return group.policy.failover == .auto ? min(late, group.policy.maxLoss) : late

@@ -26,7 +26,7 @@ package struct StandbyVerifier: Sendable {
     self.monitor = monitor
   }
 
-  /// What differs has been repaired when this returns.
+  /// Compares the data, and repairs any differences before it returns.
   package func run(report: @escaping FetchReport) async throws -> ReplicaVerification {
     let primary = try nodes.replicas(on: group.primary)
     var sync = ReplicaSync(group: group.id.rawValue, generation: group.generation, isFinal: false)
@@ -34,7 +34,7 @@ package struct StandbyVerifier: Sendable {
     try await primary.syncReplica(sync, report: report)
     let asked = Stopwatch(.continuous)
     let statuses = try await primary.listReplicas()
-    // So that the next `status` agrees with this answer.
+    // Record the result now, so that the next `status` agrees with this answer.
     monitor.record(statuses, from: group.primary, asked: asked)
     if let result = statuses.first(where: { $0.group == group.id.rawValue })?.verification,
       result.verifiedAt != nil || result.differenceCount > 0

@@ -36,7 +36,7 @@ struct StandbyWatch {
     return group.standbyNode.flatMap(view.node).map { isCutOff(primary, from: $0, in: view) } == true ? .mesh : nil
   }
 
-  /// A broken path does not say which of its ends is at fault, so that takes a third node which the standby's reaches.
+  /// Whether the primary is cut off. A broken link does not show which end is at fault, so a third node has to tell.
   private func isCutOff(_ primary: ClusterNode, from standby: ClusterNode, in view: StoreView) -> Bool {
     let peers = view.nodes.filter { $0.id != primary.id && $0.isWorker && $0.state == .ready && !$0.blocks.isEmpty }
     guard standby.state == .ready, standby.faults?.isMeshDown != true, !peers.contains(where: primary.reaches) else {
@@ -45,7 +45,7 @@ struct StandbyWatch {
     return primary.faults?.isMeshDown == true || peers.contains { $0.id != standby.id && $0.reaches(standby) }
   }
 
-  /// Lets the former standby go once the present one is whole, and returns to it if the primary is lost before that.
+  /// Drops the former standby once the new one is complete, or returns to it if the primary is lost before then.
   private func followCopies(of group: inout StandbyGroup, _ report: ReplicaReport, in view: StoreView) {
     if let replica = report.replica, group.isWhole(replica), view.isReady(group.standbyNode) {
       if group.isReady(replica) || report.formerReplica.map(group.isReady) == false { group.formerStandby = nil }

@@ -3,15 +3,15 @@ import ClusterStore
 import DataRules
 import ManagerCore
 
-/// The data that an update copies just before its deploy: all that the stack writes. Pure.
+/// The data that an update copies just before its deploy: everything that the stack writes. Pure.
 ///
-/// A service without data of its own, such as a migration, changes that of the stack's database.
+/// The copy is not limited to changed services, since one without data, such as a migration, changes the database.
 struct CheckpointPlan {
   private(set) var records: [ClusterVolume] = []
   /// The written data that gets no copy, with the reasons.
   private(set) var uncovered: [(record: ClusterVolume, reason: String)] = []
 
-  /// The data with `backup: false` that is copied all the same, because a copied path contains it.
+  /// The data that is copied despite `backup: false`, because a copied path contains it.
   private var enclosed: [ClusterVolume] = []
 
   /// - Parameter planned: the store as it will be after the update.
@@ -31,7 +31,7 @@ struct CheckpointPlan {
     }
     let copied = written.filter { obstacle($0) == nil }
     for record in written {
-      // Of two records of one path, the first stands for both.
+      // If two records name the same path, the one with the lower id covers both.
       let isWithinAnother = copied.contains {
         record.isInside($0) && (record.hostPath != $0.hostPath || $0.id < record.id)
       }
@@ -41,7 +41,7 @@ struct CheckpointPlan {
     }
   }
 
-  /// The copies have no labels and names of their own, so that nothing takes them for deleted volumes of the stack.
+  /// The copies to make. They get new names and no labels, so that nothing takes them for the stack's deleted volumes.
   func clones() -> [DataClone] {
     records.map { record in
       let name = ClusterVolume.Origin(project: "before-update", path: record.hostPath ?? record.name).name

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// Says how to get the data back that the containers of a failed update may have changed. Pure.
+/// Says how to recover the data that the containers of a failed update may have changed. Pure.
 struct DataAdvice {
   private let update: StackUpdate
   private let stack: String
@@ -14,7 +14,7 @@ struct DataAdvice {
     self.view = view
   }
 
-  /// To append to the error. Empty if the stack writes no data.
+  /// The advice to append to the error; empty if the stack writes no data.
   var text: String {
     let plan = CheckpointPlan(ofStack: stack, in: view)
     if plan.records.isEmpty, plan.uncovered.isEmpty { return "" }
@@ -23,7 +23,7 @@ struct DataAdvice {
 
   private var wayToCheckpoint: String? {
     guard let own = view.checkpoint(ofDeploy: update.previousDeploy, ofStack: stack) else { return nil }
-    // A second attempt has copied whatever the first one did to the data.
+    // Mention an earlier failed update, because this checkpoint contains whatever that one did to the data.
     let first = earlierFailures.map(\.previousDeploy).filter { deploy in
       view.checkpoint(ofDeploy: deploy, ofStack: stack).map { own.takenAt - $0.takenAt < VolumeCopy.trashPeriod }
         == true
@@ -37,7 +37,7 @@ struct DataAdvice {
     guard let time = update.backupTime, let destination = view.backupDestinations.named(update.backupDestination) else {
       return ", and this update kept no copy and made no backup"
     }
-    // Rewinding the uploads without their database would do more harm.
+    // Advise a restore only if it covers all data: rewinding uploads without their database would do more harm.
     let saved = BackupCoverage(view).covered(by: destination).map(\.item).filter { $0.policy.method != .command }
     let missing = written.filter { record in !saved.contains { $0.volume.id == record.id || record.isInside($0.volume) }
     }
@@ -47,7 +47,7 @@ struct DataAdvice {
     }
     let first = earlierFailures.compactMap(\.backupTime).filter { time - $0 < StackUpdate.backupHold }.min()
     let note = first.map { ", and so may an earlier failed update, whose backup is --at \($0.inWholeSeconds)" } ?? ""
-    // A restore starts the services again.
+    // A restore starts the services again, so the earlier version has to be deployed first.
     let deploy = update.stage == .rollingBack ? "" : "deploy the earlier version first, and then "
     return "\(note); to return to the backup from before them, and lose all later writes, \(deploy)run: "
       + "warren backup restore --stack \(stack) --destination \(destination.name) --at \(time.inWholeSeconds)"

@@ -5,7 +5,7 @@ package import ManagerCore
 
 /// Asks registries about the images of services, once for each image and architecture.
 ///
-/// A node that runs the image asks, because it has the mirrors and the login, and the leader may have no route out.
+/// A node that runs the image does the asking: it has the mirrors and the login, and the leader may have no route out.
 package struct ImageChecker: Sendable {
   private static let mostAtOnce = 4
   private static let timeout = Duration.seconds(120)
@@ -65,7 +65,7 @@ package struct ImageChecker: Sendable {
       return await outcome(of: query, on: nodes)
     }
     query.askOrigin(of: record, digest: service.imageDigest ?? "")
-    // A registry refuses a name that it does not know, so a failure is no fault of a local image.
+    // A registry refuses a name that it does not know, so an error is not reported as a failure of a local image.
     guard case .answered(let answer) = await outcome(of: query, on: nodes), answer.isOrigin else { return .unconfirmed }
     return .answered(answer)
   }
@@ -80,7 +80,7 @@ package struct ImageChecker: Sendable {
       } catch {
         return .failed(WarrenError.message(of: error))
       }
-      // The tags are the same for all architectures.
+      // List the tags only once, since they are the same for all architectures.
       query.skipsTags = true
     }
     guard var answer = answers.first else { return .failed("no node that may run it is up; see: warren node list") }
@@ -88,7 +88,7 @@ package struct ImageChecker: Sendable {
     return answer.digest.isEmpty ? .untracked(ImageChecks.loadedNote) : .answered(answer)
   }
 
-  /// One node of each architecture that runs the services. If none runs them, one node that may.
+  /// One node of each architecture that runs the services, or else one node that is allowed to.
   private static func nodes(asking services: [ClusterService], in view: StoreView) -> [NodeID] {
     let ready = view.nodes.filter { view.isReady($0.id) }.sorted {
       ($1.description.featureLevel, $0.id) < ($0.description.featureLevel, $1.id)

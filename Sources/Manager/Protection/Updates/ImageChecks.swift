@@ -7,7 +7,7 @@ package enum ImageChecks {
   package enum Outcome: Sendable {
     case answered(TagAnswer)
     case untracked(String)
-    /// The image is loaded, and its registry has not shown that it came from there.
+    /// The image was loaded, and its registry has not confirmed that it came from there.
     case unconfirmed
     case failed(String)
   }
@@ -16,9 +16,9 @@ package enum ImageChecks {
   package struct Result: Sendable {
     let service: ClusterService
     let outcome: Outcome
-    /// Otherwise the check keeps the newer tags that it knows.
+    /// Whether newer tags were looked for. If not, the check keeps those that it already knows.
     var hasListedTags = true
-    /// The record whose image the registry has shown to be its own.
+    /// The record of a loaded image that the registry has confirmed as its own.
     var confirmed: ImageRecord?
   }
 
@@ -45,7 +45,7 @@ package enum ImageChecks {
     let running = view.wantedTasks(of: service).first { $0.revision == service.revision && $0.status.state == .running }
     guard let node = running?.nodeID else { return "no task has pulled it yet" }
     if record != nil || view.featureLevel(of: node) < .operability { return loadedNote }
-    // Under an earlier release, a pull has taken the name from the loaded image that the task runs.
+    // Under an earlier release, a pull has moved the tag away from the loaded image that the task runs.
     return "its image is gone; run: warren service update \(service.spec.name) --force"
   }
 
@@ -114,7 +114,7 @@ package enum ImageChecks {
     return check
   }
 
-  /// A check for the image that the service runs now. It keeps only what Warren has done about earlier ones.
+  /// A new check for the service's current image. It carries over only what Warren has announced, scheduled or tried.
   private static func firstCheck(of service: ClusterService, in view: StoreView) -> ImageCheck {
     var check = ImageCheck(service: service.spec.name, image: service.spec.task.container.image)
     check.runningDigest = service.imageDigest ?? ""
@@ -136,7 +136,7 @@ package enum ImageChecks {
       check.tagDigest = answer.digest.clipped(toBytes: 200)
       check.newSince = answer.outdatedDigests.contains(check.runningDigest) ? now : nil
     }
-    // A deploy may have damaged the data, so its failure stays in sight for a while after the image is withdrawn.
+    // A failed deploy may have damaged the data, so it stays visible for a day even if the image is withdrawn.
     if let failure = check.failure, !check.hasPendingFailure,
       !failure.wasDeployed || now - failure.at >= .seconds(86_400)
     {
@@ -154,7 +154,7 @@ package enum ImageChecks {
 }
 
 extension ImageCheck {
-  /// Whether the tag still has the image that has failed.
+  /// Whether the tag still points to the image whose update failed.
   var hasPendingFailure: Bool {
     guard let failure, let newSince else { return false }
     return newSince <= failure.at

@@ -3,7 +3,7 @@ import ClusterStore
 package import ManagerCore
 import OCI
 
-/// Moves the tags that nodes have. A service that is created again, as by `down` and `up`, gets its node's tag.
+/// Moves image tags on the nodes, because a recreated service (`down`, then `up`) runs whatever its node's tag names.
 package struct NodeTags: Sendable {
   private static let timeout = Duration.seconds(30)
 
@@ -13,14 +13,14 @@ package struct NodeTags: Sendable {
 
   private var workers: [NodeID] { context.store.view.nodes.filter(\.isWorker).map(\.id) }
 
-  /// After a successful update.
+  /// Points the nodes' tags at the new digests, after a successful update.
   /// - Returns: a finding for each tag that could not be moved.
   func follow(_ changes: [StackUpdate.Change]) async -> [Finding] {
     var findings: [Finding] = []
     let moved = changes.filter { !["", $0.oldDigest].contains($0.newDigest) && !$0.image.contains("@") }
     for change in moved.distinct(by: \.image) {
       let image = change.image
-      // A deploy of a loaded image has not come from a registry, and other nodes may have their own build of it.
+      // Skip a loaded image: it has not come from a registry, and other nodes may have their own build of it.
       if context.store.view.imageRecord(of: image, pinnedTo: change.newDigest) != nil { continue }
       for node in workers {
         do { try await call(node) { try await move(image, to: change.newDigest, on: node, $0) } } catch {
@@ -32,8 +32,8 @@ package struct NodeTags: Sendable {
     return findings
   }
 
-  /// Takes the tags back from images that the stack has rejected or left. A rollback leaves a tag there, and so
-  /// does the update of another stack. An image that the user has pulled stays.
+  /// Points tags back at the running images, where a rollback or another stack's update has left them on an image that
+  /// this stack has rejected or replaced. A tag that the user has pulled stays.
   package func restore(beforeDeleting stack: String) async {
     let view = context.store.view
     for service in view.services(ofStack: stack) where service.pulledDigest.isEmpty {

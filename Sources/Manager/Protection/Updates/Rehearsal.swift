@@ -9,19 +9,19 @@ import ManagerCore
 struct Rehearsal {
   enum Outcome {
     case passed(startTime: Duration, findings: [Finding])
-    /// The change is at fault.
+    /// The change caused the failure.
     case failed(ContainerFailure)
-    /// The service fails also without the change.
+    /// The service's copy fails even without the change.
     case unfit(ContainerFailure)
   }
 
-  /// For how long a container may be unhealthy or deaf after its start. A copy first recovers as from a crash, and a
-  /// new image may migrate its data.
+  /// How long a container may be unhealthy, or have its ports closed, after its start. A copy first recovers as if from
+  /// a crash, and a new image may migrate its data.
   static let patience = Duration.seconds(180)
 
   let context: OperationContext
   let id: OperationID
-  /// By service, the ports that the live tasks listen on.
+  /// The ports that the live tasks listen on, by service name.
   let ports: [String: Set<UInt16>]
 
   private var copy: DrillCopy { DrillCopy(context: context, id: id) }

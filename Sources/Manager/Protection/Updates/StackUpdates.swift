@@ -7,7 +7,7 @@ import Stacks
 package enum StackUpdates {
   private static let mostTriedDigests = 8
 
-  /// - Parameter update: its services may lack the stack's prefix.
+  /// - Parameter update: its service names may lack the stack's prefix.
   package static func start(
     _ update: StackUpdate, ofStack stack: String, as id: OperationID, in transaction: inout StoreTransaction
   ) throws {
@@ -28,7 +28,7 @@ package enum StackUpdates {
 
   /// Why the service keeps its image for now.
   static func obstacle(to service: ClusterService, in view: StoreView) -> String? {
-    // Its first start would be the first run of the new image.
+    // A stopped service is not updated, because its next start would be the first, unwatched run of the new image.
     if !DrillPlan.isMeantToRun(service) { return "it is stopped" }
     let hasFailed =
       service.rollout?.isPausedByFailure == true
@@ -86,7 +86,7 @@ package enum StackUpdates {
     try transaction.advance(operation.id) { $0.update = update }
   }
 
-  /// The services' own checks would otherwise end a rollout that the update still waits for.
+  /// Gives the rollouts the update's patience, or the services' own checks could end one that the update still awaits.
   private static func extendRollouts(of update: StackUpdate, in transaction: inout StoreTransaction) throws {
     guard transaction.view.supports(.operability) else { return }
     for var service in update.changes.map(\.service).compactMap(transaction.view.service(named:)) {
@@ -166,7 +166,7 @@ package enum StackUpdates {
       guard let service = transaction.view.service(named: change.service),
         var check = ImageChecks.last(of: service, in: transaction.view)
       else { continue }
-      // A full disk or a failed backup says nothing about the image, so the schedule tries it again.
+      // Mark a digest as tried only if the image may be at fault. After a full disk or a failed backup, it is retried.
       if wasDeployed || !update.fault.isEmpty {
         let digests = wasDeployed ? [change.oldDigest, change.newDigest] : [change.newDigest]
         check.triedDigests = (check.triedDigests.filter { !digests.contains($0) } + digests).suffix(mostTriedDigests)
@@ -182,8 +182,7 @@ package enum StackUpdates {
     }
   }
 
-  /// After a rollback with data, their conditions would advise what has just been done. The schedule still remembers
-  /// not to take those images again.
+  /// Clears the failures after a rollback with data, so that no condition advises that rollback again.
   private static func forgetFailures(ofStack stack: String, in transaction: inout StoreTransaction) throws {
     for service in ImageChecks.services(ofStack: stack, in: transaction.view) {
       guard var check = ImageChecks.last(of: service, in: transaction.view), check.failure != nil else { continue }

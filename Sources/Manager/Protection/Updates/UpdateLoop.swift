@@ -4,13 +4,12 @@ package import ManagerCore
 
 /// The leader's loop that carries out `UpdateSchedule`. A cluster without `x-warren.update` sets no timer.
 package enum UpdateLoop {
-  /// Until cancelled.
   package static func run(_ context: OperationContext, in loops: LoopContext) async {
     let store = context.store
     await LeaderLoop("check-images", in: loops).run(wakingOn: [.stack]) {
       guard store.view.services.contains(where: { $0.spec.imageUpdates != nil }) else { return .done }
       let now = store.now()
-      // Only `notify` reports newer tags.
+      // Tags are listed only for `notify`, the one policy that reports newer tags.
       let results = await ImageChecker(context).check(UpdateSchedule.due(at: now, in: store.view)) {
         $0.spec.imageUpdates?.schedule == nil
       }
@@ -18,7 +17,7 @@ package enum UpdateLoop {
       for (stack, results) in Dictionary(grouping: results, by: { $0.service.spec.stack ?? "" }) {
         try await context.update { try UpdateSchedule.apply(results, ofStack: stack, now: now, in: &$0) }
       }
-      // The times of a schedule are whole minutes.
+      // Wake at the next full minute, the resolution of a schedule.
       return .again(after: .seconds(60 - store.now().seconds % 60))
     }
   }

@@ -4,8 +4,7 @@ import DataRules
 package import ManagerCore
 import Stacks
 
-/// The steps of an update before its deploy: resolve the tags, pull, back up, rehearse and copy the data. None changes
-/// the stack.
+/// The steps before an update's deploy, none of which changes the stack: resolve, pull, back up, rehearse, copy data.
 package struct UpdatePreparation: Sendable {
   private let context: OperationContext
   private let id: OperationID
@@ -23,7 +22,7 @@ package struct UpdatePreparation: Sendable {
   private var update: StackUpdate { get throws { try store.view.findUpdate(id) } }
   private var copy: DrillCopy { DrillCopy(context: context, id: id) }
 
-  /// Ends with the transaction that deploys, unless no tag has moved.
+  /// Prepares the update and commits its deploy. Nothing is deployed if no tag has moved.
   func deployMovedTags() async throws {
     try await beginAttempt()
     if try update.changes.isEmpty { try await findMovedTags() }
@@ -103,13 +102,13 @@ package struct UpdatePreparation: Sendable {
     }
   }
 
-  /// - Parameter planned: the store after the update's current changes.
+  /// - Parameter planned: returns the store as it would be after the update's current changes.
   private func prepare(changing basis: StoreView, to planned: () throws -> StoreView) async throws {
     let view = try planned()
     let isRemoval = ImageChecks.services(ofStack: stack, in: basis).contains { view.service($0.id)?.deleting != false }
     var checkpoint: DataCheckpoint?
     if try isRemoval || !update.changes.isEmpty {
-      // Planned first, so that a change that cannot be rehearsed is refused at once.
+      // Plan the rehearsal first, so that a change that cannot be rehearsed is refused at once.
       let plan = try await update.rehearses ? planRehearsal(of: planned, without: [:]) : nil
       try await pull(for: plan, in: view)
       try await backUp()
@@ -136,7 +135,7 @@ package struct UpdatePreparation: Sendable {
     let update = try update
     guard let blocked = update.changes.first(where: { plan.leftOut[$0.service] != nil }) else { return plan }
     let reason = "\(blocked.service) cannot be rehearsed, because \(plan.leftOut[blocked.service] ?? "")"
-    // The services of one image are parts of one program, and a file is deployed whole.
+    // Services that share an image are one program, so all of them keep it. A file cannot be deployed in part.
     let kept = update.changes.filter { $0.image == blocked.image }.map(\.service)
     if kept.count == update.changes.count || update.source == .file { throw Self.refusal(reason, try skipAdvice) }
     let advice = try skipAdvice
@@ -149,8 +148,7 @@ package struct UpdatePreparation: Sendable {
     return try await planRehearsal(of: planned, without: unfit)
   }
 
-  /// - Returns: by service, the ports that it listens on now. A file that changes more than a service's image may also
-  ///   change its ports, so that service is left out.
+  /// - Returns: each service's live ports, unless the file changes more than its image and so perhaps its ports.
   private func noteLivePorts(changing basis: StoreView, to view: StoreView) async throws -> [String: Set<UInt16>] {
     var ports: [String: Set<UInt16>] = [:]
     for old in basis.services(ofStack: stack) {
@@ -180,7 +178,7 @@ package struct UpdatePreparation: Sendable {
     }
   }
 
-  /// A lost session is worth another attempt. Any other failure, such as a registry that is down, ends the update.
+  /// Pulls one image. A lost session is retried; any other failure, such as a registry outage, ends the update.
   private func pull(_ reference: String, on node: NodeID) async throws {
     try await context.awaitReturn(of: node, for: id)
     let step = "pulling \(reference.prefix { $0 != "@" }) on node \(node)"
@@ -195,7 +193,7 @@ package struct UpdatePreparation: Sendable {
     }
   }
 
-  /// One whole backup is enough, so the destinations are tried in turn.
+  /// Backs up the stack, trying the destinations in turn until one backup is complete.
   private func backUp() async throws {
     let view = store.view
     let coverage = BackupCoverage(view)
@@ -251,7 +249,7 @@ package struct UpdatePreparation: Sendable {
     }
   }
 
-  /// Without a rehearsal the update goes on if the copy fails, since that is the way for a server without room.
+  /// Copies the data for a rollback. A failure stops only a rehearsed update, so a server without room can update.
   private func takeCheckpoint(_ plan: CheckpointPlan) async throws -> DataCheckpoint? {
     let warnings = plan.warnings(in: store.view)
     try await context.advance(id) { $0.findings += warnings }

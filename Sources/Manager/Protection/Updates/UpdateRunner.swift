@@ -4,9 +4,9 @@ import DataRules
 package import ManagerCore
 import Stacks
 
-/// Carries out a stored update: prepare, deploy, and roll back if the deploy fails.
+/// Carries out a stored update: prepares, deploys, and rolls back if the deploy fails.
 ///
-/// A new leader begins the preparation again, with the same digests. After the deploy it only goes on watching.
+/// A new leader repeats the preparation with the same digests, or after the deploy only resumes watching.
 package struct UpdateRunner: Sendable {
   private let context: OperationContext
   private let id: OperationID
@@ -115,11 +115,11 @@ package struct UpdateRunner: Sendable {
 }
 
 extension StackUpdate {
-  /// For how long a new task may be unready. A migration that is killed halfway wrecks the data, and it is slower on
-  /// the live system than on the copy.
+  /// How long a new task may be unready. The limit is generous, because a migration that is killed halfway wrecks the
+  /// data, and runs more slowly on the live system than on the copy.
   var patience: Duration { startTime.map { Rehearsal.patience + $0 * 3 } ?? VerdictLoop.stallLimit }
 
-  /// The rollout that this stage began, also if the service's own policy has rolled it back since.
+  /// The rollout that this stage began, even if the service's own policy has rolled it back since.
   fileprivate func awaitedRollout(of service: ClusterService) -> Rollout? {
     guard stage == .deploying, let rollout = service.rollout, rollout.kind == .rollback else { return service.rollout }
     return Rollout(.update, from: rollout.to, to: rollout.from, at: rollout.startedAt)

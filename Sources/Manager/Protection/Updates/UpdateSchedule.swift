@@ -5,7 +5,7 @@ import Orchestration
 
 /// Decides when the leader checks and updates the services that have `x-warren.update`. Pure.
 enum UpdateSchedule {
-  /// Stands for the caller in the stack's history and the audit log. No context can have this name.
+  /// The caller's name in the stack's history and the audit log. No client context can have this name.
   static let caller = "warren/schedule"
   private static let checkInterval = Duration.seconds(86_400)
   private static let retryInterval = Duration.seconds(3600)
@@ -52,7 +52,7 @@ enum UpdateSchedule {
     try transaction.put(record)
   }
 
-  /// Whether a time of the schedule has passed, or the schedule has yet to be started.
+  /// Whether a scheduled time has passed, or the schedule has yet to be started.
   private static func isScheduled(_ service: ClusterService, _ check: ImageCheck, now: Timestamp) -> Bool {
     guard let schedule = service.spec.imageUpdates?.schedule else { return false }
     guard let last = check.scheduledAt, last <= now else { return true }
@@ -63,7 +63,7 @@ enum UpdateSchedule {
 
   private static func isReady(_ check: ImageCheck, _ policy: ImageUpdatePolicy, now: Timestamp) -> Bool {
     guard check.state == .outdated, let since = check.newSince else { return false }
-    // Without the allowance, a daily schedule would miss an age of one day by the seconds that its checks vary.
+    // The 1% allowance keeps a daily schedule from missing a minimum age of one day by a few seconds of jitter.
     return now - since >= policy.minAge * 0.99 && !check.triedDigests.contains(check.tagDigest)
   }
 }

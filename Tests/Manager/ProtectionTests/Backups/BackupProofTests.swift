@@ -18,7 +18,7 @@ import Testing
 
   private var check: BackupRecord { site.view.backupRecord(BackupRecord.check, at: "d") }
 
-  /// Lets the checks run, looking every hour.
+  /// Runs the checks that are due in each hour of these days, and returns the numbers of the parts that were read.
   private mutating func readParts(days: Range<Int>) throws -> [Int] {
     var read: [Int] = []
     for hour in days.lowerBound * 24..<days.upperBound * 24 {
@@ -36,14 +36,14 @@ import Testing
     return try RestorePlan(request, from: .init(snapshots: site.snapshots), in: site.view).items.map(\.snapshot.id)
   }
 
-  @Test mutating func allDataIsReadInThirtyDays() throws {
+  @Test mutating func scheduledChecksReadAllBackupDataInThirtyDays() throws {
     #expect(try readParts(days: 0..<32) == Array(1...30) + [1])
     #expect(check.progress?.allReadAt == day(30))
     site.destination.verifyEvery = .zero
     #expect(try readParts(days: 32..<40) == [])
   }
 
-  @Test mutating func damageLastsUntilAllDataHasBeenReadAgain() throws {
+  @Test mutating func backupDamageStaysRecordedUntilAllDataHasBeenReadAgain() throws {
     _ = try readParts(days: 0..<30)
     try site.update { [day] in try BackupChecks.noteDamage("a pack", at: "d", now: day(29.5), in: &$0) }
     #expect(try readParts(days: 30..<59) == Array(1...29))
@@ -52,13 +52,13 @@ import Testing
     #expect(check.damage == nil)
   }
 
-  @Test mutating func aReadThatBeganEarlierDoesNotEndDamage() throws {
+  @Test mutating func aReadThatBeganBeforeDamageWasFoundDoesNotClearIt() throws {
     try site.update { [day] in try BackupChecks.noteDamage("a pack", at: "d", now: day(2), in: &$0) }
     try site.update { [day] in try BackupChecks.noteRead(.all, at: "d", start: day(1), in: &$0) }
     #expect(check.damage != nil)
   }
 
-  @Test mutating func theBackupsOfASupersededNodeAreNeitherRestoredNorPreferred() throws {
+  @Test mutating func snapshotsFromASupersededNodeAreNotRestoredAndExpireFirst() throws {
     site.save("rows", day: 1)
     let old = try #require(site.view.volume("rows"))
     var lost = PlanFixture.node("n1")
@@ -94,7 +94,7 @@ import Testing
     #expect(try restored(acceptingRewritten: true) == ["2.0"])
   }
 
-  @Test mutating func anImageIsKeptWhileAStateNeedsIt() throws {
+  @Test mutating func anImageSnapshotIsKeptWhileAStateSnapshotNeedsIt() throws {
     for id in ["needed00", "unneeded"] {
       var image = BackupSnapshot(name: "web", kind: .image, cluster: "c", time: day(1))
       image.id = id
@@ -107,7 +107,7 @@ import Testing
     #expect(expired.map(\.id) == ["unneeded"])
   }
 
-  @Test mutating func eachGapHasAWayToCloseIt() throws {
+  @Test mutating func eachProtectionGapClosesOnceItsAdviceIsFollowed() throws {
     site.run("web", ["/srv/www:/www"])
     site.view.set(ClusterNode(id: "m1", roles: [.manager], description: .init(hostname: "m1")))
     func kinds(_ site: BackupSite) -> [String] { ProtectionGaps.find(in: site.view).map(\.kind) }

@@ -11,7 +11,7 @@ import Testing
 @testable import Protection
 
 extension VolumeFixture {
-  /// Backs up these at one moment. The content of each snapshot is `NAME@SECOND`.
+  /// Backs up these volumes at one moment. The content of each snapshot is `NAME@SECOND`.
   fileprivate func backUp(
     _ names: [String], at second: Int64, _ change: (inout BackupSnapshot) -> Void = { _ in }
   ) async throws {
@@ -43,7 +43,7 @@ extension VolumeFixture {
     return try await store.update { try RestoreSteps.startRestore(request, plan: plan, in: &$0) }.rawValue
   }
 
-  /// The service `web` with the relative path `./files`, which is `/srv/files` on n1.
+  /// Adds the service `web` with the relative path `./files`, which is `/srv/files` on n1.
   fileprivate func addRelativePath() async throws {
     var spec = APIFixture.spec("web")
     spec.task.container.mounts = [Mount(kind: .bind, source: "/srv/files", target: "/files")]
@@ -66,7 +66,7 @@ extension VolumeFixture {
 }
 
 @Suite(.timeLimit(.minutes(10))) struct BackupRestoreTests {
-  @Test func aServiceRunsUntilAllOfItsVolumesAreFetched() async throws {
+  @Test func aRestoreStopsAServiceOnlyOnceAllOfItsVolumesAreFetched() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("logs", "lines")
       try await fixture.addUser(of: ["data", "logs"])
@@ -88,7 +88,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theNewestWholeMomentOfThisClusterIsChosen() async throws {
+  @Test func aRestoreChoosesTheNewestCompleteBackupOfThisCluster() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("logs", "lines")
       try await fixture.addUser(of: ["data", "logs"])
@@ -105,7 +105,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func volumesOfOneMomentComeBackTogetherWithoutTheirService() async throws {
+  @Test func volumesSavedTogetherAreRestoredTogetherEvenWithoutTheirService() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("logs", "lines")
       try await fixture.backUp(["data", "logs"], at: 1)
@@ -136,7 +136,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theTimeOfAClusterRestoreHoldsForLaterAttempts() async throws {
+  @Test func theTimeLimitOfAClusterRestoreAppliesToLaterRestoresOfLostData() async throws {
     try await VolumeFixture.run { fixture in
       for second: Int64 in [1, 5] { try await fixture.backUp(["data"], at: second) }
       var first = RestoreRequest(.lost)
@@ -156,7 +156,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aPlanNamesOtherSnapshotsThatMayBeMeant() async throws {
+  @Test func aRestorePlanNamesOtherSnapshotsThatTheUserMayHaveMeant() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.backUp(["data"], at: 1) { $0.volume?.id = "deleted" }
       for second: Int64 in [2, 5] { try await fixture.backUp(["data"], at: second) }
@@ -180,7 +180,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aDumpOnlyBecomesANewVolume() async throws {
+  @Test func aDumpIsRestoredOnlyAsANewVolume() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.backUp(["data"], at: 1)
       try await fixture.backUp(["data"], at: 2) { $0.kind = .dump }
@@ -193,7 +193,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aSnapshotDoesNotChooseAPathOnANode() async throws {
+  @Test func aSnapshotsTagsCannotMakeARestoreWriteToAHostPath() async throws {
     try await VolumeFixture.run { fixture in
       for (second, name) in ["n1:/etc", "plain"].enumerated() {
         try await fixture.backUp(["data"], at: Int64(second)) {
@@ -220,7 +220,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aFullDiskStopsNothing() async throws {
+  @Test func aRestoreThatFailsOnAFullDiskStopsNoTask() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addUser()
       try await fixture.backUp(["data"], at: 1)
@@ -254,7 +254,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aRelativePathTakesItsServiceToAnotherNode() async throws {
+  @Test func restoringARelativePathOnAnotherNodeMovesItsService() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addRelativePath()
       try await fixture.backUp(["files"], at: 1)
@@ -267,7 +267,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func dataWithoutABackupIsHeldWhenItsServiceLeavesANode() async throws {
+  @Test func dataWithoutABackupIsMarkedLostWhenARestoreMovesItsService() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("logs", "lines")
       try await fixture.addUser(of: ["data", "logs"], constraints: ["node.id!=n2"])
@@ -280,7 +280,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func lostDataWithoutABackupHoldsUpNoOther() async throws {
+  @Test func lostDataWithoutABackupDoesNotBlockTheRestoreOfOtherData() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("cache", "pages")
       try await fixture.backUp(["data"], at: 1)

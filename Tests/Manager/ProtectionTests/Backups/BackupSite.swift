@@ -4,7 +4,7 @@ import ClusterModel
 @testable import ManagerTestKit
 @testable import Protection
 
-/// The stack `shop` on n1, and one destination.
+/// A store with the stack `shop` on n1, and one backup destination.
 struct BackupSite {
   var view = StoreView()
   var destination = BackupDestination(id: "d", name: "nightly", repository: "/b")
@@ -64,7 +64,7 @@ struct BackupSite {
     view.set(record)
   }
 
-  /// A snapshot of the record as it is now. Its id is its day.
+  /// Adds a snapshot of the record as it is now. The snapshot's id is its day.
   mutating func save(_ id: VolumeID, day: Double, _ change: (inout BackupSnapshot) -> Void = { _ in }) {
     let record = view.volume(id)
     var snapshot = BackupSnapshot(name: record?.backupName ?? "", kind: .copy, cluster: "c", time: Self.day(day))

@@ -20,7 +20,7 @@ import Testing
     view.set(destination)
   }
 
-  /// A service on n1, in a stack of its name, that mounts each volume at `/NAME`.
+  /// Adds a service on n1, in a stack of the same name, that mounts each volume at `/NAME`.
   private mutating func run(_ name: String, _ volumes: [String], backups: [String: BackupPolicy] = [:]) {
     var spec = ServiceSpec(name: name, task: TaskSpec(container: ContainerSpec(image: "app")))
     spec.backups = backups
@@ -50,7 +50,7 @@ import Testing
     view.set(record)
   }
 
-  @Test mutating func servicesThatShareAVolumeAreCopiedTogether() throws {
+  @Test mutating func volumesOfServicesThatShareAVolumeAreBackedUpTogether() throws {
     run("one", ["a", "c"])
     run("two", ["b", "c"])
     run("three", ["d"])
@@ -60,7 +60,7 @@ import Testing
     #expect(covered == ["b", "c"])
   }
 
-  @Test mutating func aReportCountsFromTheVolumesNodeAndNeverReopensAnAttempt() throws {
+  @Test mutating func aBackupReportCountsOnlyFromTheVolumesNodeAndNeverReopensAnAttempt() throws {
     run("db", ["rows"])
     var started = BackupRecord("rows", at: "d")
     started.attemptedAt = hour(1)
@@ -76,13 +76,13 @@ import Testing
     #expect(transaction.view.backupRecords[saved.id]?.isRunning == false)
   }
 
-  @Test mutating func aSidecarOptsOutOnlyWhatItAloneWrites() {
+  @Test mutating func aSidecarWithBackupsOffExcludesOnlyItsOwnOrExplicitlyNamedVolumes() {
     run("db", ["rows", "logs"])
     run("sidecar", ["rows", "logs", "cache"], backups: ["*": BackupPolicy(.off), "/logs": BackupPolicy(.off)])
     #expect(covered == ["rows"])
   }
 
-  @Test mutating func aPolicyOutlivesItsServiceButNotItsRemovalFromTheFile() throws {
+  @Test mutating func aBackupPolicyOutlivesItsServiceButNotItsRemovalFromTheFile() throws {
     run("app", ["media"], backups: ["/media": BackupPolicy(.off)])
     var transaction = StoreTransaction(base: view)
     try BackupRecords.alignBackups(in: &transaction)
@@ -93,7 +93,7 @@ import Testing
     #expect(covered == ["media"])
   }
 
-  @Test mutating func onlyCurrentNodesWithDataGetTheNodePassword() throws {
+  @Test mutating func onlyUpToDateNodesWithDataGetTheBackupPassword() throws {
     run("db", ["rows"])
     let plan = try #require(BackupPlans.backupPlans(of: "n1", sealer: sealer, in: view).first)
     #expect(plan.access.password == "node" && plan.destination.sealedCredentials.isEmpty)
@@ -104,18 +104,18 @@ import Testing
     #expect(BackupPlans.backupPlans(of: "n1", sealer: sealer, in: view).isEmpty)
   }
 
-  @Test mutating func aBackupIsOverdueSixHoursAfterItsTime() {
+  @Test mutating func aBackupIsOverdueSixHoursAfterItsScheduledTime() {
     run("db", ["rows"])
     record("rows")
     #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(9))).isEmpty)
     #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(10))).map(\.kind) == ["backup-overdue"])
-    // A node whose clock is ahead does not postpone that.
+    // A node whose clock is ahead does not postpone the deadline.
     record("rows") { [time = hour(9000)] in $0.succeed(at: time) }
     #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(33))).isEmpty)
     #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(34))).map(\.kind) == ["backup-overdue"])
   }
 
-  @Test mutating func aFreezeAboveHalfOfItsLimitIsACondition() {
+  @Test mutating func aBackupFreezeAboveHalfOfItsLimitIsACondition() {
     run("db", ["rows"])
     for (seconds, kinds) in [(2, []), (3, ["backup-freeze-long"])] {
       record("rows") { $0.frozenFor = .seconds(seconds) }
@@ -125,7 +125,7 @@ import Testing
     }
   }
 
-  @Test mutating func eachFurtherVolumeThatFailsIsSent() {
+  @Test mutating func eachVolumeWhoseBackupFailsGetsItsOwnAlert() {
     let names = (1...30).map { "v\($0)" }
     run("db", names)
     var history = ConditionHistory()
@@ -139,11 +139,11 @@ import Testing
       sent += outbox.due(at: hour(4)) ?? []
       outbox.delivered(sent)
     }
-    // Up to the limit for one subject, and with no recovery in between.
+    // Alerts are sent up to the limit for one subject, with no recovery in between.
     #expect(sent.map(\.condition.summary) == names.prefix(25).map { "backup nightly has failed for \($0)" })
   }
 
-  @Test mutating func otherClustersAndFormerVolumesAreNotPruned() throws {
+  @Test mutating func pruningSparesSnapshotsOfOtherClustersAndOfFormerVolumes() throws {
     destination.keep = "1"
     view.set(destination)
     record("rows") { $0.snapshotID = "5" }
@@ -157,7 +157,7 @@ import Testing
     snapshots[3].generation = "restored"
     #expect(try BackupPruning.expired(of: snapshots, at: "d", now: hour(9), in: view).map(\.id) == ["4"])
 
-    // Nor is what was copied together with another volume's last good snapshot.
+    // A snapshot that was copied together with another volume's last good one is not pruned either.
     record("former") { $0.snapshotID = "1" }
     for index in [1, 4] {
       snapshots[index].moment = "shared"

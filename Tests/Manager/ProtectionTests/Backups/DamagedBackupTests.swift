@@ -42,7 +42,7 @@ import Testing
     #expect(try restored(unreadable: unreadable) { $0.at = day(1) } == "1.0")
   }
 
-  @Test mutating func anotherUnreadableSnapshotStopsOnlyTheRestoreOfLostData() throws {
+  @Test mutating func anUnrelatedUnreadableSnapshotStopsOnlyTheRestoreOfLostData() throws {
     site.save("rows", day: 1)
     site.recordSuccess("rows", day: 1)
     #expect(try restored(unreadable: ["other"]) == "1.0")
@@ -53,7 +53,7 @@ import Testing
     #expect(error?.message.contains("may be the newest") == true)
   }
 
-  @Test mutating func aDamagedSnapshotIsRestoredOnlyInPart() throws {
+  @Test mutating func aDamagedSnapshotIsRestoredOnlyWithThePartialFlag() throws {
     site.save("rows", day: 1)
     site.save("rows", day: 2) { $0.markedDamagedAt = BackupSite.day(3) }
     let error = #expect(throws: WarrenError.self) { _ = try restored() }
@@ -61,7 +61,7 @@ import Testing
     #expect(try restored { $0.isPartial = true } == "2.0")
   }
 
-  @Test mutating func aDamagedSnapshotIsKeptUntilAWeekHasPassedAndItsDataHasAWholeOne() throws {
+  @Test mutating func aDamagedSnapshotIsKeptForAWeekAndUntilAnIntactOneReplacesIt() throws {
     site.save("rows", day: 1)
     site.save("rows", day: 2) { $0.markedDamagedAt = BackupSite.day(3) }
     site.recordSuccess("rows", day: 2)
@@ -76,7 +76,7 @@ import Testing
     #expect(try expired(on: 11) == ["1.0", "2.0"])
   }
 
-  /// A node's failed backup, which has met damage on this day.
+  /// Reports a node's backup that has failed because it found damage on this day.
   private mutating func reportDamage(on count: Double) throws {
     var record = BackupRecord("rows", at: "d")
     record.attemptedAt = day(count)
@@ -85,7 +85,7 @@ import Testing
     try site.update { [record] in try BackupReports.store([record], from: "n1", in: &$0) }
   }
 
-  @Test mutating func damageThatANodeReportsIsRecordedAndNoLaterBackupIsOK() throws {
+  @Test mutating func damageThatANodeReportsIsRecordedAndMarksLaterBackupsAsFailed() throws {
     try site.update { _ in }
     try reportDamage(on: 0)
     #expect(site.view.damageResult(at: site.destination) != nil)

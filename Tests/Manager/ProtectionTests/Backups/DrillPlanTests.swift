@@ -17,7 +17,7 @@ import Testing
     try DrillPlan(of: "shop", as: "drill-1", from: site.destination, site.listing, in: site.view)
   }
 
-  @Test mutating func theCopyHasNoWayToTheRealDataOrTheOutside() throws {
+  @Test mutating func aDrillsCopyCannotReachLiveDataOrTheOutside() throws {
     site.run("web", ["/srv/www:/www", "/etc/localtime:/etc/localtime", "/etc/ssl:/ssl:ro", "rows:/rows:ro"]) {
       $0.task.ports = [PublishedPort(hostPort: 80, containerPort: 80)]
       $0.task.networks = [NetworkAttachment(name: "proxy", aliases: ["web"], address: IPv4Address("10.9.0.2"))]
@@ -50,7 +50,7 @@ import Testing
     #expect(rest.leftOut == ["shop_gpu": "it uses devices"] && rest.services.count == plan.services.count)
   }
 
-  @Test mutating func whatCannotBeIsolatedIsSkipped() throws {
+  @Test mutating func aDrillSkipsServicesThatCannotBeIsolated() throws {
     site.run("root") { $0.task.container.options.isPrivileged = true }
     site.run("host") { $0.task.network = .host }
     site.run("vpn") { $0.task.container.capAdd = ["NET_ADMIN"] }
@@ -64,7 +64,7 @@ import Testing
     #expect(plan.skipped.count == 7)
   }
 
-  @Test mutating func aPathInsideASavedOneIsMountedFromIt() throws {
+  @Test mutating func aDrillMountsAnInnerPathFromTheBackupOfTheOuterPath() throws {
     site.run("web", ["/srv/www:/www"]) { $0.backups = ["*": BackupPolicy(.copy)] }
     site.run("reader", ["/srv/www/images:/images:ro"])
     site.save("/srv/www", day: 2)
@@ -97,7 +97,7 @@ import Testing
     #expect(throws: WarrenError.self) { _ = try plan() }
   }
 
-  @Test mutating func aDumpProvesNothingWithoutACommandThatLoadsIt() throws {
+  @Test mutating func aDrillCountsADumpAsUntestedUnlessACommandLoadsIt() throws {
     site.save("rows", day: 2) { $0.kind = .dump }
     let service = try #require(try plan().services.first)
     #expect(service.spec.task.container.mount(at: DrillPlan.dumpDirectory) != nil)
@@ -105,7 +105,7 @@ import Testing
     #expect(try plan().untested(after: [service]).map(\.object.name) == ["rows"])
   }
 
-  @Test mutating func aCheckProvesOnlyTheDataOfItsService() throws {
+  @Test mutating func aDrillsCheckProvesOnlyTheDataOfItsOwnService() throws {
     site.run("web", ["files:/files"])
     site.save("files", day: 1)
     let plan = try plan()
@@ -114,7 +114,7 @@ import Testing
     #expect(plan.untested(after: plan.services).isEmpty)
   }
 
-  @Test mutating func aVerifyCommandAloneDoesNotCoverAPath() {
+  @Test mutating func aVerifyCommandAloneDoesNotAddAPathToBackups() {
     var policy = BackupPolicy(.copy)
     policy.verify = ["true"]
     policy.isVerifyOnly = true

@@ -70,7 +70,7 @@ import WarrenProto
     }
   }
 
-  @Test func aPromotionIsPastCancelling() async throws {
+  @Test func cancellingAFailoverDuringThePromotionHasNoEffect() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
       try await fixture.setDown("n1")
@@ -82,7 +82,7 @@ import WarrenProto
     }
   }
 
-  @Test func aPrimaryThatReturnsWinsOverAStandbyThatIsLostHalfway() async throws {
+  @Test func aReturningPrimaryKeepsItsDataIfTheStandbyIsLostDuringPromotion() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
       try await fixture.setDown("n1")
@@ -95,7 +95,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRemovedPrimaryFailsOver() async throws {
+  @Test func aVolumeFailsOverAfterItsPrimaryNodeWasRemoved() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
       try await fixture.store.update { try $0.remove(try #require(fixture.view.node("n1"))) }
@@ -104,7 +104,8 @@ import WarrenProto
     }
   }
 
-  @Test(arguments: [true, false]) func aNewMemberStartsEmptyOnlyIfThatIsConfirmed(isConfirmed: Bool) async throws {
+  @Test(arguments: [true, false])
+  func aVolumeWithoutACopyFailsOverEmptyOnlyIfConfirmed(isConfirmed: Bool) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
       try await fixture.store.update { transaction in
@@ -126,7 +127,7 @@ import WarrenProto
     }
   }
 
-  @Test func whatWasNotConfirmedIsRefused() async throws {
+  @Test func aFailoverIsRefusedWithoutAUsableStandbyOrAMatchingConfirmation() async throws {
     try await VolumeFixture.run { fixture in
       #expect(await fixture.refusal().contains("--standby"))
       try await fixture.addStandby()
@@ -138,7 +139,7 @@ import WarrenProto
     }
   }
 
-  @Test func theLoopStartsAFailoverOnceAndRespectsItsCancellation() async throws {
+  @Test func anAutomaticFailoverStartsOnceAndIsNotRetriedAfterItsCancellation() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby(.auto)
       let answer = NIOLockedValueBox<Promotion.Obstacle?>(.tooOld)

@@ -18,7 +18,7 @@ struct LeaderGrantorTests {
     try await store.update { try $0.put(StandbyGroup(id: "g", primary: "n1")) }
   }
 
-  @Test func grantsOnlyToThePrimaryAndWritesNothing() async throws {
+  @Test func theLeaderGrantsALeaseOnlyToThePrimaryAndWritesNothing() async throws {
     let clock = ManualClock()
     let grantor = LeaderGrantor(store: store, clock: clock) {}
     clock.advance(by: .seconds(20))
@@ -33,7 +33,7 @@ struct LeaderGrantorTests {
     #expect(log.commands.count == 1)
   }
 
-  @Test func anIntentThatIsCommittedDuringTheBarrierCounts() async throws {
+  @Test func aLeaseIsRefusedIfAPromotionIsCommittedDuringTheReadBarrier() async throws {
     let grantor = LeaderGrantor(store: store) { [store] in
       try await store.update { transaction in
         guard var group = transaction.view.standbyGroups["g"] else { return }
@@ -45,7 +45,7 @@ struct LeaderGrantorTests {
     #expect(await grantor.status(of: "g").revokedFor == "o")
   }
 
-  @Test func aDeposedLeaderGrantsNothing() async {
+  @Test func aDeposedLeaderGrantsNoLease() async {
     let grantor = LeaderGrantor(store: store) { throw WarrenError(.unavailable, "deposed") }
     await #expect(throws: WarrenError.self) { try await grantor.answer([request], of: "n1") }
   }

@@ -9,20 +9,20 @@ import Testing
 @testable import Orchestration
 @testable import Protection
 
-/// Random changes and faults around one standby. After each step, a copy of the store loses the volume's node.
-/// One seed at a time, because two would take both threads of a small machine from the tests that have deadlines.
+/// Applies random changes and faults around one standby. After each step, a copy of the store loses the volume's node.
+/// Seeds run one at a time, because two would take both threads of a small machine from the tests that have deadlines.
 @Suite(.serialized) struct StandbyModelTests {
-  /// A seed takes about 20 s in a debug build, so `make soak` asks for more.
+  /// A seed takes about 20 s in a debug build, so only `make soak` runs more than a few.
   private static let lastSeed = ProcessInfo.processInfo.environment["WARREN_STANDBY_SEEDS"].flatMap { UInt64($0) } ?? 6
 
   @Test(arguments: 1...max(lastSeed, 1))
-  func whileStatusListsNothingTheLossOfTheNodeIsSurvived(seed: UInt64) throws {
+  func aVolumeSurvivesTheLossOfItsNodeWheneverStatusListsNoCondition(seed: UInt64) throws {
     var random = SeededGenerator(seed: seed)
     let world = try StandbyWorld()
     try world.site.enable { $0.failover = seed.isMultiple(of: 2) ? .auto : .manual }
     var losses = 0
     for step in 0..<400 {
-      // A refusal changes nothing.
+      // Refused commands are ignored, since they change nothing.
       if step < 300, Int.random(in: 0..<12, using: &random) == 0 { try? disturb(world, using: &random) }
       if step == 300 { try repair(world) }
       try world.tick()
@@ -55,7 +55,7 @@ import Testing
     #expect(service.spec.task.writtenPaths.isEmpty, comment)
   }
 
-  /// Once the leases have run out.
+  /// What would block an automatic failover once the leases have run out.
   private func automaticObstacle(in site: StandbySite, _ world: StandbyWorld) -> Promotion.Obstacle? {
     guard let group = site.group, let replica = group.standbyNode.flatMap(world.reading)?.replica else {
       return .noReplica
@@ -89,7 +89,7 @@ import Testing
     case 9:
       try deploy(site) { if isOn { $0.task.container.mounts.append(Mount(kind: .bind, source: "/srv", target: "/s")) } }
     case 10:
-      // As after `volume release`, or with renewed anonymous volumes.
+      // Gives the volumes new data, as `volume release` or a renewal of anonymous volumes does.
       guard let group = world.group, site.view.hasPrimary(group) else { return }
       world.startWriter(needing: .seconds(20))
       try site.volumes { if group.members[$0.id] != nil { $0.dataID += "'" } }

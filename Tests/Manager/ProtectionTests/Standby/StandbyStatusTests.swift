@@ -21,7 +21,7 @@ import Testing
     return ReplicaReport(replica: replica, hasAnswered: true, problem: problem)
   }
 
-  @Test func aFaultIsOneIncidentThatGetsWorse() {
+  @Test func aFailingStandbyIsOneIncidentWhoseSeverityRisesWithItsAge() {
     #expect(site.conditions(report(age: 170)).isEmpty)
     let stages = [70, 200, 1000].flatMap { site.conditions(report(age: $0, problem: "secret.txt")) }
     #expect(stages.map(\.kind) == ["standby-failing", "standby-old", "standby-old"])
@@ -30,14 +30,14 @@ import Testing
     #expect(stages.allSatisfy { $0.detail == "secret.txt" && !$0.summary.contains("secret.txt") })
   }
 
-  @Test func aCopyOfReplacedDataDoesNotCountAndAFollowerDoesNotGuess() throws {
+  @Test func aCopyOfReplacedDataCountsAsAMissingStandbyOnlyOnTheLeader() throws {
     try site.volumes { $0.dataID += "2" }
     site.now = site.now + .seconds(1000)
     #expect(site.conditions(report(age: 1)).map(\.kind) == ["standby-missing"])
     #expect(site.conditions().isEmpty)
   }
 
-  @Test func aFreezeAboveHalfOfItsLimitIsACondition() throws {
+  @Test func aStandbyFreezeAboveHalfOfItsLimitIsACondition() throws {
     var report = report(age: 5)
     report.frozenFor = .milliseconds(2500)
     #expect(site.conditions(report).isEmpty)
@@ -53,7 +53,7 @@ import Testing
     #expect(site.conditions().map(\.summary) == ["volume rows has no standby: the cluster has no second worker"])
   }
 
-  @Test func theAgeGrowsInSilenceAndOnlyTheStandbysNodeIsBelieved() throws {
+  @Test func aCopysAgeComesOnlyFromTheStandbyNodeAndGrowsWhileItIsSilent() throws {
     var group = try #require(site.group)
     let clock = ManualClock()
     let monitor = ReplicaMonitor()

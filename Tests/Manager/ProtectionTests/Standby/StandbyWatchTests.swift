@@ -25,7 +25,7 @@ struct StandbyWatchTests {
     #expect(world.conditions.isEmpty)
   }
 
-  @Test func norIsOneFromWhileAWriterThatWasNeverHealthyWasStopped() throws {
+  @Test func aCopyMadeWhileANeverHealthyWriterWasStoppedIsNotReadyOnceItStarts() throws {
     func stop(_ isStopped: Bool) throws {
       var service = try #require(site.view.service(named: "db"))
       service.spec.mode = .replicated(replicas: isStopped ? 0 : 1)
@@ -41,7 +41,7 @@ struct StandbyWatchTests {
     #expect(world.group?.isReadyAtRest == false)
   }
 
-  @Test func aFailoverToSuchACopyWarns() throws {
+  @Test func aFailoverToACopyFromBeforeTheWriterWasHealthyWarns() throws {
     try world.pass(.seconds(16))
     try site.node("n1") { $0.state = .down }
     let plan = try FailoverPlan(try #require(world.group), in: site.view)
@@ -60,13 +60,13 @@ struct StandbyWatchTests {
     #expect(world.conditions.map(\.kind) == ["standby-pending"])
   }
 
-  @Test func theOldCopyGoesOnlyWhenTheNewOneIsWhole() throws {
+  @Test func theFormerStandbyIsDroppedOnlyWhenTheNewCopyIsComplete() throws {
     try drainTheStandbysNode()
     try world.pass(.seconds(90))
     #expect(world.group?.formerStandby == nil && world.copies.keys.sorted() == ["n3"])
   }
 
-  @Test func untilThenAFailoverUsesIt() throws {
+  @Test func aFailoverUsesTheFormerStandbyWhileTheNewCopyIsIncomplete() throws {
     try drainTheStandbysNode()
     try site.node("n1") { $0.state = .down }
     try world.tick()
@@ -90,13 +90,13 @@ struct StandbyWatchTests {
   }
 
   @Test(arguments: [("n1", ["n2"]), ("n2", ["n1", "n3"])] as [(NodeID, [NodeID])])
-  func otherBrokenPathsAreNoFaultOfThePrimary(_ node: NodeID, _ peers: [NodeID]) throws {
+  func brokenLinksThatDoNotIsolateThePrimaryAreNotItsFault(_ node: NodeID, _ peers: [NodeID]) throws {
     try cutPaths(of: node, to: peers)
     try world.tick()
     #expect(world.group?.fault == nil)
   }
 
-  @Test func aDiskFaultOutlastsTheLeaderAndEndsWithTheRepair() throws {
+  @Test func aPrimarysDiskFaultSurvivesALeaderChangeAndEndsWithTheRepair() throws {
     world.readOnlyNodes = ["n1"]
     try world.pass(.seconds(4))
     world.newLeader()
@@ -107,7 +107,7 @@ struct StandbyWatchTests {
     #expect(world.group?.fault == nil)
   }
 
-  @Test func dataOnTheOnlyManagerNeedsABackupOfTheState() throws {
+  @Test func aStandbyOfDataOnTheOnlyManagerNeedsABackupOfTheState() throws {
     for node in ["n2", "n3"] as [NodeID] { try site.node(node) { $0.roles = [.worker] } }
     #expect(try site.enable().contains("backup of the cluster's state"))
     try world.pass(.seconds(30))

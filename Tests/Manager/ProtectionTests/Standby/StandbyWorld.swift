@@ -12,11 +12,11 @@ import Testing
 
 /// The leader's real decisions about one standby group, and a model of its nodes, in virtual time.
 final class StandbyWorld {
-  /// What a node really has.
+  /// The copy that a node really has.
   struct Copy {
     var replica: Replica
     let dataTime: Timestamp
-    /// The database had finished creating its files.
+    /// Whether the database had finished creating its files when the copy was made.
     let isUsable: Bool
   }
 
@@ -49,7 +49,7 @@ final class StandbyWorld {
     return StandbyConditions.find(inputs) + FailoverConditions.find(inputs).filter { $0.kind != "failed-over" }
   }
 
-  /// The writer starts on new data, and is busy creating it for this long.
+  /// Starts the writer on new data, which it needs this long to create.
   func startWriter(needing time: Duration) {
     healthyAt = site.now + time
     reportHealth()
@@ -80,8 +80,8 @@ final class StandbyWorld {
 
   func reading(on node: NodeID) -> ReplicaReading? { replica(on: node).map { ReplicaReading($0, askedAt: site.now) } }
 
-  /// `volume failover --yes`, in this world's store or a copy of it.
-  /// - Returns: what the data is afterwards.
+  /// Models `volume failover --yes`, in this world's store or a copy of it.
+  /// - Returns: the request, and the copy that becomes the data.
   @discardableResult
   func failOver(in site: StandbySite) throws -> (request: FailoverRequest, copy: Copy?) {
     let plan = try FailoverPlan(try #require(site.group), in: site.view)

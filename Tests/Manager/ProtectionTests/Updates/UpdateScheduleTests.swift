@@ -19,7 +19,7 @@ import Testing
     site.view.set(ClusterStack(name: "shop"))
   }
 
-  /// One day for each digest that the tag has; nil for a registry that is down. Each update fails with this fault.
+  /// Lets one day pass for each digest that the tag has; nil means a registry outage. Each update fails with `fault`.
   private mutating func pass(_ digests: String?..., fault: String = "db exited") throws {
     for digest in digests {
       day += 1
@@ -47,18 +47,18 @@ import Testing
   private var check: ImageCheck? { site.view.stack("shop")?.imageChecks.first }
   private let daily = ImageUpdatePolicy(schedule: JobSchedule("@daily"))
 
-  @Test mutating func withoutTheKeyNoRegistryIsAsked() throws {
+  @Test mutating func noRegistryIsAskedAboutAServiceWithoutAnUpdatePolicy() throws {
     try deploy(nil)
     #expect(UpdateSchedule.due(at: BackupSite.day(9), in: site.view).isEmpty)
   }
 
-  @Test mutating func anImageIsTakenOnlyAfterItsMinimumAge() throws {
+  @Test mutating func aScheduledUpdateTakesAnImageOnlyAfterItsMinimumAge() throws {
     try deploy(daily)
     try pass("old", "other platform", "other platform", "withdrawn", "new", "new")
     #expect(updates == ["6 new"])
   }
 
-  @Test mutating func aFailedDigestIsNotTriedAgain() throws {
+  @Test mutating func aScheduledUpdateDoesNotRetryAFailedDigest() throws {
     try deploy(daily)
     try pass("bad", "bad", "bad")
     #expect(check?.failure != nil)
@@ -66,21 +66,21 @@ import Testing
     #expect(updates == ["2 bad", "8 next"])
   }
 
-  @Test mutating func aFullDiskIsTriedAgainAsOneIncident() throws {
+  @Test mutating func anUpdateThatFailsThroughNoFaultOfTheImageIsRetriedAsOneIncident() throws {
     try deploy(daily)
     try pass("new", "new", "new", fault: "")
     #expect(updates == ["2 new", "3 new"])
     #expect(check?.failure?.at == BackupSite.day(2))
   }
 
-  @Test mutating func anOutageIsUnknownAndStartsNoUpdate() throws {
+  @Test mutating func aRegistryOutageMakesTheImageStateUnknownAndStartsNoUpdate() throws {
     try deploy(daily)
     try pass("new", nil, nil)
     #expect(check?.state == .unknown && updates.isEmpty)
     #expect(check?.failingSince == BackupSite.day(2))
   }
 
-  @Test mutating func notifyAnnouncesEachImageOnce() throws {
+  @Test mutating func theNotifyPolicyAnnouncesEachNewImageOnce() throws {
     try deploy(ImageUpdatePolicy())
     try pass("old", "new", nil, "new")
     #expect(check?.announcedAt == BackupSite.day(2))
