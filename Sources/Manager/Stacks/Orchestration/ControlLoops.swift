@@ -6,12 +6,11 @@ import Metrics
 import Orchestration
 import ServiceLifecycle
 
-/// The orchestrator and the scheduler at work: they wake when the store changes, and by a timer only where a back-off
-/// ends.
+/// Runs the orchestrator and the scheduler whenever the store changes, or a planned wait such as a back-off ends.
 package actor ControlLoops: Service {
   private let context: LoopContext
   private let now: @Sendable () -> Timestamp
-  /// Only records failures: the agenda retries each service by itself, so that one delays no other.
+  /// Used only to record failures. The agenda retries each service separately, so that none delays another.
   private let loop: LeaderLoop
   private let duration = Timer(label: "warren_reconcile_duration_seconds")
   private let postponements = Counter(label: "warren_reconcile_postponed_total")
@@ -19,17 +18,17 @@ package actor ControlLoops: Service {
   private var agenda = Agenda()
   private var postponedServices: Set<ServiceID> = []
   private var isPlacementPostponed = false
-  /// The earliest timer that is running.
+  /// When the earliest running timer fires.
   private var timer: Timestamp?
 
   /// How long a service whose changes could not be stored is left alone.
   private static let retryDelay: Duration = .seconds(1)
-  /// After a pass they rest for as long as it took, up to this.
+  /// After a pass the loops pause for as long as it took, up to this limit.
   private static let longestRest: Duration = .milliseconds(100)
 
   /// - Parameters:
-  ///   - term: the leadership that this serves; nil where there is but one.
-  ///   - clock: for waiting; it must go at the pace of `now`.
+  ///   - term: the leadership term that the loops serve; nil if the leader never changes.
+  ///   - clock: used for waiting; it must advance at the pace of `now`.
   package init(
     store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous,
     now: @escaping @Sendable () -> Timestamp, failures: LoopFailures = LoopFailures(), logger: Logger
@@ -54,8 +53,8 @@ package actor ControlLoops: Service {
               signal.yield()
             }
           }
-          // A pass looks at all tasks, however few are new: in a burst fewer and larger ones get further, and leave
-          // processor time for calls. Not by `clock`, since it is about this machine's time.
+          // A pass scans all tasks, so in a burst fewer and larger passes get further, and leave CPU time for API
+          // calls. The pause ignores `clock`, since it is about this machine's real time.
           if let worked { try? await Task.sleep(for: min(worked, Self.longestRest)) }
         }
         group.cancelAll()
@@ -79,14 +78,14 @@ package actor ControlLoops: Service {
           signal.yield()
         }
       } catch {
-        // This reader fell behind, or the state was replaced: look at everything again.
+        // The watch fell behind, or the state was replaced, so start over and look at everything again.
         context.logger.warning("loops.restarted", metadata: ["reason": "\(error)"])
       }
     }
   }
 
-  /// Does what is due. What cannot be stored now is tried again later.
-  /// - Returns: how long that took; nil when nothing was due.
+  /// Plans and places whatever is due. Changes that cannot be stored now are retried later.
+  /// - Returns: how long the pass took; nil when nothing was due.
   private func work() async -> Duration? {
     let (services, placement) = agenda.take(now: now()) { context.store.view.services.map(\.id) }
     if services.isEmpty, !placement { return nil }
@@ -94,10 +93,10 @@ package actor ControlLoops: Service {
     do {
       try await reconcile(services, placement: placement)
     } catch let error as WarrenError where [.unavailable, .resourceExhausted, .cancelled].contains(error.code) {
-      // The store takes nothing at all for the moment.
+      // The store accepts no writes at the moment.
       postpone(services, placement: placement, error)
     } catch {
-      // One service's trouble must not be all services': each gets a transaction of its own.
+      // Retry each service in a transaction of its own, so that one failing service does not block the others.
       for service in services {
         do { try await reconcile([service], placement: false) } catch { postpone([service], placement: false, error) }
       }
@@ -141,7 +140,7 @@ package actor ControlLoops: Service {
     if placement { agenda.wakePlacement(at: later) }
   }
 
-  /// How long to sleep until the next back-off ends; nil when a timer that is running ends early enough.
+  /// How long to sleep until the agenda's next wake-up; nil if there is none, or a running timer fires early enough.
   private func startTimer() -> Duration? {
     guard let wake = agenda.nextWake, timer.map({ wake < $0 }) ?? true else { return nil }
     timer = wake

@@ -4,7 +4,7 @@ import DataRules
 import ManagerCore
 import Orchestration
 
-/// Services stop before those that they start after, and start after them.
+/// Orders stops and starts by dependency: a service stops before its dependencies, and starts after them.
 enum ControlOrder {
   static func mayApplyControl(of service: ClusterService, in view: StoreView) -> Bool {
     if service.control.isStopped {
@@ -26,7 +26,7 @@ enum ControlOrder {
     }
   }
 
-  /// The tasks whose nodes have still to stop, start or restart them.
+  /// The tasks whose nodes have yet to stop, start or restart them.
   static func tasksBehindControl(of service: ClusterService, in view: StoreView) -> [ClusterTask] {
     view.tasksAndRuns(ofService: service.id).filter { $0.run == nil || !$0.isOneOff && !$0.isMeantToRun }
       .filter { $0.isPlaced && !$0.status.follows(service.control) }

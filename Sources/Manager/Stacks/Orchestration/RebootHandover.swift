@@ -4,13 +4,13 @@ import Orchestration
 
 /// Tells a node that is shutting down whether traffic still depends on its containers. Pure.
 package enum RebootHandover {
-  /// The time that a proxy needs to notice the announcement through the Docker API.
+  /// The time that a proxy needs to notice the announced reboot through the Docker API.
   private static let proxyDelay = Duration.seconds(5)
 
-  /// The node's tasks that are being replaced, and for a moment also those whose service runs on other nodes too.
+  /// The node's tasks that are being replaced and, for `proxyDelay`, those whose service also runs on other nodes.
   package static func leavingTasks(of node: ClusterNode, now: Timestamp, in view: StoreView) throws -> [ClusterTask] {
     guard node.isRebooting, let deadline = node.orderedRestart?.deadline else { return [] }
-    // The control loops may not have seen the announcement yet, so this asks what they will do.
+    // The control loops may not have seen the announcement yet, so simulate their next pass.
     var planned = StoreTransaction(base: view)
     let services = Set(view.tasks(onNode: node.id).map(\.serviceID)).sorted()
     let reconciler = Reconciler(now: now, newID: { .random() }, budget: TransactionBudget(bytes: .max))

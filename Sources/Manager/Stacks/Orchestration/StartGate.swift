@@ -13,7 +13,7 @@ package enum StartGate {
     return ordered + awaited.filter { !ordered.contains($0) }
   }
 
-  /// When a whole stack is deleted, an application stops before its database, so that it can still write to it.
+  /// Whether a deleted service must wait: in a deleted stack, an application stops before the database it writes to.
   static func hasDependantsToStop(_ service: ClusterService, in view: StoreView) -> Bool {
     let name = service.spec.name
     let members = service.spec.stack.map(view.services(ofStack:)) ?? []
@@ -38,7 +38,7 @@ package enum StartGate {
       if jobs.contains(name) ? hasCompleted(other, in: view) : isReady(other, for: service, as: name, in: view) {
         return nil
       }
-      // Two changes at the same moment can make a ring that neither of them could see: nobody waits in it.
+      // Concurrent changes can create a cycle that neither could detect. Services in a cycle do not wait.
       return StartOrder.path(from: other.spec.name, to: service.spec.name, { waiters($0, in: view) }) == nil
         ? other : nil
     }
@@ -49,7 +49,7 @@ package enum StartGate {
     try StartOrder.refuseCycle(from: service.spec.name) { view.service(named: $0)?.spec.startsAfter ?? [] }
   }
 
-  /// An update waits only for a dependency that is being created or updated too, or whose update has failed.
+  /// Whether a dependency is ready. An update waits only if the dependency is new or updating, or its update failed.
   private static func isReady(
     _ other: ClusterService, for service: ClusterService, as name: String, in view: StoreView
   ) -> Bool {
@@ -64,14 +64,14 @@ package enum StartGate {
     }
   }
 
-  /// Whether each of its slots has a task that `counts`.
+  /// Whether each slot of the service has a task that satisfies `counts`.
   static func hasStarted(_ service: ClusterService, in view: StoreView, counts: (ClusterTask) -> Bool) -> Bool {
     if service.waitsToStart { return false }
     if service.spec.schedule != nil { return true }
     let wanted = view.wantedTasks(of: service)
     switch service.spec.mode {
     case .replicated(let replicas):
-      // Of a node that is down nobody knows whether it runs anything.
+      // A task on a node that is down counts only if it has completed, since nobody knows whether it still runs.
       let started = wanted.filter {
         counts($0) && ($0.status.state == .complete || $0.nodeID.flatMap(view.node)?.state != .down)
       }
@@ -80,7 +80,7 @@ package enum StartGate {
     }
   }
 
-  /// Every task of its present revision has ended well.
+  /// Whether every task of the service's current revision has completed successfully.
   static func hasCompleted(_ service: ClusterService, in view: StoreView) -> Bool {
     // Nothing waits for a scheduled job, whose next run may be a month away.
     if service.spec.schedule != nil { return true }
@@ -95,6 +95,6 @@ package enum StartGate {
 }
 
 extension ClusterTask {
-  /// As a database that forks into the background does.
+  /// Whether a task with a health check has exited with 0, as a database does that forks into the background.
   var hasEndedInsteadOfServing: Bool { status.state == .complete && readinessCheck != nil }
 }

@@ -33,7 +33,7 @@ extension Agenda {
 }
 
 extension StoreChange {
-  /// Whether there may be anything to plan or to place because of it.
+  /// Whether the change may give the loops something to plan or to place.
   var concernsControlLoops: Bool {
     switch self {
     case .service(nil, let new?): new.spec.mode != .replicated(replicas: 0) || new.waitsToStart || new.virtualIP == nil
@@ -48,7 +48,7 @@ extension StoreChange {
 }
 
 extension ClusterVolume {
-  /// The record without what placing a task with it changes.
+  /// The record without the fields that change when a task is placed with it.
   fileprivate var placement: ClusterVolume {
     var volume = self
     volume.meta = Meta()

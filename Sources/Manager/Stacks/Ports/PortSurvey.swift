@@ -1,9 +1,9 @@
 package import ClusterModel
 import ManagerCore
 
-/// Has the nodes try each other's second ports, before first ports are yielded.
+/// Has the nodes probe each other's second ports, before Warren yields a first port to a service.
 package struct PortSurvey: Sendable {
-  /// `NodeOperations.probePorts` on a node.
+  /// Calls `NodeOperations.probePorts` on a node.
   package typealias Ask = @Sendable (ClusterNode, [PortProbe]) async throws -> [PortProbe]
 
   private struct Answer {
@@ -20,7 +20,7 @@ package struct PortSurvey: Sendable {
     self.ask = ask
   }
 
-  /// - Parameter excusesSilence: passes over nodes that do not answer. A task must be able to leave a failed node.
+  /// - Parameter excusesSilence: ignores nodes that do not answer, so that a task can leave a failed node.
   /// - Throws: `failedPrecondition` naming the ports to open, or the nodes to upgrade or to start.
   package func require(_ probes: [PortProbe], excusesSilence: Bool) async throws(WarrenError) {
     guard !probes.isEmpty, nodes.count > 1 else { return }
@@ -28,7 +28,7 @@ package struct PortSurvey: Sendable {
     guard outdated.isEmpty else {
       throw Self.refusal(probes, "older versions do not know its second port; upgrade \(Self.list(outdated))")
     }
-    // Nothing answers on the mesh's second port until its node is told to.
+    // First have each node listen on the mesh's second port, where nothing answers otherwise.
     let listeners = await answers { node in probes.filter { $0.node == node.id && $0.port.use == .mesh } }
     if let taken = listeners.first(where: { !$0.isSilent }) {
       let ports = Self.secondPorts(taken.unreached)
@@ -55,7 +55,7 @@ package struct PortSurvey: Sendable {
         + "open \(Self.secondPorts(unreached)) on \(Self.list(unreached.map(\.node))) to the other nodes")
   }
 
-  /// Of the nodes that have not reached all of their probes.
+  /// Asks all nodes in parallel, and returns the answers of those with a failed probe.
   private func answers(to probes: (ClusterNode) -> [PortProbe]) async -> [Answer] {
     await withTaskGroup(of: Answer.self) { group in
       for node in nodes {

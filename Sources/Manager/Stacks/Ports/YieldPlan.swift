@@ -2,9 +2,9 @@ package import ClusterModel
 package import ClusterStore
 import Orchestration
 
-/// The ports of Warren that nodes will yield when services get new specs. Pure.
+/// Which of Warren's own ports the nodes will yield when services get new specs. Pure.
 package struct YieldPlan: Sendable {
-  /// The second ports that other nodes have to reach first.
+  /// The second ports that other nodes must be able to reach before the change is accepted.
   package private(set) var probes: [PortProbe] = []
   package private(set) var findings: [Finding] = []
 
@@ -21,7 +21,7 @@ package struct YieldPlan: Sendable {
     }
   }
 
-  /// A task may land elsewhere, for its data or after a failure. That node asks for the same check before it yields.
+  /// The nodes that the service will probably run on. Any other node asks for the same check before it yields a port.
   private static func likelyNodes(of service: ClusterService, in view: StoreView, now: Timestamp) -> [NodeID] {
     let fitting = Scheduler.nodes(fitting: service, beside: view.tasks, nodes: view.nodes, now: now)
     return service.spec.mode.replicas.map { Array(fitting.prefix(min($0, 1))) } ?? fitting

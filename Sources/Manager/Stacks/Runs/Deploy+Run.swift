@@ -8,13 +8,13 @@ import Orchestration
 /// The part of a deploy that a run needs, for a file that is not deployed yet or has changed since.
 extension Deploy {
   struct RunTemplate {
-    /// As the deploy would make it.
+    /// The service as the deploy would store it.
     var service: ClusterService
     var findings: [Finding] = []
   }
 
-  /// Stores the resources, and decides on the data of the only service as its deploy would, so that a later deploy
-  /// finds what the run wrote. A service that has started stays as it is; a new one is stored as stopped.
+  /// Stores the resources, and places the service's data as its deploy would, so that a later deploy finds what the run
+  /// wrote. A service that has already started is left unchanged; a new one is stored as stopped.
   func prepareRun(in transaction: inout StoreTransaction, _ context: Context) throws -> RunTemplate {
     let old = transaction.view.service(named: services[0].spec.name)
     let deployed = old.flatMap { $0.isDormant ? nil : $0 }
@@ -59,7 +59,7 @@ extension Deploy {
     return service
   }
 
-  /// A plan may stop tasks and take paths away from them, which only a deploy may do.
+  /// Refuses the run if its data plan would stop a task or take data from the service, which only a deploy may do.
   private static func requireSameData(of service: ClusterService, in transaction: StoreTransaction) throws {
     let view = transaction.view
     let stopsTask = transaction.base.tasks.contains { $0.desiredState != view.task($0.id)?.desiredState }

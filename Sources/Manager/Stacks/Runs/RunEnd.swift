@@ -19,7 +19,7 @@ package enum RunEnd {
     try transaction.put(task)
   }
 
-  /// With the signal and timeout of the service's stop. As under Compose, one-off commands go on.
+  /// Stops the job's runs with the signal and timeout of the service's stop. As in Compose, one-off commands go on.
   static func stopJobRuns(of service: ClusterService, now: Timestamp, in transaction: inout StoreTransaction) throws {
     for var task in transaction.view.runs(ofService: service.id) where !task.isOneOff && !task.status.state.isTerminal {
       task.control = service.control

@@ -7,13 +7,13 @@ package import WarrenProto
 
 /// A run that is started by hand: `service run` and `compose run`. Pure.
 package struct RunStart: Sendable {
-  /// Of one service at a time.
+  /// The most runs that one service may have at a time.
   private static let mostRuns = 64
 
   private let request: Warren_V1_StartRunRequest
   private let overrides: ContainerSpec
   private var ports: [PublishedPort] = []
-  /// Of this service only.
+  /// The request's deploy, reduced to the service that is run.
   private var declared: Deploy?
 
   package init(_ request: Warren_V1_StartRunRequest, newID: () -> ServiceID) throws(WarrenError) {
@@ -31,12 +31,12 @@ package struct RunStart: Sendable {
     declared = deploy
   }
 
-  /// The paths that the nodes have to be asked about first; nil when they need not be asked.
+  /// The paths to ask the nodes about before the change; nil if no survey is needed.
   package func pathsToSurvey(in view: StoreView) -> Set<String>? { declared?.pathsToSurvey(in: view) }
 
   /// Stores the run as a pending task.
   /// - Parameter find: looks up a service by its id or name.
-  /// - Returns: warnings about its data.
+  /// - Returns: warnings about the run's data.
   package func apply(
     as id: TaskID, to transaction: inout StoreTransaction, _ context: Deploy.Context,
     find: (String) throws -> ClusterService
@@ -58,7 +58,7 @@ package struct RunStart: Sendable {
     try Self.requireRoom(for: run, of: stored, in: view)
 
     var task = ClusterTask(id: id, run, of: service, at: context.now)
-    // The service may yet give that number to another template.
+    // A template that is not deployed gets revision 0, since the service may give its number to another template.
     if service.revision != stored.revision || stored.waitsToStart { task.revision = 0 }
     if service.spec.mode == .global { task.nodeID = try run.preferredNode ?? Self.firstNode(for: service, in: view) }
     override(&task.spec.container)
@@ -71,7 +71,7 @@ package struct RunStart: Sendable {
     try spec.refuseOwnContainerLabels(besides: service.spec.task.container.labels)
     try Self.requireFreePorts(task.spec.ports, of: stored, in: view)
     try transaction.put(task)
-    // Starts over if the service is deleted, or its schedule starts a run, meanwhile.
+    // Makes the transaction start over if the service is deleted meanwhile, or its schedule starts a run.
     if stored.meta.version != 0 { try transaction.check(stored) }
     return template.findings
   }
@@ -94,7 +94,7 @@ package struct RunStart: Sendable {
     if request.attach { container.options.keepsStdinOpen = false }
   }
 
-  /// The client's machine if it names paths or ports. Otherwise the node of the first task, which has the image.
+  /// The client's node if the run names paths or ports, or else the node of the first task, which has the image.
   private func preferredNode(for service: ClusterService, in view: StoreView) -> NodeID? {
     let tasks = view.wantedTasks(of: service)
     let running = tasks.sorted { ($0.slot, $0.nodeID ?? "") < ($1.slot, $1.nodeID ?? "") }.compactMap(\.nodeID)
@@ -129,7 +129,7 @@ package struct RunStart: Sendable {
       "nothing was run; \(service.spec.name) has \(mostRuns) runs already; end some with 'warren task stop'")
   }
 
-  /// The scheduler lets the tasks of a service share its ports, and does not know of mesh ports on other nodes.
+  /// Checks the conflicts that the scheduler misses: the service's own ports, and mesh ports on other nodes.
   private static func requireFreePorts(_ ports: [PublishedPort], of own: ClusterService, in view: StoreView) throws {
     if ports.isEmpty { return }
     let wanted = PortIndex(ports)

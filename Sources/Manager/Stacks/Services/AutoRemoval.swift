@@ -5,10 +5,9 @@ package import ManagerCore
 
 /// The leader's loop that deletes a service of `docker run --rm -d` once its container has exited.
 package enum AutoRemoval {
-  /// A client that waits for the container to start or stop needs this time to read the result.
+  /// The time left for a client that waits for the container to start or stop to read the result.
   private static let delay = Duration.seconds(5)
 
-  /// Runs until it is cancelled.
   package static func run(in loops: LoopContext) async {
     var due: Set<ServiceID> = []
     await LeaderLoop("remove-exited", in: loops).run(wakingOn: .matching(\.mayEndDockerContainer)) {
@@ -30,7 +29,7 @@ package enum AutoRemoval {
   private static func hasExited(_ service: ClusterService, in view: StoreView) -> Bool {
     guard service.spec.isRemovedOnExit, !service.deleting else { return false }
     let statuses = view.wantedTasks(of: service).map(\.status)
-    // A restart also stops the container for a moment, but not its service.
+    // A restart also stops the container for a moment, so a stopped task counts only if its service is stopped.
     return !statuses.isEmpty && statuses.allSatisfy { $0.state.isTerminal || $0.isStopped && service.control.isStopped }
   }
 }

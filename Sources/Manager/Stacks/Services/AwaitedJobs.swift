@@ -3,8 +3,8 @@ package import ClusterStore
 
 /// Ties the revision of a service to the revisions of the jobs that it was deployed with.
 package enum AwaitedJobs {
-  /// Makes the service's revision wait for its jobs as they are now. Call it when the whole deploy has been applied.
-  /// - Parameter isUpdated: the deploy gave it this revision. Otherwise a revision that has run waits for nothing.
+  /// Makes the service's revision wait for its jobs' current revisions. Call it once the whole deploy is applied.
+  /// - Parameter isUpdated: whether the deploy made this revision. If not, one that has run waits for nothing.
   static func bindJobs(of id: ServiceID, isUpdated: Bool, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     guard let old = view.service(id), isUpdated || old.waitsToStart || old.awaitsJobs else { return }
@@ -14,8 +14,7 @@ package enum AwaitedJobs {
     if Set(service.awaitedJobs) != Set(old.awaitedJobs) { try transaction.put(service) }
   }
 
-  /// A job that is forced to run again or is corrected takes the place of the revision that services wait for. One
-  /// that returns to an earlier template does not.
+  /// Makes services await a job's new revision if it is corrected or rerun, but not if it returns to an old template.
   package static func followUpdate(
     ofJob old: ClusterService, to new: ClusterService, in transaction: inout StoreTransaction
   ) throws {
@@ -31,7 +30,7 @@ package enum AwaitedJobs {
     }
   }
 
-  /// Also those of the services that it starts after: a worker that only names the web service needs its migration too.
+  /// The jobs that the service waits for, also indirectly: a worker that starts after `web` needs its migration too.
   private static func jobs(before service: ClusterService, in view: StoreView) -> [ClusterService] {
     var names: Set<String> = []
     var seen: Set<ServiceID> = [service.id]

@@ -5,9 +5,8 @@ import ManagerCore
 import OCI
 import Orchestration
 
-/// Stops, starts and restarts services.
 package enum ControlRules {
-  /// - Throws: `failedPrecondition` when one of its tasks is on a worker that would ignore this.
+  /// - Throws: `failedPrecondition` when a task of the service is on a worker that is too old to obey.
   package static func control(
     _ old: ClusterService, _ action: ServiceControl.Action, grace: Duration?, now: Timestamp,
     in transaction: inout StoreTransaction
@@ -35,8 +34,7 @@ package enum ControlRules {
     if service != old { try transaction.put(service) }
   }
 
-  /// A deploy retries what has failed, and starts a server again that has exited with 0. A job that has succeeded
-  /// runs again only when it changes.
+  /// Lets a deploy retry failed tasks, and restart a server that has exited with 0. A completed job is not rerun.
   static func startEndedTasks(
     of service: ClusterService, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -51,12 +49,12 @@ package enum ControlRules {
     }
   }
 
-  /// A task that has ended never runs again, so its slot gets a new one.
+  /// Retires the task, so that its slot gets a new one: a task that has ended never runs again.
   private static func runAgain(_ ended: ClusterTask, now: Timestamp, in transaction: inout StoreTransaction) throws {
     try VolumeRecords.stop([ended], now: now, in: &transaction)
   }
 
-  /// An archive has replaced an image. The next deploy of a stack that runs it takes the new one, as after a pull.
+  /// Notes that an archive has replaced an image, so that the next deploy takes the new one, as after a pull.
   package static func noteLoad(of image: NodeImage, in transaction: inout StoreTransaction) throws {
     guard transaction.view.supports(.commands), let reference = try? ImageReference(image.reference) else { return }
     let loaded = transaction.view.imageRecord(of: image.reference)?.digests ?? [image.digest]
@@ -67,8 +65,7 @@ package enum ControlRules {
     }
   }
 
-  /// Notes what a service's tag means now. A service that does not exist yet, or has another image, needs no note:
-  /// its next revision resolves the tag anyway.
+  /// Notes the digest that a service's tag now points to. A new service or image resolves its tag anyway.
   package static func notePull(
     of reference: String, digest: String, for name: String, in transaction: inout StoreTransaction
   ) throws {

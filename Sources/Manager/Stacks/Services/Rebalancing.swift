@@ -5,10 +5,10 @@ import WarrenAPI
 package import WarrenProto
 
 package enum Rebalancing {
-  /// No template has it, so a rollout replaces exactly the tasks that are given it.
+  /// A revision number that no template has, so that a rollout replaces exactly the tasks that are marked with it.
   private static let surplusRevision: UInt64 = 0
 
-  /// Starts a rollout for each service that has surplus tasks. It keeps the revision, the image and the way back.
+  /// Starts a rollout for each service with surplus tasks, keeping its revision, its image and its rollback target.
   package static func rebalance(
     singleReplicas: Bool = false, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [Warren_V1_TaskMove] {
@@ -33,9 +33,9 @@ package enum Rebalancing {
       .filter { view.service($0.task.serviceID)?.spec.isSingleContainer == true }.map(\.wire)
   }
 
-  /// Nil when no task would move to the node that is joining.
+  /// A hint that a rebalance would move tasks to the joining node, or nil if none would move.
   package static func rebalanceNote(for joining: ClusterNode, now: Timestamp, in view: StoreView) -> String? {
-    // As it will be once it has its session and its addresses.
+    // Simulate the node as it will be once it has its session and its addresses.
     var node = joining
     node.state = .ready
     node.blocks = view.nodes.first { !$0.blocks.isEmpty }?.blocks ?? []

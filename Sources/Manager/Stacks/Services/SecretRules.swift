@@ -6,9 +6,9 @@ import Orchestration
 
 /// Keeps services and the secrets that they use consistent with each other.
 package enum SecretRules {
-  /// The template with each reference pinned to a stored value: to the current one where it names no version.
+  /// Returns the template with each reference pinned to a stored value, by default the current one.
   /// - Parameter previous: the service's template until now.
-  /// - Throws: `notFound` for a secret that does not exist; `failedPrecondition` for one that cannot be used so.
+  /// - Throws: `notFound` for a secret that does not exist; `failedPrecondition` for one that cannot be used that way.
   package static func bindSecrets(
     of template: TaskSpec, previous: TaskSpec? = nil, in transaction: inout StoreTransaction
   ) throws -> TaskSpec {
@@ -32,8 +32,8 @@ package enum SecretRules {
     return template
   }
 
-  /// Stores a secret with the value of its current version, if that is new, and drops the versions that are unused.
-  /// - Throws: `failedPrecondition` when a service uses it as an environment variable, and no longer could.
+  /// Stores a secret, with its current value if that is new, and drops its unused versions.
+  /// - Throws: `failedPrecondition` when a service uses the secret as an environment variable, and no longer could.
   package static func put(_ secret: ClusterSecret, value: SecretValue?, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let retained = SecretUsage.retainedValues(in: view)
@@ -50,10 +50,9 @@ package enum SecretRules {
     try removeValues(of: secret, keeping: retained.union([secret.currentValue]), in: &transaction)
   }
 
-  /// Starts a rollout to the secret's current version for services that use another one, as many as fit one
-  /// transaction.
-  /// - Parameter done: services to leave alone. One of them may have been rolled back since.
-  /// - Returns: the services that it changed; none when there are no more.
+  /// Starts a rollout to the secret's current version for as many outdated services as fit one transaction.
+  /// - Parameter done: services to skip, because they were handled and may have been rolled back since.
+  /// - Returns: the changed services; empty when none are left.
   package static func rollOut(
     _ id: SecretID, skipping done: Set<ServiceID>, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [ServiceID] {

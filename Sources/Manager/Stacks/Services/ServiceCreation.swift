@@ -29,7 +29,7 @@ extension ClusterService {
 }
 
 extension ServiceSpec {
-  /// Of the image only the syntax is checked: whether it exists is found out by the worker that pulls it.
+  /// Validates the spec. Only the image's syntax is checked; the worker that pulls it finds out whether it exists.
   package func validate() throws(WarrenError) {
     try validate(checkingImage: Self.checkImage)
     if let schedule { _ = try Timetable(schedule) }

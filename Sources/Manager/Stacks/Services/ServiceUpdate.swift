@@ -6,7 +6,7 @@ import OCI
 import WarrenAPI
 package import WarrenProto
 
-/// A change to a service as it was asked for, checked as far as that is possible without the service.
+/// A requested change to a service, validated as far as is possible without the stored service.
 package struct ServiceUpdate: Sendable {
   enum Change {
     case scale(to: Int)
@@ -16,19 +16,19 @@ package struct ServiceUpdate: Sendable {
   let change: Change
   /// The version the change was decided on; nil means any.
   let version: UInt64?
-  /// Whether tasks are replaced though their template be the same.
+  /// Whether tasks are replaced even if their template is unchanged.
   private let isForced: Bool
   private var renewsAnonymousVolumes = false
   private var disposal = ClusterVolume.Disposal.trash
   private var releasesPins = false
-  /// From a file, in which order and spelling mean nothing.
+  /// Whether the spec comes from a file, so that differences of order and spelling do not count as changes.
   private var isDeclared = false
-  /// Set when the spec is one that the service had before: how it is rolled out again.
+  /// The kind of rollout to use when the spec is one that the service had before; otherwise nil.
   private var restoration: Rollout.Kind?
 
   /// The digest that the restored spec had, if that is known.
   var restoredDigest: String?
-  /// - Parameter spec: valid already.
+  /// - Parameter spec: must already be validated.
   init(to spec: ServiceSpec, version: UInt64, restoration: Rollout.Kind? = nil) {
     change = .spec(spec)
     self.version = version
@@ -58,14 +58,14 @@ package struct ServiceUpdate: Sendable {
     }
   }
 
-  /// The paths that the nodes have to be asked about first; nil when they need not be asked.
+  /// The paths to ask the nodes about before the change; nil if no survey is needed.
   package func pathsToSurvey(for service: ClusterService, in view: StoreView) -> Set<String>? {
     guard case .spec(let spec) = change else { return DataSurvey.pathsToSurvey(for: [service.spec], in: view) }
     return DataSurvey.pathsToSurvey(for: [spec], in: view)
   }
 
-  /// The planner knows a slot only by its tasks. If a low slot has just lost them, as with the removal of its node, a
-  /// scale-down would keep a higher slot instead, which has other data.
+  /// Removes the highest slots in a scale-down. The planner knows a slot only by its tasks, so if a low slot has just
+  /// lost them, as when its node is removed, it would keep a higher slot instead, which has other data.
   private static func keepVacantSlots(
     scaling old: ClusterService, to new: ClusterService, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -84,7 +84,7 @@ package struct ServiceUpdate: Sendable {
     }
   }
 
-  /// The service as it becomes.
+  /// Returns the changed service, which the caller stores.
   package func apply(to old: ClusterService, in transaction: inout StoreTransaction, now: Timestamp) throws
     -> ClusterService
   {
@@ -156,7 +156,7 @@ package struct ServiceUpdate: Sendable {
   private func keepsTemplate(of old: ClusterService, for declared: TaskSpec, in view: StoreView) -> Bool {
     let stored = old.spec.task
     var template = declared
-    // A laptop sends the same files without their original.
+    // A deploy from a machine that is not a node sends the same files, but no live paths.
     if template.container.options.livePaths.isEmpty {
       template.container.options.livePaths = stored.container.options.livePaths
     }
@@ -192,7 +192,6 @@ extension TaskSpec {
 }
 
 extension ClusterService {
-  /// - Throws: `failedPrecondition` when it is being deleted.
   package func requireChangeable() throws(WarrenError) {
     if deleting {
       throw WarrenError(

@@ -15,16 +15,16 @@ struct DeclaredResources: Sendable {
 
   var networks: [ClusterNetwork] = []
   var volumes: [ClusterVolume] = []
-  /// The volumes whose name was made from the stack's and a key.
+  /// The volumes whose names were derived from the stack's name and a key of the file.
   var derivedVolumeNames: Set<String> = []
-  /// The names of the records of its relative paths.
+  /// The names of the records of the deploy's relative paths.
   var copies: [String] = []
   var secrets: [Secret] = []
   /// Stored secrets that return to one of their earlier versions.
   var restoredSecrets: [ClusterSecret] = []
   var externals: [ObjectName] = []
 
-  /// All but the external ones, in lower case.
+  /// The lower-case names of all resources except the external ones.
   var ownNames: Set<ObjectName> {
     let secrets = (secrets.map(\.secret) + restoredSecrets).map { ObjectName($0.kind, $0.name) }
     let volumes = (volumes.map(\.name) + copies).map { ObjectName(.volume, $0) }
@@ -32,8 +32,8 @@ struct DeclaredResources: Sendable {
     return Set((secrets + others).map(\.lowercased))
   }
 
-  /// Warns of a volume that another stack has made, as Compose does.
-  /// - Throws: `alreadyExists` when only chance made the names equal, unless the stack has used the volume before.
+  /// Warns of a volume that another stack has created, as Compose does.
+  /// - Throws: `alreadyExists` when the names collide only by chance, unless the stack has used the volume before.
   func checkOwners(forStack stack: String, in view: StoreView) throws(WarrenError) -> [Finding] {
     try refuseNamesTakenByChance(forStack: stack, in: view)
     var findings: [Finding] = []
@@ -56,8 +56,8 @@ struct DeclaredResources: Sendable {
     return findings
   }
 
-  /// `shop_eu_back` is the name of both `back` in stack `shop_eu` and `eu_back` in stack `shop`. Sharing that object
-  /// would let the deployer of one stack into the other.
+  /// Refuses a chance collision, such as `shop_eu_back` for both `back` in stack `shop_eu` and `eu_back` in stack
+  /// `shop`. Sharing that object would let the deployer of one stack into the other.
   private func refuseNamesTakenByChance(forStack stack: String, in view: StoreView) throws(WarrenError) {
     var existing = networks.compactMap { view.network(named: $0.name) }.map {
       (object: ObjectName(.network, $0.name), labels: $0.labels)
@@ -92,8 +92,8 @@ struct DeclaredResources: Sendable {
     return findings
   }
 
-  /// The address for a template's ports, if they go through an external network that has one. As in Docker, that is
-  /// the first network by name that is not internal. The file's own networks were applied when it was read.
+  /// The host address for a template's ports, if they go through an external network that has one. As in Docker, ports
+  /// use the first network by name that is not internal. The client has already applied the file's own networks.
   func externalHostAddress(for task: TaskSpec, in view: StoreView) -> String? {
     let own = task.networks.compactMap { used in
       networks.first { $0.name == used.name } ?? view.network(named: used.name)
@@ -161,7 +161,7 @@ struct DeclaredResources: Sendable {
     return [Finding(old == nil ? .created : .updated, ObjectName(secret.kind, secret.name))]
   }
 
-  /// Keeps the version's number, so that services return to the revisions that they had with it.
+  /// Returns a secret to an earlier version with its old number, so that services return to their earlier revisions.
   private static func restore(_ earlier: ClusterSecret, in transaction: inout StoreTransaction) throws -> [Finding] {
     guard var secret = transaction.view.secret(earlier.id), secret.version != earlier.version else { return [] }
     secret.highestVersion = max(secret.highestVersion, secret.version)
@@ -172,7 +172,7 @@ struct DeclaredResources: Sendable {
     return [Finding(.updated, ObjectName(secret.kind, secret.name))]
   }
 
-  /// Lets a dry run go on.
+  /// Stands in for a missing external resource, so that a dry run can go on.
   private static func addPlaceholder(
     for external: ObjectName, to transaction: inout StoreTransaction, _ sealer: SecretSealer
   ) throws {

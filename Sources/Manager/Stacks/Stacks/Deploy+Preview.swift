@@ -4,8 +4,8 @@ import ManagerCore
 import Orchestration
 
 extension Deploy {
-  /// What the control loops would make of the services next, for a dry run. It changes nothing.
-  /// - Returns: the volumes of their tasks, and why a task would find no node.
+  /// Simulates the next pass of the control loops for a dry run, and changes nothing.
+  /// - Returns: the volumes of the services' tasks, and why a task would find no node.
   package func previewPlacement(
     of outcome: Outcome, in transaction: StoreTransaction, now: Timestamp
   ) throws -> (volumes: [ClusterVolume], findings: [Finding]) {
@@ -13,7 +13,7 @@ extension Deploy {
     let ids = outcome.services
     var scratch = StoreTransaction(base: view)
     try AddressRules.admitNodesToNetwork(in: &scratch)
-    // What a deleted service's tasks hold, such as data that they write to, is free in a moment.
+    // Drop the tasks of deleted services, since what they hold, such as data that they write to, is about to be freed.
     for task in view.tasks where view.service(task.serviceID)?.deleting == true {
       try scratch.remove(task)
     }

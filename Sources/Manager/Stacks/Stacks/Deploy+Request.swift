@@ -7,7 +7,7 @@ package import WarrenProto
 extension Deploy {
   package static let mostServices = 256
 
-  /// Checks all that can be checked without the store.
+  /// Builds the deploy from a request, and validates everything that does not need the store.
   package init(_ request: Warren_V1_ApplyServicesRequest, newID: () -> ServiceID) throws(WarrenError) {
     self.init()
     if request.hasIntent {

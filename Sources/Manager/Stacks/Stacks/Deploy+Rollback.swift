@@ -41,7 +41,7 @@ extension Deploy {
       services[index].digest = successor?.previousDigests[name] ?? target.digests[name]
       remarks += services[index].dropLivePaths(changedFrom: target, to: current)
     }
-    // A service that was only given the stack's label, or only stored for a run, is no part of any deploy.
+    // A service that was only given the stack's label, or was only stored for a run, is not part of any deploy.
     let deployed = current?.images ?? [:]
     let others = view.services(ofStack: stack.name).filter { deployed[$0.spec.name] == nil || $0.isDormant }
       .map(\.spec.name)
@@ -97,7 +97,7 @@ extension Deploy {
     resources.secrets.append(DeclaredResources.Secret(secret: secret, data: try sealer.data(of: value)))
   }
 
-  /// A port that a manager had chosen may have gone to another service since. It is then chosen anew.
+  /// Clears the automatically assigned ports that another service has taken since, so that they are assigned anew.
   private static func releasingTakenPorts(of spec: ServiceSpec, in view: StoreView) -> ServiceSpec {
     var spec = spec
     let taken = PortIndex(view.services.filter { $0.spec.name != spec.name }.flatMap(\.spec.task.ports))

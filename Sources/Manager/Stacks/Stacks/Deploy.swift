@@ -5,8 +5,8 @@ import Ingress
 package import ManagerCore
 import WarrenProto
 
-/// Makes the store what files declare, in one transaction: the plan of `apply`, `stack deploy` and `stack rollback`.
-/// Pure: a dry run is the same plan in a transaction that is not committed.
+/// Brings the store in line with what files declare, in one transaction, for `apply`, `stack deploy` and `stack
+/// rollback`. Pure: a dry run is the same plan in a transaction that is not committed.
 package struct Deploy: Sendable {
   package struct Context: Sendable {
     package let sealer: SecretSealer
@@ -23,11 +23,11 @@ package struct Deploy: Sendable {
   }
 
   package struct Outcome: Sendable {
-    /// In the order in which they were declared.
+    /// The deployed services, in the order in which they were declared.
     package var services: [ServiceID] = []
-    /// All that changes beside those services, and what is missing.
+    /// Everything that changes besides those services, and what is missing.
     package var findings: [Finding] = []
-    /// Deletes what was pruned, once no task uses it.
+    /// The operation that deletes pruned resources once no task uses them.
     package var operation: OperationID?
     package var paths: [ResolvedPath] = []
 
@@ -36,9 +36,9 @@ package struct Deploy: Sendable {
 
   struct Service {
     var spec: ServiceSpec
-    /// What the change was decided on; 0 means that there was no service of this name.
+    /// The service's version on which the change was decided; 0 if there was no service of this name.
     var version: UInt64
-    /// Should it have to be created.
+    /// The id to use if the service has to be created.
     let newID: ServiceID
     var position = ""
     var relativeMounts: [RelativeMount] = []
@@ -50,7 +50,7 @@ package struct Deploy: Sendable {
 
   enum Pruning {
     case nothing
-    /// For clients of 0.2.0, which delete the other members themselves.
+    /// Prunes only services, for clients of 0.2.0, which delete the other members themselves.
     case services
     case members
   }
@@ -59,31 +59,31 @@ package struct Deploy: Sendable {
   var resources = DeclaredResources()
   package internal(set) var stack: String?
   var pruning = Pruning.nothing
-  /// In lower case: services of the stack that are not declared, but are neither pruned nor reported.
+  /// The lower-case names of the stack's services that are not declared, but are neither pruned nor reported.
   var ignoredServices: Set<String> = []
-  /// The deploy that it returns to, if it is a rollback.
+  /// The number of the deploy that a rollback returns to; nil for any other deploy.
   var restores: UInt64?
-  /// A rollback to an older deploy that has served is urgent, and its migrations have run. Any other deploy waits for
-  /// its jobs and follows its update strategy.
+  /// `rollback` only for a return to an older deploy that has worked, which is urgent and has run its migrations. Any
+  /// other deploy waits for its jobs and follows its update strategy.
   var rolloutKind = Rollout.Kind.update
-  /// Findings from before it is applied, such as what a rollback leaves as it is.
+  /// Findings made before the deploy is applied, such as what a rollback leaves unchanged.
   var remarks: [Finding] = []
-  /// The node on the client's machine.
+  /// The node that runs on the client's machine, if any.
   var localNode: NodeID?
-  /// A client of 0.2.0 has resolved its relative paths itself.
+  /// Whether the client is of 0.2.0, and so has resolved its relative paths itself.
   var isFromOldClient = false
   var intent: DeployIntent?
 
   package var specs: [ServiceSpec] { services.map(\.spec) }
 
-  /// The deploy that a request's intent amounts to. Apply it in the transaction that `view` is from.
+  /// The deploy with the request's intent resolved. Apply it in the transaction that `view` is from.
   package func decided(in view: StoreView) throws -> Deploy {
     var deploy = self
     try intent?.decide(&deploy, in: view)
     return deploy
   }
 
-  /// The paths that the nodes have to be asked about first; nil when they need not be asked.
+  /// The paths to ask the nodes about before the deploy; nil if no survey is needed.
   package func pathsToSurvey(in view: StoreView) -> Set<String>? {
     DataSurvey.pathsToSurvey(for: specs, in: view)?.union(resources.volumes.compactMap(\.hostPath))
   }
@@ -111,7 +111,7 @@ package struct Deploy: Sendable {
     }
     deploy.resources.copies = relative.resolved.compactMap { transaction.view.volume($0.record)?.name }
     var outcome = try deploy.applyResolved(to: &transaction, plan, context)
-    // The finding about a relative path says all that the one about its mount would.
+    // Drop the finding about a mount if the finding about its relative path says the same.
     let told = Set(relative.findings.filter(\.isAboutData).map(\.object))
     outcome.findings.removeAll { [.dataKept, .dataNew].contains($0.kind) && told.contains($0.object) }
     let replaced = relative.findings.filter { $0.kind == .dataLeftBehind && !$0.path.isEmpty }
@@ -149,7 +149,7 @@ package struct Deploy: Sendable {
       try PortNodes.assign(to: id, localNode: localNode, in: &transaction)
     }
     outcome.findings += try plan.apply(to: outcome.services, orphans: undeclared, in: &transaction)
-    // The services of a stored deploy need not be from one file, since it includes those that were not pruned.
+    // A stored deploy includes services that were not pruned, so its services may share data by accident.
     for id in outcome.services where restores != nil {
       outcome.findings += plan.sharing(of: [id], in: transaction).filter { !outcome.findings.contains($0) }
     }
@@ -192,7 +192,7 @@ package struct Deploy: Sendable {
     if pruning == .nothing { return Finding(.orphaned, object, text: "the file no longer has \(object)") }
     var service = service
     service.deleting = true
-    // A declared service may publish its port.
+    // Free the mesh ports now, since a declared service may publish one of them.
     service.spec.task.ports.removeAll(where: \.isMesh)
     try transaction.put(service)
     return Finding(.deleted, object)
@@ -222,7 +222,7 @@ package struct Deploy: Sendable {
     var update = ServiceUpdate(to: declared.spec, version: declared.version, restoration: restoration)
     update.restoredDigest = declared.digest
     var new = try update.apply(to: old, in: &transaction, now: now)
-    // Its template has been given another directory for a relative path in place. The deploy waits for that rollout.
+    // A relative path's new directory was written into the template in place. Force a rollout for the deploy to await.
     if new.revision == old.revision, old.spec.task != transaction.base.service(old.id)?.spec.task {
       new.update(to: new.spec.task, force: true, at: now)
       new.imageDigests[new.revision] = old.imageDigests[old.revision]
@@ -238,13 +238,13 @@ package struct Deploy: Sendable {
         try ControlRules.startEndedTasks(of: new, now: now, in: &transaction)
       }
     }
-    // The deploy as a whole was decided on what there was.
+    // Check even an unchanged service, because the whole deploy was decided on its stored version.
     if new == old { try transaction.check(old) } else { try transaction.put(new) }
     if restores == nil { try AwaitedJobs.followUpdate(ofJob: old, to: new, in: &transaction) }
     return new.id
   }
 
-  /// A stack and a named project replace only their own services.
+  /// Checks that a stack or a named project replaces only its own services.
   static func checkOwner(of old: ServiceSpec, _ new: ServiceSpec) throws(WarrenError) {
     if old.stack != new.stack {
       throw WarrenError(
@@ -261,7 +261,7 @@ package struct Deploy: Sendable {
         + "use 'warren stack deploy', which keeps projects apart")
   }
 
-  /// Gives the new value to the users that the deploy does not declare, such as those of other stacks.
+  /// Rolls a secret's new value out to the users that the deploy does not declare, such as those of other stacks.
   private static func rollOut(
     _ name: ObjectName, in transaction: inout StoreTransaction, now: Timestamp
   ) throws -> [Finding] {
@@ -277,7 +277,7 @@ package struct Deploy: Sendable {
     }
   }
 
-  /// The deploy's own transaction cannot delete networks and secrets: tasks still use them then.
+  /// Starts an operation that prunes networks and secrets later, since tasks still use them during this transaction.
   private func prune(
     after services: [ClusterService], in transaction: inout StoreTransaction, _ outcome: inout Outcome
   ) throws {

@@ -2,10 +2,9 @@ package import ClusterModel
 package import ClusterStore
 import ManagerCore
 
-/// A stack's history of deploys.
 package enum DeployHistory {
-  /// Adds the stack as it is now to its history, unless that is what the current deploy says.
-  /// - Parameter services: the declared ones. Those of the deploy before that still exist are added.
+  /// Adds the stack's present state to its history, unless the current deploy already describes it.
+  /// - Parameter services: the declared services. Those of the previous deploy that still exist are added.
   static func recordDeploy(
     ofStack name: String, services ids: [ServiceID], pruned: [ClusterService], restores: UInt64?, commit: String = "",
     in transaction: inout StoreTransaction
@@ -23,7 +22,7 @@ package enum DeployHistory {
     deploy.restores = restores
     deploy.caller = transaction.caller
     deploy.commit = commit.clipped(toBytes: 80)
-    // This deploy may have given the stored one another directory for a relative path.
+    // Compare with the last deploy as it was, since this one may have rewritten a relative path's directory in it.
     let recorded = last.flatMap { transaction.base.stackDeploys[$0.id] } ?? last
     let hasLastFailed = last.map { hasFailed($0, of: stack, in: transaction.base) } ?? false
     if let recorded, !hasLastFailed { deploy.previousDigests = runningDigests(of: recorded, in: transaction.base) }
@@ -38,7 +37,7 @@ package enum DeployHistory {
       deploy.previous = candidates.last { !stack.failedDeploys.contains($0) }
       try append(deploy, to: &stack, in: &transaction)
     }
-    // Also when it is unchanged, so that a deletion that begins meanwhile makes the deploy start over.
+    // Store the stack even if it is unchanged, so that a deletion that begins meanwhile makes the deploy start over.
     if !stack.members.isEmpty { try transaction.put(stack) }
   }
 
@@ -59,7 +58,7 @@ package enum DeployHistory {
     try transaction.put(stack)
   }
 
-  /// Does nothing if the deploy is no longer kept.
+  /// Sets a deploy's checkpoint, unless that deploy is no longer kept.
   package static func setCheckpoint(
     _ checkpoint: DataCheckpoint?, ofDeploy number: UInt64, ofStack name: String, in transaction: inout StoreTransaction
   ) throws {
@@ -73,7 +72,7 @@ package enum DeployHistory {
     return services.indexed(by: \.spec.name).compactMapValues(\.imageDigest)
   }
 
-  /// A service that a rollback creates again runs the image that it ran before, wherever its tag points now.
+  /// Pins each service that a rollback recreates to the image that it ran before, wherever its tag points now.
   static func restoreImageDigests(
     of ids: [ServiceID], inStack name: String, before: StoreView, in transaction: inout StoreTransaction
   ) throws {
@@ -84,7 +83,7 @@ package enum DeployHistory {
     }
   }
 
-  /// The caller stores the stack.
+  /// Stores the deploy, and drops the oldest ones beyond the limit. The caller stores the stack.
   static func append(
     _ deploy: StackDeploy, to stack: inout ClusterStack, in transaction: inout StoreTransaction
   ) throws {
@@ -94,7 +93,7 @@ package enum DeployHistory {
     try dropDeploys(Array(stack.deploys.filter { $0 != deploy.previous }.prefix(surplus)), of: &stack, in: &transaction)
   }
 
-  /// Also removes the secret values that only these deploys kept. The caller stores the stack.
+  /// Removes the deploys, and the secret values that only they kept. The caller stores the stack.
   static func dropDeploys(
     _ numbers: [UInt64], of stack: inout ClusterStack, in transaction: inout StoreTransaction
   ) throws {

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import WarrenProto
 
-/// Decides what declared services become in the cluster as it is. Clients before 0.4.0 do that themselves.
+/// Adapts the declared services to the cluster's current state. Clients before 0.4.0 do that themselves.
 struct DeployIntent: Sendable {
   let wire: Warren_V1_DeployIntent
   let isStack: Bool
@@ -35,7 +35,7 @@ struct DeployIntent: Sendable {
       }
       deploy.services[index] = service
     }
-    // These are no orphans, and do not take a pulled image.
+    // Inactive services are not treated as orphans, and do not take a newly pulled image.
     let inactive = wire.services.map(\.spec.name).filter { scope.keepTemplates || !isInScope($0) }
     deploy.ignoredServices.formUnion(inactive.map { $0.lowercased() })
     if changing.count < wire.services.count { narrow(&deploy.resources, to: changing) }
@@ -46,7 +46,7 @@ struct DeployIntent: Sendable {
     for new in outcome.services.compactMap(transaction.view.service) {
       guard let old = transaction.base.service(new.id) else { continue }
       if let finding = Self.lifeCycleChange(from: old.spec.task, to: new.spec) { outcome.findings.append(finding) }
-      // The tasks of a new revision run anyway.
+      // Only an unchanged service needs the start, since the tasks of a new revision run anyway.
       if wire.startExited, !scope.noStart, old.revision == new.revision {
         try ControlRules.control(new, .start, grace: nil, now: now, in: &transaction)
       }
@@ -81,7 +81,7 @@ struct DeployIntent: Sendable {
       warn(.portTaken, "\(text); it is opened on the task's node only")
     }
     guard !isStack, declared.fromCompose, let old else { return findings }
-    // Earlier versions did not create a missing directory, and the same file must not restart the service.
+    // Keep a mount that an earlier release stored without `createsSource`, so that the same file restarts nothing.
     for (index, var mount) in spec.task.container.mounts.enumerated() {
       mount.createsSource = false
       if old.task.container.mounts.contains(mount) { spec.task.container.mounts[index] = mount }
@@ -95,7 +95,7 @@ struct DeployIntent: Sendable {
     return findings
   }
 
-  /// Services of other stacks that have had one name since before it was recorded keep it.
+  /// Refuses a new service whose `container_name` another stack uses. Existing services keep their duplicate names.
   private static func requireFreeContainerName(for spec: ServiceSpec, in view: StoreView) throws(WarrenError) {
     guard let name = spec.containerName,
       let other = view.services.first(where: {
@@ -108,7 +108,7 @@ struct DeployIntent: Sendable {
         + "rename one, or leave it out")
   }
 
-  /// That of this deploy, else that of an earlier one. A service may use the image that a sibling builds.
+  /// The image built by this deploy, or else by an earlier one. A service may use the image that a sibling builds.
   private func builtImage(of service: Warren_V1_ServiceChange, in view: StoreView) -> String? {
     let image = service.spec.task.container.image
     let builder = ([service] + wire.services).first {
@@ -120,7 +120,7 @@ struct DeployIntent: Sendable {
     return earlier?.hasPrefix(builder.buildRepository + ":") == true ? earlier : nil
   }
 
-  /// `stack deploy` and `compose up` have different defaults, and changing between them must replace no task.
+  /// Keeps the old pull policy, so that switching between `stack deploy` and `compose up` replaces no task.
   private func setPullPolicy(of container: inout ContainerSpec, replacing old: ContainerSpec?) {
     if wire.pullMissing { container.options.pullPolicy = .missing }
     guard let old, old.image == container.image, old.options.pullPolicy != .never,
@@ -129,7 +129,7 @@ struct DeployIntent: Sendable {
     container.options.pullPolicy = old.options.pullPolicy
   }
 
-  /// A new value of a secret would roll the services outside the scope that use it.
+  /// Drops the resources that the tasks do not use, since a secret's new value would roll services outside the scope.
   private func narrow(_ resources: inout DeclaredResources, to tasks: [TaskSpec]) {
     let networks = Set(tasks.flatMap(\.networks).map(\.name))
     let volumes = Set(scope.extraVolumes + tasks.flatMap(\.namedVolumes).map(\.source))

@@ -5,7 +5,7 @@ import Orchestration
 import WarrenAPI
 package import WarrenProto
 
-/// How far one service of a deploy is. It is only shown.
+/// The progress of one service of a deploy. It is only displayed, and decides nothing.
 package struct DeployProgress {
   /// Keeps the answer small for a service with hundreds of replicas.
   private static let mostLines = 10
@@ -44,12 +44,12 @@ package struct DeployProgress {
     }
   }
 
-  /// A rollout can succeed without a proven task in every slot: a job has none between its runs, a failure may be
-  /// tolerated, and scaling may have just added one. Only a staged canary has left slots out.
+  /// Shows a successful rollout as complete, although slots may lack a proven task: a job has none between its runs, a
+  /// failure may be tolerated, and scaling may have just added a slot. Only a staged canary stays incomplete.
   private mutating func completeCount(of service: ClusterService, _ wanted: [ClusterTask]) {
     if let rollout = service.rollout, rollout.state == .staged, !rollout.isBlueGreen { return }
     if service.spec.mode == .global {
-      // A node that is down is updated when it returns.
+      // A node that is down is not counted; it is updated when it returns.
       wire.total = UInt32(clamping: Set(wanted.filter { $0.revision == service.revision }.map(\.nodeID)).count)
     }
     wire.done = wire.total

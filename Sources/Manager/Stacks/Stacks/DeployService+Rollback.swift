@@ -1,8 +1,7 @@
 import ClusterModel
 
 extension Deploy.Service {
-  /// For a rollback. Where the current deploy sent other files, the original no longer has the earlier ones, so every
-  /// node mounts the earlier copy.
+  /// Drops the live paths whose files differ between a rollback's two deploys, so that nodes mount the earlier copy.
   mutating func dropLivePaths(changedFrom earlier: StackDeploy, to current: StackDeploy?) -> [Finding] {
     let changed = spec.task.container.options.livePaths.filter {
       earlier.copy(of: $0, in: spec.name) != current?.copy(of: $0, in: spec.name)
@@ -16,7 +15,7 @@ extension Deploy.Service {
 }
 
 extension StackDeploy {
-  /// The values of the files that it sent. Its specs name configs without their versions.
+  /// The stored values of the files that this deploy sent for the path. Its specs name configs without versions.
   fileprivate func copy(of path: LivePath, in service: String) -> Set<SecretValue.ID> {
     let configs = services.first { $0.name == service }?.task.container.configs ?? []
     let names = Set(configs.filter { $0.target.isWithin(path.target) }.map(\.name))

@@ -1,7 +1,7 @@
 package import ClusterModel
 
 extension DeployVerdict {
-  /// See `DeployWatch` in the API. Clients before 0.4.0 send none, and judge these things themselves.
+  /// What the caller waits for (`DeployWatch` in the API). Clients before 0.4.0 send none, and judge this themselves.
   package struct Watch {
     package var rollouts: [ServiceID: Rollout] = [:]
     package var jobs: [String] = []
@@ -9,12 +9,12 @@ extension DeployVerdict {
     package var isLenient = false
     /// Narrows a lenient watch to whether each replica is up, which is what `service create` and `scale` ask.
     package var awaitsOnlyReplicas = false
-    /// For an update: the services that served before it and have to serve again, also if it does not change them. Each
-    /// has the ports on which a task without a check has to listen.
+    /// The services that served before an update and have to serve after it, even if it does not change them. Each maps
+    /// to the ports on which a task without a health check has to listen.
     package var servers: [ServiceID: Set<UInt16>] = [:]
     /// The ports on which tasks listen, as far as their nodes have been asked.
     package var listening: [TaskID: Set<UInt16>] = [:]
-    /// For how long after its start a task may be unhealthy, or lack a port. Nil for no limit.
+    /// How long after its start a task may be unhealthy, or lack a port; nil for no limit.
     package var patience: Duration?
 
     package init() {}

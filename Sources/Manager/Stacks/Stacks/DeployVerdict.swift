@@ -5,17 +5,16 @@ import Orchestration
 import WarrenAPI
 import WarrenProto
 
-/// Whether the services of a deploy run, and whether waiting can still help. It is a pure function of the store, so
-/// every manager gives the same answer.
+/// Whether a deploy's services run, and whether waiting can still help. A pure function of the store.
 package struct DeployVerdict {
   package struct Problem: Equatable {
-    /// Of the task, or of a service that has none.
+    /// The name of the task, or of a service that has no task.
     package var name: String
     package var message: String
     package var lastLines: [String] = []
-    /// The message has its subject and the way back.
+    /// Whether the message already names its subject and says how to roll back.
     package var isComplete = false
-    /// The message quotes no output of the container, so it may go into an alert.
+    /// Whether the message quotes no output of the container, so that it may go into an alert.
     package var isOwnWords = false
   }
 
@@ -24,15 +23,15 @@ package struct DeployVerdict {
   /// How long a dependency without a check may take to serve. MySQL's first start takes half a minute.
   static let uncheckedStart = Duration.seconds(45)
 
-  /// At most one for each service.
+  /// What has failed; at most one problem per service.
   package private(set) var failures: [Problem] = []
-  /// At most one for each service. The deploy has succeeded when this and `failures` are empty.
+  /// What is still awaited; at most one problem per service. The deploy has succeeded if this and `failures` are empty.
   package private(set) var waiting: [Problem] = []
   /// The servers whose last check has failed, although nothing else is wrong with them. They may be reconnecting.
   package private(set) var recovering: [Problem] = []
   package private(set) var notes: [String] = []
   package private(set) var progress: [DeployProgress] = []
-  /// The failures do not end the wait yet, because the other services can still succeed.
+  /// Whether to keep waiting despite failures, because the other services can still succeed.
   package private(set) var keepsWaiting = false
 
   private let watch: Watch?
@@ -82,13 +81,13 @@ package struct DeployVerdict {
       }
       if failures.count == before.failures { judgeStart(of: service, isWaiting: waiting.count > before.waiting) }
       if failures.count > before.failures { failed.insert(service.spec.name) }
-      // Starting takes a moment, but waiting for a dependency to be healthy or to complete can take minutes.
+      // `untilStarted` shows progress only for a rollout or a wait for health or completion, which can take minutes.
       let mayWaitLong = !Set(service.spec.startsAfter).isSubset(of: service.spec.startsAfterStart)
       guard watch != nil, !untilStarted || outcome != nil || mayWaitLong else { continue }
       let tasks = awaitsOnlyReplicas ? replicaTasks(of: service) : currentTasks(of: service)
       let settled = tasks.filter { settledAt($0, of: service) != nil }
       let hasSucceeded = before == (failures.count, waiting.count)
-      // A lenient rollout ends at its first failure, and that failure brings the task's log.
+      // A lenient rollout ends at its first failure, which already includes the task's log.
       let showsLogs = !isLenient || outcome == nil
       progress.append(
         DeployProgress(
@@ -132,7 +131,7 @@ package struct DeployVerdict {
     }
   }
 
-  /// What an update asks of a new task besides its own checks, which take an exit with 0 or a closed port for success.
+  /// Applies an update's extra demands on a new task, whose own checks would accept an exit with 0 or a closed port.
   private mutating func judgeStart(of service: ClusterService, isWaiting: Bool) {
     guard let watch, !service.control.isStopped else { return }
     var closed: Problem?
@@ -162,7 +161,7 @@ package struct DeployVerdict {
       Problem(name: task.displayName, message: "is no longer healthy", lastLines: task.lastLines, isOwnWords: true))
   }
 
-  /// Whether it still has to be scaled down, or a task that was retired has to stop.
+  /// Whether the service still has to be scaled down, or has a retired task that has yet to stop.
   private func hasSurplus(_ service: ClusterService) -> Bool {
     if Set(currentTasks(of: service).map(\.slot)).count > service.spec.mode.replicas ?? 1 { return true }
     return view.placedTasks(of: service).contains { !$0.isMeantToRun && !isAway($0) }
@@ -190,7 +189,7 @@ package struct DeployVerdict {
     } else if service.waitsToStart || service.rollout?.state == .running {
       waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
     } else if service.spec.schedule != nil {
-      // It is deployed once it waits for its time.
+      // A scheduled job counts as deployed once it waits for its next run.
       return
     } else if tasks.isEmpty, service.spec.mode == .global, !waitsForNodes, isPastGrace(service.meta) {
       failures.append(Problem(name: name, message: "fits no node; check its constraints, \(Self.waitHint)"))
@@ -205,8 +204,8 @@ package struct DeployVerdict {
     }
   }
 
-  /// Asks only whether each slot has a task that is up. The command has changed no template, so a rollout, a hook or a
-  /// health check that cannot pass is not its concern. It fails when a restart policy has given up.
+  /// Judges only whether each slot has a task that is up. The command has changed no template, so a failing rollout,
+  /// hook or health check is no failure, but a restart policy that has given up is.
   private mutating func judgeReplicas(of service: ClusterService) {
     let name = service.spec.name
     let replicas = service.spec.mode.replicas
@@ -256,7 +255,7 @@ package struct DeployVerdict {
     }
   }
 
-  /// Without those of a global service on nodes that are down: rollouts do not wait for them either.
+  /// The current revision's tasks, without a global service's on nodes that are down, which rollouts skip too.
   private func currentTasks(of service: ClusterService) -> [ClusterTask] {
     view.wantedTasks(of: service).filter { $0.revision == service.revision && ($0.slot > 0 || !isAway($0)) }
       .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
@@ -266,16 +265,16 @@ package struct DeployVerdict {
 
   private func isPastGrace(_ meta: Meta) -> Bool { now >= max(since, meta.updatedAt) + Self.placementGrace }
 
-  /// When it became healthy, completed, or had run for its monitor time. Nil while it has not.
+  /// When the task became healthy, completed, or had run for its monitor time; nil until then.
   private func settledAt(_ task: ClusterTask, of service: ClusterService) -> Timestamp? {
     if task.status.state == .complete { return task.meta.updatedAt }
     if onlyStarting.contains(service.spec.name), task.hasRun, !isAway(task) { return task.meta.updatedAt }
     guard task.status.isUp, !jobs.contains(service.spec.name) else { return nil }
     // A replica whose data keeps it on a node that is down must not hold up the scaling or failover of the others.
     if !awaitsOnlyReplicas, task.awaitsPostStart || isAway(task) { return nil }
-    // A container that crashes again and again may pass its check in between.
+    // A passed check is not enough after a crash, since a crash-looping container may pass it in between.
     if task.readinessCheck != nil, task.status.lastExit?.isOwnFault != true { return task.meta.updatedAt }
-    // What cannot run mostly ends in its first moment.
+    // A short monitor time suffices, because a container that cannot run usually exits at once.
     let shortMonitor: Duration = task.status.attempt == 0 ? .milliseconds(30) : .seconds(5)
     let due = task.ranFrom + (isLenient ? shortMonitor : service.rolloutPolicy.monitor)
     return due <= now ? due : nil
@@ -320,7 +319,7 @@ package struct DeployVerdict {
     return "keeps exiting; \(status.message), after \(status.attempt) attempts; \(task.logsHint)"
   }
 
-  /// Whether it failed before a service that it may need was up: one that it starts after, or any that still pulls.
+  /// Whether the task failed before a service that it may need was up: a dependency, or any service that still pulls.
   private func mayHaveLackedAnother(_ task: ClusterTask, of service: ClusterService) -> Bool {
     let needed = services.filter { service.spec.startsAfter.contains($0.spec.name) }.flatMap(currentTasks)
     if needed.allSatisfy({ $0.readinessCheck == nil }),
@@ -334,7 +333,7 @@ package struct DeployVerdict {
       guard service.spec.startsAfter.contains(other.spec.name) else {
         return tasks.contains { $0.status.state == .preparing && $0.status.attempt == 0 && !isAway($0) }
       }
-      // An unhealthy one has had its time, and its check may be waiting for this task.
+      // An unhealthy dependency is no excuse: it has had its time, and its check may be waiting for this task.
       return tasks.contains {
         $0.status.health?.state != .unhealthy && settledAt($0, of: other).map { $0 > task.meta.updatedAt } ?? true
       }
@@ -358,7 +357,7 @@ extension StoreView {
 }
 
 extension ClusterTask {
-  /// A failed check counts at once, because its retries may take minutes.
+  /// Whether the task is up and its last check passed. One failed check counts, since the retries may take minutes.
   package var isServing: Bool { status.isUp && status.health?.output.isEmpty != false }
 
   fileprivate var logsHint: String { "see 'warren service logs \(serviceName)'" }

@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 import ManagerCore
 
-/// A deploy that changes only which digests the services' tags stand for. It needs no file.
+/// A deploy that changes only the digests to which the services' tags are pinned, and so needs no file.
 package enum ImageDeploy {
   /// - Parameters:
   ///   - digests: by service name.

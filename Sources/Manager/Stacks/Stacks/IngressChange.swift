@@ -4,14 +4,14 @@ import Ingress
 import ManagerCore
 package import WarrenProto
 
-/// `warren ingress enable`. What the request does not name stays as it is, also a user's changes to the proxy.
+/// Performs `warren ingress enable`. Whatever the request does not name is kept, including user changes to the proxy.
 package struct IngressChange: Sendable {
   private let request: Warren_V1_EnableIngressRequest
   private let newID: ServiceID
   private let address: FloatingAddress?
 
   /// - Parameters:
-  ///   - newID: for the proxy, if it has to be created.
+  ///   - newID: the id of the proxy's service, if it has to be created.
   ///   - address: the request's floating address, once the nodes have checked it.
   package init(_ request: Warren_V1_EnableIngressRequest, newID: ServiceID, address: FloatingAddress? = nil) {
     self.request = request
@@ -19,7 +19,7 @@ package struct IngressChange: Sendable {
     self.address = address
   }
 
-  /// The settings as they become.
+  /// The stored settings with the request's changes applied.
   package func settings(in view: StoreView) throws(WarrenError) -> IngressSettings {
     var settings = view.ingressSettings ?? IngressSettings(email: "")
     if request.hasEmail { settings.email = request.email }

@@ -4,7 +4,7 @@ import ManagerCore
 
 /// Chooses the node for a service that publishes a port on one address. Pure.
 ///
-/// It is a preference, not a constraint, so that a database on `127.0.0.1:5432` can still be moved and fail over.
+/// The node is a preference, not a constraint, so that a database on `127.0.0.1:5432` can still move and fail over.
 enum PortNodes {
   static func assign(to id: ServiceID, localNode: NodeID?, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
@@ -22,7 +22,7 @@ enum PortNodes {
     let owners = workers.filter { $0.description.underlay?.addresses.contains(where: addresses.contains) == true }
     if owners.count == 1 { return owners.first?.id }
     let running = view.wantedTasks(of: service).first { $0.slot == 1 }?.nodeID
-    // The oldest node comes last. With it, `down` and `up` from another machine give the same answer each time.
+    // Fall back to the oldest node, so that `down` and `up` from another machine choose the same node each time.
     let choices = [service.portNode, running, localNode].compactMap(\.self) + workers.map(\.id)
     return choices.first { view.node($0)?.isWorker == true }
   }

@@ -7,7 +7,7 @@ package import WarrenProto
 
 /// Keeps the files that a stack was last deployed from. They are sealed, because they may hold passwords.
 package enum ProjectFiles {
-  /// Beside the files' content: their names, and those of the omitted ones.
+  /// The bytes allowed on top of the files' content, for their names and those of omitted files.
   private static let mostOverhead = 64 << 10
 
   static func keep(

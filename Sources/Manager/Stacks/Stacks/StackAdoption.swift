@@ -2,17 +2,16 @@ import ClusterModel
 import ClusterStore
 package import ManagerCore
 
-/// The leader's loop that keeps each stack's object in step with the labels of its members. It adopts the stacks of
-/// 0.2.0 as soon as every manager can store them, and follows members that are created or deleted one by one.
+/// The leader's loop that keeps each stack's object in step with the labels of its members. The loop adopts the stacks
+/// of 0.2.0 once every manager can store them, and follows members that are created or deleted one by one.
 package enum StackAdoption {
-  /// Until cancelled.
   package static func run(in loops: LoopContext) async {
     await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching(\.concernsStacks)) {
       try await syncAll(in: loops)
     }
   }
 
-  /// One transaction for each stack, because each may hold a whole deploy. One that fails does not hold up the rest.
+  /// Uses one transaction per stack, since each may store a whole deploy. A failed stack does not hold up the rest.
   private static func syncAll(in loops: LoopContext) async throws -> LeaderLoop.Next {
     var failure: WarrenError?
     for name in outdatedStacks(in: loops.store.view) where !Task.isCancelled {

@@ -4,7 +4,7 @@ import DataRules
 import ManagerCore
 import Orchestration
 
-/// Decides the next step of a stack's deletion or prune. Pure. It keeps no state of its own, so any leader can go on.
+/// Decides the next step of a stack's deletion or prune. Pure and stateless, so any leader can continue the work.
 struct StackCleanup {
   enum Progress {
     /// There is more to do at once.
@@ -42,7 +42,7 @@ struct StackCleanup {
       return .waitsForStore
     }
     if operation.kind == .deleteStack { try StackRecords.syncStack(operation.subject, in: &transaction) }
-    // Only members are ever deleted: one may have become external since the operation began.
+    // Read the members anew, since a resource may have become external since the operation began, and must then stay.
     let members = transaction.view.labelledMembers()[operation.subject] ?? []
     let ordered = members.filter { $0.kind == .network } + members.filter { $0.secretKind != nil }
     let resources = ordered.filter { operation.deletes($0) }
@@ -69,7 +69,7 @@ struct StackCleanup {
     operation.work = .deleteStack(services: services, volumes: volumes, stage)
     let unmarked = all.filter { !$0.deleting }
     var budget = TransactionBudget()
-    // Waiting services first, because deleting what they wait for would start them.
+    // Mark waiting services first, because deleting what they wait for would start them.
     for var service in unmarked.filter(\.mayWaitForOthers) + unmarked.filter({ !$0.mayWaitForOthers }) {
       guard budget.take(service) else { break }
       service.deleting = true
@@ -79,7 +79,7 @@ struct StackCleanup {
     return !unmarked.isEmpty
   }
 
-  /// - Returns: false when some have to wait for their last users.
+  /// - Returns: false when some resources have to wait for their last users.
   private func delete(
     _ resources: [ObjectName], of operation: inout ClusterOperation, in transaction: inout StoreTransaction
   ) throws -> Bool {
@@ -112,7 +112,7 @@ struct StackCleanup {
     return isComplete
   }
 
-  /// Waits only for users that are leaving: deleted services, and the stack's own that roll to a template without it.
+  /// Waits only for users that are leaving: deleted services, and the stack's own that no longer need the resource.
   private func verdict(on resource: ObjectName, users: [String], stack: String, in view: StoreView) -> Verdict {
     if users.isEmpty { return .delete }
     let areLeaving = users.compactMap(view.service(named:)).allSatisfy { user in
@@ -122,7 +122,7 @@ struct StackCleanup {
   }
 
   /// Deletes the volumes if that was asked for, and reports those that stay.
-  /// - Returns: what it has to wait for first; nil when it is done.
+  /// - Returns: what has to be waited for first, or nil when the volumes are done.
   private func finishVolumes(
     among members: [ObjectName], of operation: inout ClusterOperation, in transaction: inout StoreTransaction
   ) throws -> Progress? {
@@ -138,7 +138,7 @@ struct StackCleanup {
     let volumes = Set(named + unnamed).sorted { ($0.name, $0.id) < ($1.name, $1.id) }
     let users = view.volumeUsers()
     let unwanted = volumes.filter { volume in
-      // As under Compose, the files of a path are the user's, also where a volume holds them.
+      // As in Compose, the files of a path belong to the user, even where a volume holds them.
       disposal != nil && !volume.isPath && volume.origin == nil
         && (users[volume.id] ?? []).allSatisfy { view.service(named: $0)?.deleting != false }
     }

@@ -5,15 +5,15 @@ package import ManagerCore
 
 /// Starts, runs and ends the deletions and prunes of stacks. `StackCleanup` decides their steps.
 package enum StackOperations {
-  /// - Parameter volumes: nil keeps them.
-  /// - Returns: the deletion that is under way, if there is one.
+  /// - Parameter volumes: how to dispose of the stack's volumes; nil keeps them.
+  /// - Returns: the id of the new deletion, or of the one that is already under way.
   package static func startDeletion(
     of name: String, volumes: ClusterVolume.Disposal? = nil, in transaction: inout StoreTransaction
   ) throws -> OperationID {
     try transaction.view.require(.operations)
     if var running = transaction.view.unfinishedOperation(.deleteStack, of: name) {
       if volumes != nil, case .deleteStack(let services, nil, _) = running.work {
-        // It may have passed the volumes already.
+        // The running deletion may be past the volumes already, so set it back.
         running.work = .deleteStack(services: services, volumes: volumes, .waiting)
         running.findings.removeAll { $0.object.kind == .volume }
         try transaction.put(running)
@@ -51,7 +51,7 @@ package enum StackOperations {
     }
   }
 
-  /// - Returns: the deletion of its stack; nil when there is none.
+  /// - Returns: the operation that deletes the proxy's stack; nil when there is none.
   package static func disableIngress(in transaction: inout StoreTransaction) throws -> OperationID? {
     if transaction.view.ingressProxy != nil { return try startDeletion(of: IngressProxy.stack, in: &transaction) }
     try IngressRules.setIngress(nil, in: &transaction)

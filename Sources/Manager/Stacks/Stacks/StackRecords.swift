@@ -3,11 +3,10 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Keeps a stack's object in step with its members.
 package enum StackRecords {
   /// Creates, updates or removes the stack's object. Services without a history, such as those that 0.2.0 deployed,
   /// become its first deploy. No task is touched.
-  /// - Parameter members: those of `labelledMembers`, if the caller has them.
+  /// - Parameter members: the stack's entry of `labelledMembers`, if the caller already has it.
   package static func syncStack(
     _ name: String, members: [ObjectName]? = nil, in transaction: inout StoreTransaction
   ) throws {
@@ -39,7 +38,7 @@ package enum StackRecords {
     try syncStack(name, in: &transaction)
   }
 
-  /// Takes the stack's label from what its file now calls external, so that the stack can never delete it.
+  /// Removes the stack's label from the resources that its file now calls external, so the stack never deletes them.
   static func disown(
     _ externals: [ObjectName], fromStack name: String, in transaction: inout StoreTransaction
   ) throws -> [Finding] {
@@ -51,8 +50,8 @@ package enum StackRecords {
     return disowned.map { Finding(.disowned, $0, text: "\($0) is now external, and no longer belongs to the stack") }
   }
 
-  /// Takes back what the stack has disowned and its file declares again. It never takes what it did not create.
-  /// - Parameter declared: in lower case.
+  /// Takes back the resources that the stack has disowned and now declares again, but never any that it did not create.
+  /// - Parameter declared: the declared resources, in lower case.
   static func reclaim(
     _ declared: Set<ObjectName>, forStack name: String, in transaction: inout StoreTransaction
   ) throws {
@@ -64,7 +63,7 @@ package enum StackRecords {
     try transaction.put(stack)
   }
 
-  /// - Returns: false when the object does not exist, or has another label than `old`.
+  /// - Returns: false when the object does not exist, or its stack label is not `old`.
   private static func relabel(
     _ name: ObjectName, from old: String?, to new: String?, in transaction: inout StoreTransaction
   ) throws -> Bool {
@@ -86,7 +85,7 @@ package enum StackRecords {
     of stack: inout ClusterStack, to members: [ObjectName]? = nil, in view: StoreView
   ) -> [ClusterService] {
     stack.members = members ?? view.labelledMembers()[stack.name] ?? []
-    // An object that is later created under the name of a deleted one was never the stack's.
+    // Forget deleted objects, since one that is later created under the same name was never the stack's.
     stack.disowned.removeAll { !view.contains($0) }
     let names = stack.members.filter { $0.kind == .service }.map(\.name)
     let services = names.compactMap(view.service(named:)).filter { !$0.deleting }

@@ -49,7 +49,7 @@ import Testing
     }
   }
 
-  @Test func scalesAndDeletes() async throws {
+  @Test func theControlLoopsScaleAServiceUpAndThenDeleteIt() async throws {
     try await LoopsFixture.run { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)
       try await fixture.createService("web", mode: .replicated(replicas: 2))
@@ -90,7 +90,7 @@ import Testing
     }
   }
 
-  /// The replacement goes to a node of another platform. Until there is one, it is pending with that reason.
+  /// The replacement goes to a node of another platform. Until there is such a node, it is pending and says why.
   @Test func aTaskWhoseImageIsForAnotherPlatformIsReplaced() async throws {
     try await LoopsFixture.run { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)

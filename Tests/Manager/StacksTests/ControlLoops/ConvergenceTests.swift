@@ -9,7 +9,7 @@ import Testing
 /// every step. Once the faults end, the cluster must reach the declared state and stop writing.
 @Suite struct ConvergenceTests {
   @Test(arguments: UInt64(1)...16)
-  func convergesAfterRandomChangesAndFaults(seed: UInt64) throws {
+  func theClusterConvergesAfterRandomChangesAndFaults(seed: UInt64) throws {
     var cluster = SimulatedCluster(seed: seed)
     for node in ["n1", "n2", "n3", "n4"] as [NodeID] { try cluster.addNode(node) }
     for round in 0..<300 {
@@ -140,7 +140,7 @@ import Testing
       }
       #expect(history.values.allSatisfy { $0.count <= ServicePlanner.historyLimit + 1 }, comment)
     }
-    // No slot has two containers on reachable machines, except of two revisions under a start-first policy.
+    // No slot has two containers on reachable machines, unless they are of two revisions under a start-first policy.
     let reachable = cluster.containers.filter {
       cluster.alive.contains($0.key) && cluster.view.node($0.key)?.state == .ready
     }

@@ -12,7 +12,7 @@ import Testing
   }
 
   @Test(arguments: [UpdatePolicy.Order.startFirst, .stopFirst])
-  func onlyTheSurplusMovesByTheUpdatePolicy(_ order: UpdatePolicy.Order) throws {
+  func aRebalanceMovesOnlySurplusTasksAndFollowsTheUpdatePolicy(_ order: UpdatePolicy.Order) throws {
     var fixture = try RolloutFixture(replicas: 6, nodes: 2) { $0.update.order = order }
     try fixture.update()
     try fixture.finish()
@@ -30,7 +30,7 @@ import Testing
     #expect(fixture.service.spec.task.container.image == "web:1")
   }
 
-  @Test func aSingleContainerMovesOnlyOnRequestAndWithoutAGap() throws {
+  @Test func aRebalanceMovesASingleContainerOnlyOnRequestAndWithoutDowntime() throws {
     var fixture = try RolloutFixture(replicas: 1, nodes: 1) {
       $0.task.container.options.keepsFiles = true
       $0.update.order = .stopFirst
@@ -48,7 +48,7 @@ import Testing
     #expect(fixture.wanted.map(\.nodeID) == ["m2"])
   }
 
-  @Test func aFailedMoveRollsNothingBack() throws {
+  @Test func aFailedRebalancePausesInsteadOfRollingBack() throws {
     var fixture = try RolloutFixture(replicas: 2, nodes: 1) { $0.update.failureAction = .rollback }
     try fixture.update()
     try fixture.finish()
@@ -59,7 +59,7 @@ import Testing
   }
 
   @Test(arguments: [Mount(kind: .volume, target: "/data"), Mount(kind: .bind, source: "/srv", target: "/data")])
-  func aTaskWithDataIsNotMoved(_ mount: Mount) throws {
+  func aRebalanceDoesNotMoveATaskWithData(_ mount: Mount) throws {
     var fixture = try RolloutFixture(replicas: 4, nodes: 1) { $0.task.container.mounts = [mount] }
     try fixture.cluster.addNode("m2")
     #expect(fixture.serving.count == 4)

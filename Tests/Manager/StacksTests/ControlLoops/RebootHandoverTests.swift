@@ -17,7 +17,7 @@ import Testing
     return try RebootHandover.leavingTasks(of: #require(view.node("m1")), now: fixture.cluster.now, in: view).count
   }
 
-  @Test func theOnlyReplicaServesUntilItsReplacementDoes() throws {
+  @Test func beforeARebootTheOnlyReplicaServesUntilItsReplacementDoes() throws {
     var fixture = try RolloutFixture(replicas: 1, nodes: 2)
     try announceReboot(&fixture)
     #expect(try leavingTasks(fixture) == 1)
@@ -30,7 +30,8 @@ import Testing
     #expect(try leavingTasks(fixture) == 0)
   }
 
-  @Test(arguments: ["host network", "host port", "runs once"]) func aTaskWaitsForItsNode(reason: String) throws {
+  @Test(arguments: ["host network", "host port", "runs once"])
+  func aTaskTiedToItsNodeIsNotReplacedDuringAReboot(reason: String) throws {
     var fixture = try RolloutFixture(replicas: 1, nodes: 2) { spec in
       switch reason {
       case "host network": spec.task.network = .host
@@ -50,11 +51,11 @@ import Testing
     #expect(fixture.wanted.map(\.id) == before)
   }
 
-  @Test(arguments: [1, 2]) func aTaskThatFitsNowhereElseIsNotWaitedFor(nodes: Int) throws {
+  @Test(arguments: [1, 2]) func aRebootDoesNotWaitForATaskThatFitsNoOtherNode(nodes: Int) throws {
     var fixture = try RolloutFixture(replicas: nodes, nodes: nodes) { $0.task.placement.maxPerNode = 1 }
     let before = fixture.wanted.map(\.id)
     try announceReboot(&fixture)
-    // Only a proxy's time to switch to the other replica.
+    // The reboot waits only as long as a proxy needs to switch to the other replica.
     #expect(try leavingTasks(fixture) == nodes - 1)
     try fixture.advance(.seconds(5))
     #expect(try leavingTasks(fixture) == 0)

@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct ReconcilerTests {
   /// However many ended tasks there are, each transaction that removes some must fit into one log entry.
-  @Test func removalsAreSpreadOverTransactions() throws {
+  @Test func theRemovalOfManyTasksIsSpreadOverSeveralTransactions() throws {
     var service = makeService("web")
     service.deleting = true
     var view = StoreView()

@@ -95,7 +95,8 @@ import Testing
     #expect(Self.tasks("a", cluster).count == 3)
   }
 
-  @Test(arguments: [false, true]) func aRestartedServiceDoesNotWaitAgain(_ losesLeader: Bool) throws {
+  @Test(arguments: [false, true])
+  func aServiceScaledUpFromZeroDoesNotWaitForDependenciesAgain(_ losesLeader: Bool) throws {
     var cluster = try Self.cluster()
     try Self.add("db", to: &cluster)
     try Self.add("web", after: ["db"], to: &cluster)
@@ -134,7 +135,7 @@ import Testing
     #expect(Self.tasks("web", cluster).map(\.spec) == [template, template])
   }
 
-  @Test func aGlobalDependencyMustBeUpOnEveryNode() throws {
+  @Test func aServiceWaitsUntilItsGlobalDependencyIsUpOnEveryNode() throws {
     var cluster = try Self.cluster()
     try cluster.update { transaction in
       // The waiting service is planned first, before its dependency has any task.

@@ -9,7 +9,7 @@ import Testing
 @Suite struct AutoRemovalTests {
   /// The fixture's worker completes a task without a restart policy at once, and keeps the others running.
   @Test(arguments: [(true, RestartPolicy.Condition.none, true), (true, .any, false), (false, .none, false)])
-  func onlyAMarkedServiceThatHasExitedIsDeleted(
+  func onlyAnExitedServiceMarkedForAutoRemovalIsDeleted(
     isMarked: Bool, restart: RestartPolicy.Condition, isDeleted: Bool
   ) throws {
     var fixture = try StackFixture()

@@ -35,7 +35,7 @@ import WarrenProto
     try fixture.service(name).spec.task.container
   }
 
-  @Test mutating func aScopeLeavesOtherServicesAndTheirSecretsAlone() throws {
+  @Test mutating func aScopedDeployLeavesOtherServicesAndTheirSecretsAlone() throws {
     file = StackFixture.database()
     file.services.append(StackFixture.service("web"))
     try deploy()
@@ -53,7 +53,7 @@ import WarrenProto
     #expect(try fixture.service("web").revision == 2)
   }
 
-  @Test mutating func keepingTemplatesStillStartsAService() throws {
+  @Test mutating func aDeployThatKeepsTemplatesStillStartsAStoppedService() throws {
     try deploy {
       $0.intent.scope.names = ["web"]
       $0.intent.scope.noStart = true
@@ -70,14 +70,14 @@ import WarrenProto
   }
 
   @Test(arguments: [false, true])
-  mutating func aFinishedJobIsRestartedByTheSameWrite(startsExited: Bool) throws {
+  mutating func aDeployRerunsAFinishedJobOnlyIfAskedToStartExitedServices(startsExited: Bool) throws {
     file.services[0].task.restart.condition = .none
     try deploy()
     try deploy { $0.intent.startExited = startsExited }
     #expect(fixture.started.count == (startsExited ? 2 : 1))
   }
 
-  @Test mutating func anUnstatedPullPolicyStays() throws {
+  @Test mutating func aDeployKeepsThePullPolicyUnlessTheFileStatesOne() throws {
     file.services[0].task.container.options.pullPolicy = .always
     try deploy { $0.intent.pullMissing = true }
     try deploy()
@@ -86,7 +86,7 @@ import WarrenProto
     #expect(try container().options.pullPolicy == .always)
   }
 
-  @Test mutating func aBuildIsRequiredOnceAndSharedWithSiblings() throws {
+  @Test mutating func aBuiltImageIsRequiredOnceAndThenSharedWithSiblingServices() throws {
     file.services = ["web", "worker"].map { StackFixture.service($0, image: "localhost/web") }
     var request = request()
     request.intent.services[0].buildRepository = "localhost/web"
@@ -129,7 +129,7 @@ import WarrenProto
     #expect(decided.specs[0].task.ports.map(\.isMesh) == [false] && decided.remarks.map(\.kind) == [.portTaken])
   }
 
-  @Test mutating func applyKeepsAnOldBindMountAndWarnsOfAReplacement() throws {
+  @Test mutating func applyKeepsAnOldBindMountAndWarnsOnlyWhenItReplacesAService() throws {
     file.services[0].task.container.mounts = [Mount(kind: .bind, source: "/srv", target: "/srv", readOnly: true)]
     try deploy()
     file.services[0].task.container.mounts[0].createsSource = true

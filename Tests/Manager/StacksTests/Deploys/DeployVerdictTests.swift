@@ -120,7 +120,7 @@ import WarrenProto
     #expect(outcome == "ok")
   }
 
-  @Test mutating func inAnUpdateAServerMustNotEnd() throws {
+  @Test mutating func aServerThatExitsWithZeroFailsAnUpdate() throws {
     try add("web")
     try run("web")
     try report("web") { $0.state = .complete }
@@ -190,7 +190,7 @@ import WarrenProto
     #expect(task("web")?.control.isStopped == false)
   }
 
-  @Test mutating func aStopIsNotConfirmedForANodeThatIsDown() throws {
+  @Test mutating func stoppingAServiceFailsWhileItsNodeIsDown() throws {
     try add("db")
     try run("db")
     try cluster.loseNode("n1", stored: true)
@@ -199,7 +199,7 @@ import WarrenProto
   }
 
   @Test(arguments: [TaskState.complete, .failed], [RestartPolicy.Condition.onFailure, .none])
-  mutating func aDeployStartsWhatHasEndedButAFinishedJob(state: TaskState, restart: RestartPolicy.Condition) throws {
+  mutating func aDeployRestartsEndedTasksButNoCompletedJob(state: TaskState, restart: RestartPolicy.Condition) throws {
     try add("web") { $0.task.restart.condition = restart }
     try report("web") { $0.state = state }
     let service = cluster.services[0]
@@ -241,7 +241,7 @@ import WarrenProto
     #expect(verdict().failures.first?.message.contains("took over") == true)
   }
 
-  @Test mutating func aWatchWaitsForScalingDown() throws {
+  @Test mutating func aWatchedDeployWaitsUntilSurplusTasksHaveStopped() throws {
     try add("web")
     try run("web")
     startWatching()
@@ -254,7 +254,7 @@ import WarrenProto
     #expect(outcome == "ok")
   }
 
-  @Test mutating func aLenientWatchOutlastsCrashesAndWaitsForTheOthers() throws {
+  @Test mutating func aLenientWatchToleratesCrashesAndAwaitsOtherServicesAfterAFailure() throws {
     try add("db")
     try add("web")
     startWatching(isLenient: true)
@@ -268,7 +268,7 @@ import WarrenProto
     #expect(outcome == "fails" && !verdict().keepsWaiting)
   }
 
-  @Test mutating func aFailedUpdateHoldsItsDependants() throws {
+  @Test mutating func aFailedUpdateHoldsBackTheUpdatesOfItsDependants() throws {
     try add("db")
     try add("web") { $0.startsAfter = ["db"] }
     try run("db")
@@ -279,7 +279,7 @@ import WarrenProto
     #expect(cluster.services[0].rollout?.state == .paused && task("web")?.desiredState == .running)
   }
 
-  @Test mutating func aDependencyWithoutACheckGetsTimeToServe() throws {
+  @Test mutating func crashesAreToleratedWhileADependencyWithoutACheckMayBeStarting() throws {
     try add("db")
     try addWeb(after: "db")
     try run("db")
@@ -290,14 +290,14 @@ import WarrenProto
     #expect(outcome == "fails")
   }
 
-  @Test mutating func aDependencyThatExitsIsNotHealthy() throws {
+  @Test mutating func aDeployFailsWhenADependencyExitsInsteadOfBecomingHealthy() throws {
     try add("db", checked: true)
     try add("web") { $0.startsAfter = ["db"] }
     try report("db") { $0.state = .complete }
     #expect(task("web") == nil && outcome == "fails")
   }
 
-  @Test mutating func aCrashLoopFailsWithItsLastLines() throws {
+  @Test mutating func aCrashLoopFailsTheDeployWithTheContainersLastLines() throws {
     try add("db")
     try crash("db", times: 2)
     #expect(outcome == "waits")
@@ -305,7 +305,7 @@ import WarrenProto
     #expect(verdict().failures.map(\.lastLines) == [["no password"]])
   }
 
-  @Test mutating func failuresBeforeTheDeployDoNotCount() throws {
+  @Test mutating func failuresFromBeforeADeployDoNotFailIt() throws {
     try add("db")
     try crash("db", times: 2, cause: .couldNotStart, reason: "could not start: no such image")
     #expect(outcome == "fails")
@@ -313,7 +313,7 @@ import WarrenProto
     #expect(outcome == "waits")
   }
 
-  @Test mutating func aTaskMayCrashWhileItsDependencyStarts() throws {
+  @Test mutating func crashesDoNotFailADeployWhileADependencyIsStarting() throws {
     try add("db", checked: true)
     try addWeb(after: "db")
     #expect(task("web") == nil)
@@ -345,7 +345,7 @@ import WarrenProto
     #expect(outcome == "fails" && verdict(waitsForNodes: true).failures.isEmpty)
   }
 
-  @Test mutating func anUpdateFollowsDependenciesAndOutlastsASlowImport() throws {
+  @Test mutating func anUpdateWaitsForADependencyThatIsSlowToBecomeHealthy() throws {
     try add("db", checked: true)
     try add("web") { $0.startsAfter = ["db"] }
     try run("db", .healthy)

@@ -44,7 +44,7 @@ import Testing
   private var hasStartedSecondRelease: Bool { fixture.started.contains("web:2") }
 
   @Test(arguments: Dependant.allCases, [UpdatePolicy.FailureAction.pause, .rollback])
-  mutating func rollingBackTheJobDoesNotReleaseItsDependant(_ kind: Dependant, _ action: UpdatePolicy.FailureAction)
+  mutating func rollingBackAMigrationStartsNoNewVersion(_ kind: Dependant, _ action: UpdatePolicy.FailureAction)
     throws
   {
     try fixture.deploy(Self.release(1, kind))
@@ -59,7 +59,7 @@ import Testing
     #expect(try fixture.service("web").awaitedJobs.isEmpty)
   }
 
-  @Test mutating func aStackRollbackLeavesTheRunningTasksAlone() throws {
+  @Test mutating func aStackRollbackAfterFailedMigrationsLeavesRunningTasksAlone() throws {
     try failSecondRelease()
     let tasks = try fixture.runningTasks(of: "web").map(\.id)
     try fixture.deploy(Self.release(3, isBroken: true))
@@ -70,7 +70,7 @@ import Testing
     #expect(!hasStartedSecondRelease)
   }
 
-  @Test mutating func changingTheDependantDoesNotReleaseIt() throws {
+  @Test mutating func changingAServiceDoesNotLetItSkipItsFailedMigration() throws {
     try failSecondRelease()
     try fixture.rollBackService("migrate")
     try fixture.update("web") { $0.task.container.env = ["A=1"] }
@@ -83,7 +83,7 @@ import Testing
     #expect(try fixture.runningTasks(of: "web").count == 3 && !hasStartedSecondRelease)
   }
 
-  @Test mutating func runningTheEarlierJobAgainDoesNotReleaseIt() throws {
+  @Test mutating func rerunningTheEarlierMigrationDoesNotStartTheNewVersion() throws {
     try failSecondRelease()
     try fixture.update("migrate") { $0.task.container.image = "migrate:1" }
     try fixture.update("migrate", force: true)
@@ -91,7 +91,7 @@ import Testing
     #expect(try fixture.runningTasks(of: "migrate").map(\.status.state) == [.complete] && !hasStartedSecondRelease)
   }
 
-  @Test mutating func aJobThatIsRetriedOrCorrectedByHandReleasesIt() throws {
+  @Test mutating func aMigrationCorrectedByHandStartsTheNewVersion() throws {
     try failSecondRelease()
     try fixture.update("migrate", force: true)
     #expect(!hasStartedSecondRelease)
@@ -99,7 +99,7 @@ import Testing
     #expect(try fixture.runningImages(of: "web") == ["web:2"])
   }
 
-  @Test mutating func scalingTheJobDownOrDeletingItDoesNotReleaseIt() throws {
+  @Test mutating func scalingDownOrDeletingAFailedMigrationDoesNotStartTheNewVersion() throws {
     try failSecondRelease()
     try fixture.update("migrate") { $0.mode = .replicated(replicas: 0) }
     var job = try fixture.service("migrate")
@@ -111,7 +111,7 @@ import Testing
     #expect(hasStartedSecondRelease)
   }
 
-  @Test mutating func indirectDependantsAreHeldToo() throws {
+  @Test mutating func aFailedMigrationAlsoHoldsBackIndirectDependants() throws {
     func release(_ number: Int, isBroken: Bool) -> StackFixture.File {
       var file = Self.release(number, isBroken: isBroken)
       file.services.append(StackFixture.service("worker", image: "worker:\(number)") { $0.startsAfter = ["web"] })
@@ -124,7 +124,7 @@ import Testing
     #expect(fixture.started.contains("worker:2"))
   }
 
-  @Test mutating func aReleaseThatNeverServedIsNotReturnedToWithoutItsMigration() throws {
+  @Test mutating func aRollbackDoesNotStartAVersionWhoseMigrationNeverSucceeded() throws {
     try fixture.deploy(Self.release(2, isBroken: true))
     try fixture.deploy(Self.release(3))
     #expect(throws: WarrenError.self) { try fixture.rollBack() }
@@ -132,7 +132,7 @@ import Testing
     #expect(!hasStartedSecondRelease)
   }
 
-  @Test mutating func rollingForwardMigratesFirst() throws {
+  @Test mutating func undoingARollbackRunsTheMigrationFirst() throws {
     try fixture.deploy(Self.release(1))
     try fixture.deploy(Self.release(2))
     try fixture.rollBack()
@@ -140,13 +140,13 @@ import Testing
     #expect(fixture.started.suffix(2) == ["migrate:2", "web:2"])
   }
 
-  @Test mutating func deletingTheStackDoesNotReleaseIt() throws {
+  @Test mutating func deletingAStackDoesNotStartAVersionThatAwaitsItsMigration() throws {
     try failSecondRelease()
     try fixture.delete()
     #expect(fixture.view.services.isEmpty && !hasStartedSecondRelease)
   }
 
-  @Test mutating func aFailedMigrationOfTheEarlierReleaseIsAdopted() throws {
+  @Test mutating func aMigrationThatFailedUnderAnOlderWarrenStillHoldsBackTheNewVersion() throws {
     try fixture.setManager(level: .stacks)
     try failSecondRelease()
     try fixture.setManager(level: .current)

@@ -83,7 +83,7 @@ import WarrenProto
   private var outcome: String { verdict.failures.isEmpty ? verdict.waiting.isEmpty ? "ok" : "waits" : "fails" }
   private var count: String { verdict.progress.map { "\($0.wire.done)/\($0.wire.total)" }.joined() }
 
-  @Test mutating func everyReplicaHasToRunForAMoment() throws {
+  @Test mutating func creatingAServiceWaitsUntilEveryReplicaHasRunForAMoment() throws {
     try create(replicas: 2)
     #expect(outcome == "waits" && count == "0/2")
     try run(slots: 1)
@@ -96,7 +96,7 @@ import WarrenProto
     #expect(outcome == "waits")
   }
 
-  @Test mutating func aRestartedContainerCountsAfterFiveSecondsByTheManagersClock() throws {
+  @Test mutating func aRestartedContainerCountsAsUpAfterFiveSecondsByTheManagersClock() throws {
     try create(replicas: 1)
     try crash(slot: 1)
     #expect(outcome == "waits" && verdict.progress.flatMap(\.wire.setbacks).map(\.lastLines) == [["no password"]])
@@ -112,14 +112,14 @@ import WarrenProto
   }
 
   @Test(arguments: [TaskState.complete, .failed])
-  mutating func aTaskThatHasEndedEndsTheWait(state: TaskState) throws {
+  mutating func aCompletedOrFailedTaskEndsTheWaitForItsService(state: TaskState) throws {
     try create(replicas: 1) { $0.task.restart.condition = .none }
     try report(slot: 1) { $0.state = state }
     #expect(outcome == (state == .complete ? "ok" : "fails"))
     #expect(verdict.failures.allSatisfy { $0.message.contains("allows no further attempt") } && verdict.notes.isEmpty)
   }
 
-  @Test mutating func aServiceWithoutTasksSaysWhatItStartsAfter() throws {
+  @Test mutating func theVerdictNamesTheDependencyThatAServiceWaitsFor() throws {
     try create("db", replicas: 1)
     try create(replicas: 2) { $0.startsAfter = ["db"] }
     try cluster.work()
@@ -140,7 +140,7 @@ import WarrenProto
     #expect(verdict.waiting.allSatisfy { $0.message.contains(mode == .global ? "fits no node yet" : "zone==a") })
   }
 
-  @Test mutating func aGlobalServiceNeedsItsTasks() throws {
+  @Test mutating func creatingAGlobalServiceWaitsForItsTasksToRun() throws {
     try create(replicas: 0) { $0.mode = .global }
     #expect(outcome == "waits")
     try run(slots: 0)
@@ -158,7 +158,7 @@ import WarrenProto
     #expect(outcome == "ok")
   }
 
-  @Test mutating func aFailedTaskInASurplusSlotIsNoFailure() throws {
+  @Test mutating func aFailedTaskInASurplusSlotDoesNotFailAScaleDown() throws {
     try create(replicas: 2) { $0.task.restart.condition = .none }
     try run(slots: 2)
     try report(slot: 1) { $0.state = .failed }
@@ -168,7 +168,7 @@ import WarrenProto
     #expect(outcome == "ok", "the managers choose which slot stays")
   }
 
-  @Test mutating func twoTasksInOneSlotAreOneReplica() throws {
+  @Test mutating func twoTasksInOneSlotCountAsOneReplica() throws {
     try create(replicas: 1)
     try run(slots: 1)
     var twin = try #require(cluster.view.tasks(ofService: "web").first)
@@ -180,7 +180,7 @@ import WarrenProto
   }
 
   @Test(arguments: [TaskState.preparing, .waiting, .failed])
-  mutating func scalingDoesNotWaitForAnUpdateWhereTheOldTaskServes(state: TaskState) throws {
+  mutating func scalingDoesNotWaitForAnUpdateWhileTheOldTaskServes(state: TaskState) throws {
     try create(replicas: 2)
     try run(slots: 1, 2)
     try beginUpdate()
@@ -200,7 +200,7 @@ import WarrenProto
     #expect(outcome != "ok", "another slot's task does not stand in")
   }
 
-  @Test mutating func aReplicaOnANodeThatIsDownCountsByItsLastReport() throws {
+  @Test mutating func scalingCountsAReplicaOnADownNodeByItsLastReport() throws {
     try create(replicas: 1) { $0.task.pin = true }
     try run(slots: 1)
     try cluster.loseNode("n1", stored: true)
@@ -211,14 +211,14 @@ import WarrenProto
     #expect(!applied.waiting.isEmpty)
   }
 
-  @Test mutating func aScheduledJobSucceedsOnceItHasATime() throws {
+  @Test mutating func creatingAScheduledJobSucceedsOnceItsNextRunIsPlanned() throws {
     try create(replicas: 1) { $0.schedule = JobSchedule("0 3 * * *") }
     #expect(outcome == "waits")
     try cluster.work()
     #expect(outcome == "ok" && count == "0/1")
   }
 
-  @Test mutating func aFailedUpdateBringsItsLogOnce() throws {
+  @Test mutating func aFailedUpdateShowsTheTasksLogOnlyOnce() throws {
     try create(replicas: 1)
     try run(slots: 1)
     try beginUpdate()
@@ -263,7 +263,7 @@ import WarrenProto
     #expect(verdict.notes == ["1 new task of web failed, which its policy tolerates; see 'warren service ps web'"])
   }
 
-  @Test mutating func aTaskThatIsTriedAgainIsAwaitedWithItsLastFailure() throws {
+  @Test mutating func theWaitForARetriedTaskNamesItsLastFailure() throws {
     try create(replicas: 1)
     try crash(slot: 1)
     try report(slot: 1) {
@@ -273,7 +273,7 @@ import WarrenProto
     #expect(verdict.waiting.map(\.message) == ["is preparing: before: exited with 1"])
   }
 
-  @Test mutating func anUpdateOfAScheduledJobEndsOnACompleteCount() throws {
+  @Test mutating func anUpdateOfAScheduledJobShowsItsProgressAsComplete() throws {
     try create(replicas: 1) { $0.schedule = JobSchedule("0 3 * * *") }
     try cluster.work()
     try beginUpdate()

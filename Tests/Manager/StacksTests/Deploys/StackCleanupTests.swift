@@ -18,7 +18,7 @@ import Testing
     try fixture.deploy(StackFixture.database())
   }
 
-  @Test mutating func aDeletionKeepsVolumesUntilTheyAreAskedFor() throws {
+  @Test mutating func deletingAStackKeepsItsVolumesUnlessAskedToDeleteThem() throws {
     let first = try fixture.delete()
     #expect(first.state == .succeeded && first.garbage.isEmpty)
     #expect(
@@ -35,7 +35,7 @@ import Testing
     #expect(#expect(throws: WarrenError.self) { try fixture.delete() }?.code == .notFound)
   }
 
-  @Test mutating func nothingIsDeletedWhileTasksStillRun() throws {
+  @Test mutating func deletingAStackRemovesNoResourceWhileItsTasksRun() throws {
     let id = try fixture.cluster.update { try $0.startDeletion(ofStack: "shop", withVolumes: true) }
     for _ in 0..<3 {
       try fixture.runOperations()
@@ -56,7 +56,7 @@ import Testing
     #expect(throws: StoreRejection.self) { try after.apply(deploy.command(at: .epoch), index: after.index + 1) }
   }
 
-  @Test mutating func whatBecameExternalIsNeverDeleted() throws {
+  @Test mutating func deletingAStackKeepsResourcesThatBecameExternal() throws {
     var file = StackFixture.database()
     file.externals = try fixture.stack().members.filter { $0.kind != .service }
     file.networks = []
@@ -69,7 +69,7 @@ import Testing
     #expect(view.services.isEmpty && view.networks.count == 1 && view.secrets.count == 1 && view.volumes.count == 1)
   }
 
-  @Test mutating func whatIsDeclaredAgainBelongsToTheStackAgain() throws {
+  @Test mutating func anExternalResourceThatIsDeclaredAgainRejoinsItsStack() throws {
     let members = try fixture.stack().members
     var file = StackFixture.File(services: StackFixture.database().services)
     file.externals = members.filter { $0.kind != .service }
@@ -78,7 +78,7 @@ import Testing
     #expect(try fixture.stack().members == members && fixture.secret(of: "db") == "two")
   }
 
-  @Test mutating func whatAnotherStackUsesIsKept() throws {
+  @Test mutating func deletingAStackKeepsResourcesThatAnotherStackUses() throws {
     var other = StackFixture.File(name: "other", services: StackFixture.database().services)
     other.services[0].name = "reader"
     try fixture.deploy(other)
@@ -88,7 +88,7 @@ import Testing
       operation.findings.summary == ["deleted service db", "kept network back", "kept secret key", "kept volume data"])
   }
 
-  @Test mutating func aVolumeWhoseNodeIsDownIsKeptAndReported() throws {
+  @Test mutating func deletingAStackFailsAndKeepsAVolumeWhoseNodeIsDown() throws {
     fixture.connected = []
     let id = try fixture.delete(withVolumes: true).id
     #expect(view.operation(id)?.state == .running, "the node may still be reconnecting")
@@ -98,7 +98,7 @@ import Testing
     #expect(try fixture.stack().deleting == false)
   }
 
-  @Test mutating func aPruneDeletesAllButVolumes() throws {
+  @Test mutating func aPruneDeletesAllUndeclaredMembersExceptVolumes() throws {
     let outcome = try fixture.deploy(web, prunes: true)
     #expect(
       outcome.findings.summary == [
@@ -111,7 +111,7 @@ import Testing
     #expect(view.secretValues.isEmpty, "the pruned value goes with the history")
   }
 
-  @Test mutating func aPruneWaitsForTheRolloutThatMayReturnToASecret() throws {
+  @Test mutating func aPruneKeepsASecretWhileARolloutMayReturnToIt() throws {
     let broken = StackFixture.File(services: [StackFixture.service("db", image: "app:2-broken")])
     let id = try #require(try fixture.deploy(broken, prunes: true).operation)
     #expect(view.operation(id)?.state == .running && view.secrets.count == 1)
@@ -120,7 +120,7 @@ import Testing
     #expect(try fixture.secret(of: "db") == "one")
   }
 
-  @Test mutating func aClientOfTheEarlierReleasePrunesOnlyServices() throws {
+  @Test mutating func aPruneFromAnOldClientDeletesOnlyServices() throws {
     var request = fixture.request(web, prunes: true)
     request.stack = ""
     #expect(try fixture.commit(request).operation == nil)
@@ -129,7 +129,7 @@ import Testing
     #expect(try fixture.stack().deploys == [1, 2])
   }
 
-  @Test mutating func aRestoredClusterDoesNotGoOnDeleting() throws {
+  @Test mutating func aRestoredClusterDoesNotResumeAStackDeletion() throws {
     let id = try fixture.cluster.update { try $0.startDeletion(ofStack: "shop", withVolumes: true) }
     let restored = try Refounding(manager: "m1", runsContainers: false, now: .epoch, backup: .epoch)(view)
     #expect(restored.operation(id)?.state == .failed && restored.stack("shop")?.deleting == false)
@@ -143,7 +143,7 @@ import Testing
     #expect(restored.tasks.map(\.serviceName) == ["db"])
   }
 
-  @Test mutating func oldOperationsAreForgotten() throws {
+  @Test mutating func finishedOperationsBeyondTheLimitAreDropped() throws {
     for _ in 0..<Operations.mostFinished + 5 { try fixture.delete() }
     #expect(view.operations.count == Operations.mostFinished + 1)
   }

@@ -33,7 +33,7 @@ import Testing
     #expect(fixture.view.index == index)
   }
 
-  @Test mutating func labelledObjectsAreAdoptedWithNoServiceOrTaskWritten() throws {
+  @Test mutating func aStackAdoptsLabelledObjectsWithoutRewritingServicesOrTasks() throws {
     try fixture.setManager(level: .stacks)
     try fixture.deploy(StackFixture.database())
     #expect(fixture.view.stacks.isEmpty && fixture.view.cluster?.featureLevel ?? .base < .operations)
@@ -52,7 +52,7 @@ import Testing
     #expect(try fixture.secret(of: "db") == "one")
   }
 
-  @Test mutating func aStackSurvivesASnapshot() throws {
+  @Test mutating func aStackSurvivesASnapshotOfTheStore() throws {
     try fixture.deploy(StackFixture.database())
     try fixture.cluster.update { _ = try $0.startDeletion(ofStack: "shop", withVolumes: true) }
     let view = fixture.view
@@ -60,7 +60,7 @@ import Testing
     #expect(try StoreView(snapshot: view.encodeSnapshot(), index: view.index) == view)
   }
 
-  @Test mutating func thePlanHasTypedFindingsWithPositions() throws {
+  @Test mutating func aDryRunReportsTypedFindingsWithFilePositions() throws {
     try fixture.deploy(StackFixture.database())
     let web = StackFixture.service("web") { $0.task.placement.constraints = ["node.id==absent"] }
     let file = StackFixture.File(services: [web], externals: [ObjectName(.volume, "missing")])
@@ -76,7 +76,7 @@ import Testing
     #expect(#expect(throws: WarrenError.self) { try fixture.deploy(file) }?.code == .notFound)
   }
 
-  @Test mutating func aChangedSecretRollsItsUsersInOtherStacks() throws {
+  @Test mutating func aChangedSecretIsRolledOutToItsUsersInOtherStacks() throws {
     try fixture.deploy(StackFixture.database())
     let reader = StackFixture.service("reader", StackFixture.uses(secret: "key"))
     try fixture.deploy(.init(name: "other", services: [reader], externals: [ObjectName(ObjectName.Kind.secret, "key")]))
@@ -87,7 +87,7 @@ import Testing
     #expect(try fixture.secret(of: "reader") == "one")
   }
 
-  @Test mutating func aRequestMustLabelItsServices() throws {
+  @Test mutating func aDeployIsRefusedIfItsServicesLackTheStacksLabel() throws {
     var request = fixture.request(StackFixture.database())
     request.stack = "other"
     #expect(#expect(throws: WarrenError.self) { try fixture.commit(request) }?.code == .invalidArgument)

@@ -22,7 +22,7 @@ import Testing
     return #expect(throws: WarrenError.self) { try fixture.rollBack(to: number) }
   }
 
-  @Test mutating func servicesAndSecretsReturnInOneTransaction() throws {
+  @Test mutating func aStackRollbackRestoresServicesAndSecretsTogether() throws {
     let first = try fixture.service("db").spec
     var second = StackFixture.database(secret: "two")
     second.services[0].task.container.image = "app:2"
@@ -40,7 +40,7 @@ import Testing
   }
 
   @Test(arguments: [UpdatePolicy.FailureAction.pause, .rollback])
-  mutating func aDeployThatFailedIsSkipped(_ action: UpdatePolicy.FailureAction) throws {
+  mutating func aStackRollbackSkipsADeployThatFailed(_ action: UpdatePolicy.FailureAction) throws {
     for image in ["app:2-broken", "app:3"] {
       var file = StackFixture.database()
       file.services[0].task.container.image = image
@@ -52,7 +52,7 @@ import Testing
     #expect(try fixture.runningImages(of: "db") == ["app:1"])
   }
 
-  @Test mutating func aStagedDeployIsStagedAgain() throws {
+  @Test mutating func rollingBackToAStagedDeployStagesItAgain() throws {
     for image in ["app:1", "app:2"] {
       let web = StackFixture.service("web", image: image) { $0.update.strategy = .blueGreen(keep: .zero) }
       try fixture.deploy(.init(services: [web]))
@@ -72,7 +72,7 @@ import Testing
     #expect(error?.code == .conflict)
   }
 
-  @Test mutating func anAssignedPortThatIsTakenSinceIsChosenAnew() throws {
+  @Test mutating func aRollbackReassignsAPortThatAnotherServiceHasTaken() throws {
     func service(_ name: String) -> ServiceSpec {
       var port = PublishedPort(hostPort: 0, containerPort: 80)
       port.isAssigned = true
@@ -86,7 +86,7 @@ import Testing
     #expect(try fixture.service("web").spec.task.ports.map(\.hostPort) == [30001])
   }
 
-  @Test mutating func aSecretsVersionNumberIsNotUsedAgain() throws {
+  @Test mutating func aSecretsVersionNumberIsNotReusedAfterARollback() throws {
     try fixture.deploy(StackFixture.database(secret: "two"))
     try fixture.rollBack()
     try fixture.deploy(StackFixture.database(secret: "three"))
@@ -95,7 +95,7 @@ import Testing
     #expect(try fixture.secret(of: "db") == "two")
   }
 
-  @Test mutating func whatWasPrunedComesBackWithItsImageAndData() throws {
+  @Test mutating func aRollbackBringsBackAPrunedServiceWithItsImageAndData() throws {
     var db = try fixture.service("db")
     db.imageDigests[1] = "sha256:1"
     try fixture.cluster.update { try $0.put(db) }
@@ -108,20 +108,20 @@ import Testing
     #expect(task.imageDigest == "sha256:1" && task.volumes.map(\.dataID) == [data])
   }
 
-  @Test mutating func itDoesNotStartOnADeletedVolume() throws {
+  @Test mutating func aRollbackIsRefusedIfItsVolumeWasDeleted() throws {
     try fixture.deploy(.init(services: [StackFixture.service("web")]), prunes: true)
     try fixture.cluster.update { try VolumeRecords.delete(try $0.view.findVolume("data"), now: .epoch, in: &$0) }
     #expect(refusal()?.message.contains("volume data has been deleted") == true)
   }
 
-  @Test mutating func aSecretThatWasDeletedByHandStaysDeleted() throws {
+  @Test mutating func aRollbackIsRefusedIfItsSecretWasDeletedByHand() throws {
     try fixture.deploy(.init(services: [StackFixture.service("db")]))
     try fixture.cluster.update { try SecretRules.delete(try $0.view.findSecret(.secret, "key"), in: &$0) }
     #expect(view.secretValues.isEmpty)
     #expect(refusal()?.code == .failedPrecondition)
   }
 
-  @Test mutating func anExternalSecretKeepsItsCurrentValue() throws {
+  @Test mutating func aRollbackLeavesAnExternalSecretAtItsCurrentValue() throws {
     var reader = StackFixture.service("reader", StackFixture.uses(secret: "shared"))
     let owner = StackFixture.service("owner", StackFixture.uses(secret: "shared"))
     try fixture.deploy(.init(name: "other", services: [owner], secrets: ["shared": "old"]))
@@ -133,7 +133,7 @@ import Testing
     #expect(try fixture.runningImages(of: "reader") == ["app:1"] && fixture.secret(of: "reader") == "new")
   }
 
-  @Test mutating func theLastTenDeploysAreKeptWithTheirValues() throws {
+  @Test mutating func theLastTenDeploysAreKeptWithTheirSecretValues() throws {
     #expect(refusal()?.code == .failedPrecondition)
     for number in 2...25 { try fixture.deploy(StackFixture.database(secret: "\(number)")) }
     #expect(try fixture.stack().deploys == Array(16...25) && view.stackDeploys.count == 10)
@@ -143,7 +143,7 @@ import Testing
     #expect(try fixture.secret(of: "db") == "16")
   }
 
-  @Test mutating func aDeployThatIsTooLargeToKeepSaysSo() throws {
+  @Test mutating func aRollbackToADeployThatWasTooLargeToKeepIsRefused() throws {
     var large = StackFixture.database()
     large.services += (1...5).map { number in
       StackFixture.service("s\(number)") { $0.task.container.env = ["A=" + String(repeating: "x", count: 100_000)] }

@@ -33,7 +33,7 @@ import WarrenProto
     StackFixture.File(services: [StackFixture.service("db", edit)])
   }
 
-  @Test mutating func beforeTheFirstDeployOnlyTheRunStartsAndItsDataIsKept() throws {
+  @Test mutating func aRunBeforeTheFirstDeployStartsNoServiceAndLeavesItsDataToIt() throws {
     var file = StackFixture.database()
     let task = try run(from: file)
     try stack.settle()
@@ -44,7 +44,7 @@ import WarrenProto
     #expect(try stack.runningTasks(of: "db").map { $0.volumes.first?.dataID } == [task.volumes[0].dataID])
   }
 
-  @Test mutating func aChangedFileReachesTheRunAndNotTheService() throws {
+  @Test mutating func aRunFromAChangedFileDoesNotChangeTheDeployedService() throws {
     try stack.deploy(StackFixture.database())
     let before = try stack.service("db")
     var file = StackFixture.database(secret: "two")
@@ -69,7 +69,8 @@ import WarrenProto
     #expect(try stack.service("db").pulledDigest == "new")
   }
 
-  @Test(arguments: [Mount.Kind.bind, .volume]) mutating func itNeverStartsAwayFromItsData(kind: Mount.Kind) throws {
+  @Test(arguments: [Mount.Kind.bind, .volume])
+  mutating func aRunNeverStartsAwayFromItsServicesData(kind: Mount.Kind) throws {
     let mount = Mount(kind: kind, source: kind == .bind ? "/srv/db" : "data", target: "/data")
     try stack.deploy(file { $0.task.container.mounts = [mount] })
     try stack.update("db") { $0.mode = .replicated(replicas: 0) }
@@ -82,7 +83,7 @@ import WarrenProto
     #expect(stack.view.task(task.id) == nil)
   }
 
-  @Test mutating func itsOwnMountsDoNotBecomeTheServicesData() throws {
+  @Test mutating func aRunsOwnMountsDoNotBecomeTheServicesData() throws {
     try stack.deploy(file { $0.task.container.mounts = [Mount(kind: .volume, target: "/data")] })
     let own = try #require(Array(stack.view.volumes).first)
     var extra = Mount(kind: .bind, source: "/srv/backup", target: "/backup")
@@ -96,7 +97,7 @@ import WarrenProto
     #expect(stack.view.volumes.filter { $0 != own }.map(\.disposal) == [.trash])
   }
 
-  @Test mutating func itGetsNoTraffic() throws {
+  @Test mutating func aRunGetsNoneOfItsServicesTraffic() throws {
     try stack.deploy(file { $0.task.ports = [PublishedPort(hostPort: 80, containerPort: 80)] })
     var task = try run()
     task.address = IPv4Address("10.0.0.9")
@@ -106,7 +107,7 @@ import WarrenProto
     #expect(throws: WarrenError.self) { try run { $0.servicePorts = true } }
   }
 
-  @Test mutating func itIsRemovedWithoutItsClientAndNeverReplaced() throws {
+  @Test mutating func aRunOnALostNodeIsRemovedWithoutItsClientAndNeverReplaced() throws {
     try stack.deploy(file())
     let task = try run {
       $0.attach = true
@@ -121,14 +122,14 @@ import WarrenProto
     #expect(stack.view.runs(ofService: task.serviceID).isEmpty)
   }
 
-  @Test mutating func aJobIsNotStartedBesideItsOwnRun() throws {
+  @Test mutating func aManualRunOfAJobIsRefusedWhileAnotherIsActive() throws {
     try stack.deploy(file { $0.schedule = JobSchedule("@daily") })
     try run()
     #expect(throws: WarrenError.self) { try run() }
     #expect(try run { $0.overrides.args = ["sh"] }.isOneOff)
   }
 
-  @Test mutating func anOlderManagerPreventsIt() throws {
+  @Test mutating func aRunIsRefusedWhileAManagerIsTooOld() throws {
     try stack.deploy(file())
     try stack.setManager(level: .compose)
     #expect(throws: WarrenError.self) { try run() }

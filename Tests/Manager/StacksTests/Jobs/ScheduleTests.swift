@@ -51,7 +51,7 @@ import Testing
     }
   }
 
-  @Test mutating func eachTimeRunsOnceUnderChangingLeaders() throws {
+  @Test mutating func eachScheduledTimeRunsOnceAcrossLeaderChanges() throws {
     for _ in 0..<70 {
       cluster.loseLeader()
       try pass(minutes: 1)
@@ -63,7 +63,7 @@ import Testing
     #expect(cluster.transactions == before)
   }
 
-  @Test mutating func anHourThatComesTwiceRunsOnce() throws {
+  @Test mutating func aJobRunsOnceInTheRepeatedHourAtTheEndOfSummerTime() throws {
     try edit {
       $0.spec.schedule = JobSchedule("30 2 * * *")
       $0.spec.schedule?.timeZone = "Europe/Berlin"
@@ -74,14 +74,14 @@ import Testing
     #expect(times == ["00:30"])
   }
 
-  @Test mutating func oneRunMakesUpForAnOutage() throws {
+  @Test mutating func oneRunMakesUpForAllTimesMissedInAnOutage() throws {
     cluster.jump(to: try Timestamp(utc: "2027-11-03T07:03"))
     cluster.loseLeader()
     try pass(minutes: 8)
     #expect(times == ["00:10", "07:10"])
   }
 
-  @Test mutating func oneRunMakesUpForANodeThatWasDown() throws {
+  @Test mutating func oneRunMakesUpForAllTimesMissedWhileANodeWasDown() throws {
     try cluster.loseNode("n1", stored: true)
     try pass(minutes: 45)
     try cluster.addNode("n1")
@@ -90,7 +90,7 @@ import Testing
   }
 
   @Test(arguments: ["2027-10-31T00:01", "1970-01-01T00:00"])
-  mutating func aClockThatIsSetBackRepeatsNothing(time: String) throws {
+  mutating func aClockThatIsSetBackRepeatsNoScheduledRun(time: String) throws {
     try pass(minutes: 25)
     let right = cluster.now
     cluster.jump(to: try Timestamp(utc: time))
@@ -111,7 +111,7 @@ import Testing
     #expect(cluster.view.tasks.contains { $0.run?.scheduledAt == started.last })
   }
 
-  @Test(arguments: 1...5) mutating func randomJumpsNeverRepeatATime(seed: UInt64) throws {
+  @Test(arguments: 1...5) mutating func randomClockJumpsNeverRepeatAScheduledRun(seed: UInt64) throws {
     var dice = SimulatedCluster(seed: seed)
     for _ in 0..<60 {
       cluster.jump(to: cluster.now + .seconds(dice.number(-3000..<4000)))
@@ -122,7 +122,7 @@ import Testing
     #expect(started.count > 10 && Set(started).count == started.count)
   }
 
-  @Test mutating func aLongRunIsFollowedByOne() throws {
+  @Test mutating func aRunThatOverlapsSeveralScheduledTimesIsFollowedByOneCatchUpRun() throws {
     hangs = true
     try pass(minutes: 45)
     hangs = false
@@ -142,7 +142,7 @@ import Testing
     #expect(started.count == (timeout == 0 ? 1 : 2))
   }
 
-  @Test mutating func aStoppedJobHasNoRunsAndMakesUpForNone() throws {
+  @Test mutating func aStoppedJobNeitherRunsNorCatchesUpWhenItIsStarted() throws {
     hangs = true
     try pass(minutes: 10)
     try control(.stop)
@@ -153,7 +153,7 @@ import Testing
     #expect(times == ["00:10", "00:50"])
   }
 
-  @Test mutating func anUpdateLeavesTheRunAloneAndNothingWaitsForIt() throws {
+  @Test mutating func updatingAJobLeavesItsActiveRunAloneAndWaitsForNothing() throws {
     hangs = true
     try pass(minutes: 10)
     let now = cluster.now
@@ -165,7 +165,7 @@ import Testing
     #expect(StartGate.blockers(of: ClusterService(id: "web", spec: web), in: cluster.view).isEmpty)
   }
 
-  @Test mutating func anUpdateReachesARunThatFitsNoNode() throws {
+  @Test mutating func updatingAJobFixesItsPendingRunThatFitsNoNode() throws {
     let now = cluster.now
     try edit { $0.spec.task.placement.constraints = ["node.id==none"] }
     try pass(minutes: 12)
@@ -174,7 +174,7 @@ import Testing
     #expect(times == ["00:10"])
   }
 
-  @Test mutating func theFirstRunWaitsForTheStartOrder() throws {
+  @Test mutating func aJobsFirstRunWaitsForItsDependencies() throws {
     try cluster.update { try $0.put(ClusterService(id: "db", spec: StackFixture.service("db"))) }
     try edit {
       $0.spec.startsAfter = ["db"]
@@ -187,7 +187,7 @@ import Testing
     #expect(times == ["00:10"])
   }
 
-  @Test mutating func aDeletedJobGoesAfterItsRun() throws {
+  @Test mutating func aDeletedJobIsRemovedOnlyAfterItsRunHasStopped() throws {
     hangs = true
     try pass(minutes: 10)
     try edit { $0.deleting = true }

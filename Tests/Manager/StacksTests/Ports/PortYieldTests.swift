@@ -51,25 +51,25 @@ struct PortYieldTests {
     #expect(mesh.findings.map(\.kind) == [.portYielded])
   }
 
-  @Test func metricsNeedNoProbe() throws {
+  @Test func yieldingTheMetricsPortNeedsNoProbe() throws {
     let plan = try plan(.metrics, isMesh: true)
     #expect(plan.probes.isEmpty && plan.findings.count == 1)
   }
 
-  @Test mutating func aHostPortGoesToAManagerOnlyWhenNoWorkerFits() throws {
+  @Test mutating func aManagerYieldsAHostPortOnlyWhenNoWorkerFitsTheService() throws {
     #expect(try plan(.api, isMesh: false).findings.isEmpty)
     nodes[2].availability = .drain
     #expect(try plan(.api, isMesh: false).probes.map(\.node) == ["m1"])
   }
 
-  @Test mutating func secondPortsAndAddressesFromFlagsAreKept() {
+  @Test mutating func secondPortsAndPortsSetByFlagsAreNeverYielded() {
     #expect([OwnPort.api, .raft, .metrics, .mesh].allSatisfy { nodes.keeper(of: $0.firstListener) == nil })
     #expect(nodes.keeper(of: OwnPort.api.secondListener)?.id == "m1")
     nodes[0].description.ownPorts.removeAll { $0 == .api }
     #expect(nodes.keeper(of: OwnPort.api.firstListener)?.id == "m1")
   }
 
-  @Test mutating func anOlderNodeKeepsAllFromYieldingClusterPorts() async throws {
+  @Test mutating func noClusterPortIsYieldedWhileAnyNodeIsTooOld() async throws {
     nodes[2].description.featureLevel = .stacks
     nodes[2].availability = .drain
     #expect(nodes.keeper(of: OwnPort.api.firstListener)?.id == "m1")
@@ -78,19 +78,19 @@ struct PortYieldTests {
     #expect(await refusal(.api, excusesSilence: true)?.contains("upgrade w1") == true)
   }
 
-  @Test func aClosedSecondPortIsNamed() async {
+  @Test func aRefusalToYieldNamesTheUnreachableSecondPort() async {
     #expect(await refusal(.api) == nil)
     #expect(await refusal(.api, blocked: ["w1", "m2"])?.contains("from m2, w1; open 24781/tcp on m1") == true)
     #expect(await refusal(.mesh, blocked: ["w1"])?.contains("open 24784/udp on m1") == true)
     #expect(await refusal(.mesh, blocked: ["m1"])?.contains("another program on m1") == true)
   }
 
-  @Test func onlyManagersHaveToReachRaft() async {
+  @Test func onlyManagersHaveToReachRaftsSecondPort() async {
     #expect(await refusal(.raft, blocked: ["w1"]) == nil)
     #expect(await refusal(.raft, blocked: ["m2"])?.contains("24782/tcp") == true)
   }
 
-  @Test func aSilentNodeStopsADeployButNoFailover() async {
+  @Test func aSilentNodeBlocksYieldingAPortForADeployButNotForAFailover() async {
     #expect(await refusal(.api, silent: ["w1"])?.contains("start or remove w1") == true)
     #expect(await refusal(.api, silent: ["w1"], excusesSilence: true) == nil)
     #expect(await refusal(.api, blocked: ["m2"], silent: ["w1"], excusesSilence: true) != nil)
