@@ -10,7 +10,7 @@ import Testing
 @testable import ManagerCore
 @testable import ManagerTestKit
 
-/// The loop with a store, and a node that is down.
+/// Tests the alert loop on a real store that has one node, which is down.
 @Suite struct AlertLoopTests {
   private struct Transport: AlertTransport {
     let targets = NIOLockedValueBox<[String]>([])
@@ -48,7 +48,7 @@ import Testing
     try await store.update { try AlertRules.add(receiver, url: "https://h.example/\(name)", sealer: sealer, in: &$0) }
   }
 
-  /// One leadership. The deadline of a request passes only if `deadlines` is the loop's clock.
+  /// Runs the loop for one leadership. The deadline of a request passes only if `deadlines` is the loop's clock.
   private func lead(deadlines: ManualClock = ManualClock(), until isOver: (_ passes: Int) -> Bool) async throws {
     let loop = AlertLoop(
       loops: LoopContext(store: store, clock: clock, logger: APIFixture.logger),
@@ -66,14 +66,14 @@ import Testing
     await task.value
   }
 
-  @Test func theNextLeaderNeitherSendsNorWrites() async throws {
+  @Test func theNextLeaderNeitherResendsNorRewritesADeliveredAlert() async throws {
     try await lead { _ in isRecorded }
     let entries = log.count
     try await lead { $0 > 50 }
     #expect(sent == 1 && log.count == entries)
   }
 
-  @Test func aLeaderThatCannotWriteSendsOnce() async throws {
+  @Test func aLeaderThatCannotWriteSendsAnAlertOnlyOnce() async throws {
     log.fail(with: WarrenError(.resourceExhausted, "the disk is full"))
     try await lead { passes in
       if sent > 0, passes > 60 { log.fail(with: nil) }

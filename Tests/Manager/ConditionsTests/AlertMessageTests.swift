@@ -21,7 +21,7 @@ import Testing
     return try #require((object["text"] ?? object["content"]) as? String)
   }
 
-  @Test func markupStaysText() throws {
+  @Test func markupInAnAlertIsSentAsPlainText() throws {
     let summary = "<!channel> & ``` \"a_b_c\"\nline"
     #expect(try text(of: message([summary], .slack)).contains("&lt;!channel&gt; &amp; ``` \"a_b_c\" line"))
     #expect(try text(of: message([summary], .json)).contains("<!channel> & ``` \"a_b_c\" line"))
@@ -30,7 +30,7 @@ import Testing
   }
 
   @Test(arguments: [(AlertReceiver.Format.discord, 2000), (.slack, 4000), (.ntfy, 4096)])
-  func whatDoesNotFitWaitsForTheNextRequest(_ format: AlertReceiver.Format, limit: Int) throws {
+  func noticesThatExceedTheSizeLimitAreLeftForTheNextRequest(_ format: AlertReceiver.Format, limit: Int) throws {
     for length in [10, 5000] {
       let made = try message(Array(repeating: String(repeating: "<日", count: length), count: 100), format)
       let sent = try text(of: made)
@@ -43,7 +43,7 @@ import Testing
     ("120", 120), ("Mon, 12 Jan 1970 13:50:00 GMT", 200), ("Thu, 01 Jan 1970 00:00:00 GMT", 0), ("nan", 60), ("-1", 60),
     ("", 60), ("inf", 1_000_000_000),
   ])
-  func retryAfter(_ header: String, seconds: Int) {
+  func aRetryAfterHeaderIsParsedAsSecondsOrADate(_ header: String, seconds: Int) {
     let error = DeliveryError(status: 429, retryAfter: header, now: Timestamp(seconds: 1_000_000))
     #expect(error.retryAfter == .seconds(seconds))
   }
@@ -52,7 +52,7 @@ import Testing
     "https://h.example/SECRET", "HTTP://h.example:81?SECRET", "https://u:SECRET@h.example/a", "https://SECRET.example/",
     "http://[fd00::1]:81/SECRET",
   ])
-  func aURLIsNeverShownWhole(_ text: String) throws {
+  func anAlertURLsDescriptionHidesItsSecret(_ text: String) throws {
     let url = try AlertURL(text)
     #expect(url.description.hasPrefix("http") && !url.description.contains("SECRET"))
   }
@@ -61,7 +61,7 @@ import Testing
     "", "SECRET", "ftp://h/SECRET", "http:///SECRET", "http://h:65536/SECRET", "http://h:99999999999999999999/SECRET",
     "http://h/SECRET x", "http://h/SECRET\r\n", "http://h:SECRET/",
   ])
-  func aBadURLIsRefusedWithoutRepeatingIt(_ text: String) {
+  func aBadAlertURLIsRefusedWithoutBeingQuoted(_ text: String) {
     let error = #expect(throws: WarrenError.self) { try AlertURL(text) }
     #expect(error?.message.contains("SECRET") == false)
   }

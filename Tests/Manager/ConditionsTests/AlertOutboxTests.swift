@@ -12,7 +12,7 @@ import Testing
     try site.deploy { $0.labels[ServiceSpec.stackLabel] = "shop" }
   }
 
-  @Test(arguments: [1, 7, 25]) mutating func aCrashLoopAfterAnHourIsSentOnce(crashesPerLeader: Int) throws {
+  @Test(arguments: [1, 7, 25]) mutating func aCrashLoopIsAlertedOnceAcrossLeaderChanges(crashesPerLeader: Int) throws {
     try site.pass(3600)
     for number in 1...50 {
       try site.crash(times: 1)
@@ -27,7 +27,7 @@ import Testing
     #expect(!"\(site.received)".contains("PRIVATE"))
   }
 
-  @Test mutating func aNewImageIsSentOnceAndHasNoRecovery() throws {
+  @Test mutating func aNewImageIsAnnouncedOnceAndWithoutARecoveryMessage() throws {
     try site.change("web") { $0.spec.imageUpdates = ImageUpdatePolicy() }
     var check = ImageCheck(service: "web", image: "web")
     check.newerTag = "2"
@@ -41,18 +41,18 @@ import Testing
     #expect(site.messages == ["+image-available"] && site.outbox.receiver.notices.isEmpty)
   }
 
-  @Test mutating func aShortFaultIsNotSent() throws {
+  @Test mutating func aShortFaultSendsNoAlert() throws {
     for _ in 0..<3 { try fail(for: 50, then: 30) }
     #expect(site.messages.isEmpty && site.outbox.receiver.notices.isEmpty)
   }
 
-  @Test mutating func shortBreaksDoNotHideAFault() throws {
+  @Test mutating func aFaultWithOnlyShortBreaksStillSendsAnAlert() throws {
     for _ in 0..<3 { try fail(for: 40, then: 6) }
     #expect(site.messages == ["+unhealthy"])
     #expect(!"\(site.received)".contains("PRIVATE"))
   }
 
-  @Test mutating func aFlappingConditionStaysOpen() throws {
+  @Test mutating func aFlappingConditionsRecoveryIsHeldBackUntilItStaysAway() throws {
     for _ in 0..<12 {
       try fail(for: 90, then: 200)
       site.changeLeader()
@@ -87,7 +87,7 @@ import Testing
   }
 
   @Test(arguments: ["", "n1", "shop", "web", "service/web"])
-  mutating func aSilenceDelaysAConditionAndIsNoRecovery(_ target: String) throws {
+  mutating func aSilenceDelaysAnAlertAndSendsNoRecovery(_ target: String) throws {
     try site.silence(target, seconds: 300)
     try site.setHealthy(false)
     try site.pass(290)
@@ -98,7 +98,7 @@ import Testing
     #expect(site.messages == ["+unhealthy"])
   }
 
-  @Test mutating func aStackGetsItsOwnConditionsAndThoseOfItsNodes() throws {
+  @Test mutating func aStacksReceiverGetsOnlyTheConditionsOfThatStackAndItsNodes() throws {
     var receiver = site.outbox.receiver
     receiver.stack = "shop"
     site.outbox = AlertOutbox(receiver)
@@ -111,7 +111,7 @@ import Testing
     #expect(site.messages == ["+node-down"])
   }
 
-  @Test mutating func retriesBackOffAndAnIncidentMeanwhileIsStillTold() throws {
+  @Test mutating func deliveryRetriesBackOffAndAnIncidentThatEndedMeanwhileIsStillSent() throws {
     site.refusal = DeliveryError("down")
     try fail(for: 1200, then: 100)
     #expect(pauses == [2, 4, 8, 16, 32, 64, 128, 256, 300, 300])
@@ -121,7 +121,7 @@ import Testing
     #expect(site.messages == ["-unhealthy"] && site.outbox.receiver.failure == nil)
   }
 
-  @Test mutating func aBacklogSaysThatAServiceWasStoppedMeanwhile() throws {
+  @Test mutating func aDelayedAlertSaysThatItsServiceWasStoppedMeanwhile() throws {
     site.refusal = DeliveryError("down")
     try site.setHealthy(false)
     try site.pass(70)
@@ -132,13 +132,13 @@ import Testing
     #expect(site.received.first?.condition.summary.hasSuffix("the service was stopped") == true)
   }
 
-  @Test mutating func allSilencesEndWithoutATarget() throws {
+  @Test mutating func endingASilenceWithoutATargetEndsAllSilences() throws {
     try site.silence("n1", seconds: 300)
     try site.silence("", seconds: 0)
     #expect(AlertRules.silences(at: site.cluster.now, in: site.cluster.view).isEmpty)
   }
 
-  @Test mutating func retryAfterHoldsForTheNextLeader() throws {
+  @Test mutating func theNextLeaderRespectsAReceiversRetryAfter() throws {
     site.refusal = DeliveryError(status: 429, retryAfter: "600", now: site.cluster.now)
     try site.setHealthy(false)
     try site.pass(100)

@@ -41,7 +41,7 @@ import Testing
     #expect(texts.allSatisfy { $0.contains("CRITICAL") && $0.contains("Reason: pack 12ab is missing") })
   }
 
-  @Test mutating func deletingAFailingDestinationIsNoRecovery() throws {
+  @Test mutating func deletingAFailingDestinationWithdrawsItsAlertInsteadOfResolvingIt() throws {
     try pass(minutes: 5)
     view.remove(destination)
     try pass(minutes: 5)

@@ -27,14 +27,14 @@ import Testing
     #expect(site.kinds.isEmpty)
   }
 
-  @Test mutating func aCrashEveryQuarterOfAnHourIsALoop() throws {
+  @Test mutating func aCrashEveryQuarterOfAnHourIsACrashLoop() throws {
     try site.crash(times: 3, after: 900)
     #expect(site.kinds == ["crash-loop"])
     try site.pass(1900)
     #expect(site.kinds.isEmpty)
   }
 
-  @Test mutating func rareCrashesAndFinishedWorkAreNoLoop() throws {
+  @Test mutating func rareCrashesAndCleanExitsAreNotACrashLoop() throws {
     try site.crash(times: 2, after: 602)
     #expect(site.kinds.isEmpty)
     try site.crash(times: 6, after: 30, code: 0, cause: .exited)
@@ -43,13 +43,13 @@ import Testing
     #expect(site.kinds == ["unhealthy"])
   }
 
-  @Test mutating func aSingleKillForMemoryIsReported() throws {
+  @Test mutating func aSingleOutOfMemoryKillIsReported() throws {
     try site.crash(times: 1, code: 137, cause: .outOfMemory)
     try site.pass(700)
     #expect(site.messages == ["+out-of-memory", "-out-of-memory"])
   }
 
-  @Test mutating func aContainerThatCannotStartOrGaveUp() throws {
+  @Test mutating func aContainerThatCannotStartOrHasGivenUpIsACondition() throws {
     try site.crash(times: 3, code: -1, cause: .couldNotStart)
     #expect(site.kinds == ["cannot-start"])
     try site.report { $0.state = .failed }
@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: [ServiceSpec.Mode.global, .replicated(replicas: 2)])
-  mutating func aServiceThatFitsNoNode(_ mode: ServiceSpec.Mode) throws {
+  mutating func aServiceThatFitsNoNodeIsReportedAsMissingReplicas(_ mode: ServiceSpec.Mode) throws {
     try site.deploy("gpu") {
       $0.mode = mode
       $0.task.placement.constraints = ["node.labels.gpu==yes"]
@@ -89,7 +89,7 @@ import Testing
     #expect(site.kinds.contains("restart-overdue") == isListed)
   }
 
-  @Test mutating func aRebootAlertsOnlyOfAServiceThatIsDown() throws {
+  @Test mutating func aRebootAlertsOnlyAboutServicesThatItTakesDown() throws {
     try site.deploy("db") { $0.task.container.mounts = [Mount(kind: .volume, source: "data", target: "/data")] }
     try site.cluster.addNode("n2")
     let reboot = OrderedRestart(.reboot, orderedAt: site.cluster.now)
@@ -106,7 +106,7 @@ import Testing
     #expect(site.kinds == ["node-down"])
   }
 
-  @Test mutating func aFailoverLeavesAPathBehind() throws {
+  @Test mutating func aTaskThatLeavesAPathOnADownNodeIsReportedAsDataLeftBehind() throws {
     try site.deploy("cache") { $0.task.container.mounts = [Mount(kind: .bind, source: "/srv/cache", target: "/c")] }
     try site.cluster.addNode("n2")
     try site.lose("n1")
@@ -114,7 +114,7 @@ import Testing
     #expect(site.kinds == ["node-down", "data-left-behind"])
   }
 
-  @Test mutating func aDrainIsNoFault() throws {
+  @Test mutating func aDrainRaisesNoCondition() throws {
     try site.change(node: "n1") { $0.availability = .drain }
     let old = try #require(site.cluster.view.tasks(onNode: "n1").first)
     try site.cluster.report(old, TaskStatus(state: .shutdown), from: "n1")
@@ -125,7 +125,7 @@ import Testing
     #expect(site.kinds.isEmpty)
   }
 
-  @Test mutating func aNodeThatDiesBeforeItsDrainEndsIsDown() throws {
+  @Test mutating func aNodeThatDiesBeforeItsDrainEndsIsReportedAsDown() throws {
     let deadline = site.cluster.now + .seconds(600)
     try site.change(node: "n1") {
       $0.availability = .drain
@@ -158,7 +158,7 @@ import Testing
     #expect(site.kinds == [fits ? "rollout-failed" : "rollout-stalled"])
   }
 
-  @Test mutating func aJobThatHangsOrLosesItsNode() throws {
+  @Test mutating func aJobThatHangsOrLosesItsNodeIsReported() throws {
     try site.deploy("job") { $0.schedule = JobSchedule("* * * * *") }
     try site.pass(60)
     try site.run("job")
@@ -169,7 +169,7 @@ import Testing
     #expect(site.conditions.map(\.services) == [["job", "web"]])
   }
 
-  @Test mutating func aServiceThatWaitsForAStoppedOne() throws {
+  @Test mutating func aServiceThatWaitsForAStoppedDependencyIsACondition() throws {
     try site.deploy("api") {
       $0.startsAfter = ["web"]
       $0.startsAfterCompletion = ["web"]
@@ -179,14 +179,14 @@ import Testing
     #expect(site.conditions.map(\.id) == ["service/api/health"])
   }
 
-  @Test mutating func lostDataWithoutAService() throws {
+  @Test mutating func lostDataIsAConditionEvenWithoutAService() throws {
     var volume = ClusterVolume(id: "v", name: "rows")
     volume.hold = .lost
     try site.cluster.update { try $0.put(volume) }
     #expect(site.kinds == ["data-not-restored"])
   }
 
-  @Test mutating func aStoppedOrCompletedServiceIsNoFault() throws {
+  @Test mutating func aStoppedOrCompletedServiceRaisesNoCondition() throws {
     try site.crash(times: 3)
     try site.change("web") { $0.request(.stop) }
     try site.deploy("migrate")
@@ -194,7 +194,7 @@ import Testing
     #expect(site.kinds.isEmpty)
   }
 
-  @Test(arguments: [true, false]) mutating func aFailedRollout(rollsBack: Bool) throws {
+  @Test(arguments: [true, false]) mutating func aFailedRolloutIsReportedWhilePausedOrForADay(rollsBack: Bool) throws {
     let now = site.cluster.now
     try site.change("web") {
       $0.spec.update.order = .startFirst
@@ -208,7 +208,7 @@ import Testing
     #expect(site.kinds.isEmpty == rollsBack)
   }
 
-  @Test mutating func aJobHasFailedUntilARunSucceeds() throws {
+  @Test mutating func aJobIsReportedAsFailedUntilARunSucceeds() throws {
     try site.deploy("job") { $0.schedule = JobSchedule("* * * * *") }
     try site.pass(60)
     try site.report("job") { $0.state = .failed }
@@ -220,7 +220,7 @@ import Testing
   }
 
   @Test(arguments: [(2, 0, ""), (3, 0, ""), (3, 1, "quorum-at-risk"), (5, 1, ""), (5, 2, "quorum-at-risk")])
-  mutating func theQuorum(managers: Int, away: Int, expected: String) throws {
+  mutating func aQuorumThatIsAtRiskOrLostIsACondition(managers: Int, away: Int, expected: String) throws {
     let members = (1...managers).map { MemberID(rawValue: UInt64($0)) }
     site.raft.configuration = ConfigurationState(voters: MemberSet(members))
     for member in members {
@@ -236,13 +236,13 @@ import Testing
     #expect(site.kinds == ["no-quorum"])
   }
 
-  @Test mutating func aLostQuorumComesBeforeOlderConditions() throws {
+  @Test mutating func aLostQuorumIsListedBeforeOlderConditions() throws {
     try site.crash(times: 3)
     site.raft.leader = .none
     #expect(site.kinds == ["no-quorum", "crash-loop"])
   }
 
-  @Test mutating func whatNodesReport() throws {
+  @Test mutating func faultsThatNodesReportBecomeConditions() throws {
     try site.cluster.addNode("n2")
     var faults = NodeFaults()
     faults.unreachablePeers = ["n2"]
@@ -257,7 +257,7 @@ import Testing
     #expect(site.kinds == ["node-down"])
   }
 
-  @Test mutating func aServiceThatDockerRunsTooIsACondition() throws {
+  @Test mutating func aServiceThatAlsoRunsInDockerIsACondition() throws {
     try site.run()
     var faults = NodeFaults()
     faults.dockerCopies = ["unknown"]
@@ -268,7 +268,7 @@ import Testing
     #expect(site.kinds == ["docker-copy-running"])
   }
 
-  @Test mutating func aSingleWorkerNeedsNoRelay() throws {
+  @Test mutating func anUnreachableMeshPeerIsNoConditionWithOnlyOneWorker() throws {
     try site.cluster.addNode("m1")
     try site.change(node: "m1") { $0.roles = [.manager] }
     var faults = NodeFaults()
@@ -279,7 +279,7 @@ import Testing
     #expect(site.kinds == ["mesh-broken"])
   }
 
-  @Test mutating func aContextExpiresUnlessItIsExportedAgain() throws {
+  @Test mutating func anExpiringContextIsAConditionUntilItIsExportedAgain() throws {
     let authority = try CertificateAuthority.create(cluster: "c", now: site.cluster.now)
     func export(_ name: String, days: Int) throws {
       let chain = try authority.issue(

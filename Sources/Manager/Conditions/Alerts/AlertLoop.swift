@@ -33,14 +33,13 @@ package actor AlertLoop {
     self.connected = connected
   }
 
-  /// Until cancelled.
   package func run() async {
     await withDiscardingTaskGroup { group in
       await LeaderLoop("send-alerts", in: loops, retryDelay: .seconds(2)).run {
         // A pass reads every task, so a large cluster gets fewer passes.
         let step = Duration.seconds(2 + 2 * min(store.view.tasks.count / 1000, 2))
         guard hasCaughtUp else {
-          // The view must have all that earlier leaders recorded as sent.
+          // Catch up first, so that the view includes every notice that earlier leaders recorded as sent.
           try await confirmQuorum()
           hasCaughtUp = true
           return .tick(every: step)
@@ -89,7 +88,7 @@ package actor AlertLoop {
     await save(id)
   }
 
-  /// The next pass tries again after a failure. Sending goes on meanwhile: a full disk is worth an alert.
+  /// Stores the outbox's state. The next pass retries a failure, and sending goes on: a full disk is worth an alert.
   private func save(_ id: AlertReceiver.ID) async {
     guard let wanted = outboxes[id]?.receiver, let stored = store.view.alertReceiver(id),
       wanted.notices != stored.notices || wanted.failure != stored.failure

@@ -6,9 +6,9 @@ import WarrenAPI
 /// One request in a receiver's format. Pure.
 package struct AlertMessage: Sendable {
   package private(set) var headers: [String: String] = [:]
-  /// Nil for a GET request.
+  /// The request's body, or nil for a GET request.
   package private(set) var body: [UInt8]?
-  /// The first of the given notices, as many as fit.
+  /// The leading notices that fit into this request.
   private(set) var notices: [AlertNotice] = []
 
   init(_ due: [AlertNotice], for receiver: AlertReceiver, cluster: String) throws {
@@ -105,7 +105,7 @@ package struct AlertMessage: Sendable {
 }
 
 extension AlertReceiver.Format {
-  /// Of the text. Discord takes 2,000 characters with the code fence, Slack 4,000, and ntfy 4,096 bytes.
+  /// The size limit of the text. Discord takes 2,000 characters with the code fence, Slack 4,000, and ntfy 4,096 bytes.
   fileprivate var mostBytes: Int {
     switch self {
     case .discord: 1990

@@ -3,18 +3,18 @@ import ClusterStore
 
 /// The sending rules of one receiver: which messages are due, and when to try again. Pure.
 struct AlertOutbox {
-  /// They are all in one entry of the log. Further conditions wait until one has ended.
+  /// All notices have to fit one log entry. Further conditions wait until one has ended.
   static let mostNotices = 100
   private static let heartbeatInterval = Duration.seconds(60)
-  /// A condition flaps if it is due again this soon after its end. It is also the longest hold of a recovery.
+  /// A condition flaps if it returns this soon after its end. This is also the longest that a recovery is held back.
   private static let flapWindow = Duration.seconds(3600)
   private static let longestRetryAfter = Duration.seconds(3600)
   /// After this long a critical condition is sent again.
   private static let reminderInterval = Duration.seconds(86_400)
 
-  /// Its notices and its failure are ahead of the store's, so a leader with a full disk still sends each message once.
+  /// The receiver, with newer notices and failure than the store has, so that a full disk causes no repeated messages.
   private(set) var receiver: AlertReceiver
-  /// By condition id. A new leader starts from zero.
+  /// How long each notice's condition has been absent, by its id. A new leader starts from zero.
   private var absences: [String: Duration] = [:]
   private var untilHeartbeat = Duration.zero
 
@@ -50,12 +50,12 @@ struct AlertOutbox {
     }
   }
 
-  /// - Returns: the notices to send now, none for a heartbeat; nil if no request is due.
+  /// - Returns: the notices to send now, which is an empty list for a heartbeat; nil if no request is due.
   func due(at now: Timestamp) -> [AlertNotice]? {
-    // Before `lastAt` the clock was set back.
+    // A time before `lastAt` means that the clock was set back, which ends the back-off.
     if let failure = receiver.failure, now >= failure.lastAt, now < failure.retryAt { return nil }
     if receiver.format == .heartbeat { return untilHeartbeat <= .zero ? [] : nil }
-    // One that is absent by now is sent when it returns, or as its recovery.
+    // A notice whose condition is absent by now is sent when the condition returns, or as its recovery.
     let waiting = receiver.notices.filter { !$0.isDelivered && absences[$0.condition.id] == nil }
     return waiting.isEmpty ? nil : waiting
   }
@@ -107,7 +107,7 @@ struct AlertOutbox {
     receiver.notices[index] = notice
   }
 
-  /// Old notices are dropped only here, so that a cluster at rest writes nothing.
+  /// Adds a notice if there is room. Old notices are dropped only here, so that an idle cluster writes nothing.
   private mutating func add(_ notice: AlertNotice, now: Timestamp) {
     // A backup server that fails every volume must leave room for the conditions of nodes and services.
     let similar = receiver.notices.count { $0.endedAt == nil && $0.condition.subject == notice.condition.subject }
@@ -123,12 +123,12 @@ struct AlertOutbox {
 }
 
 extension StoreView {
-  /// Keeps a recovery from saying that something works which is only gone.
+  /// A suffix for a recovery whose subject was deleted or stopped, so that it does not claim that the subject works.
   fileprivate func withdrawalNote(for condition: Condition) -> String {
     let subject = condition.subject
     if subject.kind == "backup" {
       guard let destination = backupDestinations.named(subject.name) else { return "; the destination was deleted" }
-      // The condition of a volume or a drill ends in the subject of its record.
+      // The id of a volume's or a drill's condition ends with the subject of its record.
       let record = BackupRecord(String(condition.id.dropFirst("backup/\(subject.name)/".count)), at: destination.id)
       let hasRecord = condition.nodes.isEmpty && condition.stacks.isEmpty || backupRecords[record.id] != nil
       return hasRecord ? "" : "; that is no longer backed up"

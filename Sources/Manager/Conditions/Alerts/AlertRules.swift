@@ -4,7 +4,6 @@ package import ClusterStore
 package import ManagerCore
 import NodeMembership
 
-/// The receivers of alerts, and silences.
 package enum AlertRules {
   private static let mostReceivers = 32
   private static let mostSilences = 200
@@ -13,7 +12,7 @@ package enum AlertRules {
   package static func add(
     _ receiver: AlertReceiver, url: String, sealer: SecretSealer, in transaction: inout StoreTransaction
   ) throws {
-    // Without the name: it may be the URL, given in the wrong place.
+    // The error leaves the name out, since it may be the secret URL, given in the wrong place.
     if let reason = receiver.name.whyNotDNSLabel {
       throw WarrenError.invalid("the name of the alert is not valid", reason, "use letters, digits and hyphens")
     }
@@ -39,8 +38,8 @@ package enum AlertRules {
     try transaction.put(receiver)
   }
 
-  /// Replaces the target's silence. Expired ones are dropped only here, so that a cluster at rest writes nothing.
-  /// - Parameter duration: zero ends it, or all of them if there is no target.
+  /// Replaces the target's silence. Expired silences are dropped only here, so that an idle cluster writes nothing.
+  /// - Parameter duration: zero ends the target's silence, or all silences if there is no target.
   package static func silence(
     _ target: String, for duration: Duration, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> AlertSilence {
@@ -70,7 +69,7 @@ package enum AlertRules {
     view.cluster?.silences.filter { $0.until > now } ?? []
   }
 
-  /// By name or id.
+  /// Finds a receiver by its name or id.
   package static func findAlertReceiver(_ name: String, in view: StoreView) throws(WarrenError) -> AlertReceiver {
     if let receiver = view.alertReceiver(named: name) ?? view.alertReceiver(Identifier(name)) { return receiver }
     let shown = name.whyNotDNSLabel == nil ? name : "of that name"

@@ -4,14 +4,14 @@ package import ClusterStore
 package import ManagerCore
 import NIOConcurrencyHelpers
 
-/// Opens a receiver's URL and makes one request, within a deadline.
+/// Unseals a receiver's URL and makes one request, within a deadline.
 package struct AlertSender: Sendable {
   private static let deadline = Duration.seconds(15)
 
   let sealer: SecretSealer
   let transport: any AlertTransport
   let clock: any Clock<Duration>
-  /// The receivers that passed a test since `AlertLoop` last looked. That ends their back-off.
+  /// The receivers that have passed a test since `AlertLoop` last looked, which ends their back-off.
   let tested = NIOLockedValueBox<Set<AlertReceiver.ID>>([])
 
   package init(sealer: SecretSealer, transport: any AlertTransport, clock: any Clock<Duration> = .continuous) {
@@ -20,7 +20,7 @@ package struct AlertSender: Sendable {
     self.clock = clock
   }
 
-  /// - Returns: the notices that fitted in the request.
+  /// - Returns: the notices that fitted into the request.
   func send(
     _ notices: [AlertNotice], to receiver: AlertReceiver, cluster: ClusterID?
   ) async throws(DeliveryError) -> [AlertNotice] {

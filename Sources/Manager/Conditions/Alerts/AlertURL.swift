@@ -1,24 +1,23 @@
 import ClusterModel
 import FoundationEssentials
 
-/// A receiver's URL. It is a credential, so its description and its errors leave out most of it.
+/// A receiver's URL. The URL is a credential, so its description and its errors leave out most of it.
 package struct AlertURL: Sendable, CustomStringConvertible {
   /// What an `smtp` or `smtps` URL says besides its server.
   package struct Mail: Sendable {
     package let sender: String
     package let recipients: [String]
-    /// `USER:PASSWORD`.
+    /// The credentials, as `USER:PASSWORD`.
     package let login: String?
   }
 
-  /// Without the user and the password.
+  /// The URL without the user and the password.
   package let target: String
   /// The value of the `Authorization` header, if the URL has a user or a password.
   package let authorization: String?
   package let description: String
   package private(set) var mail: Mail?
 
-  /// - Throws: `invalidArgument`.
   package init(_ text: String) throws {
     func invalid(_ reason: String) -> WarrenError {
       .invalid(
@@ -55,7 +54,7 @@ package struct AlertURL: Sendable, CustomStringConvertible {
     }
     guard let target = parts.string else { throw invalid("it cannot be parsed") }
     self.target = target
-    // Without a path, the secret can only be in the host name.
+    // Without a path, the secret can only be in the host name, so its first label is hidden.
     let authority = host + (parts.port.map { ":\($0)" } ?? "")
     let isBare = parts.path.count <= 1 && parts.query == nil && mail == nil
     description = isBare ? "\(scheme)://***\(authority.drop { $0 != "." })" : "\(scheme)://\(authority)/***"

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// How long each condition has lasted. It counts the leader's ticks, so setting the clock changes no delay. Pure.
+/// How long each condition has lasted, counted in the leader's ticks, so that setting the clock changes no delay. Pure.
 struct ConditionHistory {
   struct Entry {
     let since: Timestamp
@@ -9,12 +9,12 @@ struct ConditionHistory {
     var absentFor = Duration.zero
   }
 
-  /// A shorter break does not restart a receiver's delay.
+  /// A condition that is absent for no longer than this does not restart a receiver's delay.
   private static let longestBreak = Duration.seconds(10)
 
   private(set) var current: [Condition] = []
   private(set) var entries: [String: Entry] = [:]
-  /// Between the last two observations.
+  /// The time between the last two observations.
   private(set) var step = Duration.zero
   private var isFirst = true
 

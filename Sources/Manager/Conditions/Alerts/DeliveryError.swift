@@ -1,9 +1,9 @@
 package import ClusterModel
 import FoundationEssentials
 
-/// Why a receiver did not take a request.
+/// Why a receiver did not accept a request.
 package struct DeliveryError: Error, Equatable {
-  /// It contains neither the URL nor the response body, which may repeat the URL.
+  /// The reason, without the URL or the response body, which may repeat the URL.
   package let reason: String
   private(set) var retryAfter = Duration.zero
 
@@ -21,7 +21,7 @@ package struct DeliveryError: Error, Equatable {
     }
   }
 
-  /// `Sun, 06 Nov 1994 08:49:37 GMT`, by way of ISO 8601: FoundationEssentials reads no other form.
+  /// Parses a date like `Sun, 06 Nov 1994 08:49:37 GMT` by way of ISO 8601, the only form FoundationEssentials reads.
   private static func parseDate(_ text: String) -> Timestamp? {
     let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
     let words = text.split(separator: " ")

@@ -5,7 +5,7 @@ import ManagerCore
 
 /// A floating address with no holder or with several, and nodes that cannot take it.
 package enum AddressConditions {
-  /// A holder that lost power is listed beside its successor until its node counts as down.
+  /// How long a conflict is tolerated: a holder that lost power is listed beside its successor until it counts as down.
   static let settlingTime = Duration.seconds(30)
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {
@@ -47,7 +47,7 @@ package enum AddressConditions {
     // keepalived outlives the daemon, so the backups may be hearing a node that counts as down.
     let silent = view.nodes.filter { $0.state == .down }
       .filter { [.holding, .backup].contains(AddressProjection.addressState(of: $0, in: view)) }
-    // The former holder's report may be the latest change.
+    // Consider all workers, since the latest change may be the former holder's report.
     let members = view.nodes.filter(\.isWorker)
     condition.since = members.map(\.meta.updatedAt).max() ?? inputs.now
     if !silent.isEmpty { return settled(stale(address, on: silent.map(\.id), since: condition.since), inputs) }
@@ -67,7 +67,7 @@ package enum AddressConditions {
     inputs.onsets[condition.id] != nil || condition.since + settlingTime <= inputs.now ? condition : nil
   }
 
-  /// The floating address's conditions, a line each.
+  /// The floating address's conditions, as one line of text each.
   package static func addressProblems(now: Timestamp, in view: StoreView) -> [String] {
     find(ConditionInputs(view: view, now: now)).map {
       [$0.summary, $0.detail, $0.nextStep].filter { !$0.isEmpty }.joined(separator: "; ")

@@ -2,14 +2,14 @@ import ClusterModel
 import ClusterStore
 import Protection
 
-/// One condition for each volume of a destination, so that an old failure does not hide a new one.
+/// The conditions of backups. Each volume of a destination has its own, so that an old failure does not hide a new one.
 enum BackupConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     inputs.view.backupDestinations.flatMap { destination in
       let status = BackupStatus(of: destination, in: inputs.view, now: inputs.now)
       let name = destination.name
       let damage = status.check.damage.map { damaged($0, at: name, in: inputs.view) }
-      // The damage is the reason why those fail.
+      // Known damage explains a failed check or prune, so those get no condition of their own.
       let entries = status.entries.filter { !$0.isUpkeep || damage == nil }
       return [damage].compactMap(\.self) + status.drills.compactMap { drill($0, at: name) }
         + entries.compactMap { $0.isUpkeep ? failure(of: $0, at: name) : backup($0, at: name) }
@@ -18,7 +18,7 @@ enum BackupConditions {
   }
 
   private static func damaged(_ damage: BackupDamage, at name: String, in view: StoreView) -> Condition {
-    // Without live data a repair can heal nothing.
+    // Without live data a repair can heal nothing, so advise a partial restore instead.
     let isDataLost = view.volumes.contains { $0.hold == .lost }
     var condition = Condition(
       "backup-damaged", .critical, ConditionSubject("backup", name), since: damage.foundAt,
@@ -31,7 +31,7 @@ enum BackupConditions {
 
   private static func backup(_ entry: BackupStatus.Entry, at name: String) -> Condition? {
     guard [.failed, .incomplete, .overdue].contains(entry.state) else { return nil }
-    // Without an error of its own it has failed for the repository's damage, which is a condition already.
+    // An entry without an error of its own has failed for the repository's damage, which is a condition already.
     if entry.state == .failed, entry.record.error.isEmpty { return nil }
     let state = entry.state.rawValue
     let incident = entry.item?.volume.id.rawValue ?? (entry.name == BackupRecord.state ? "state" : entry.name)
@@ -40,7 +40,7 @@ enum BackupConditions {
       summary: "backup \(name) \(entry.state == .failed ? "has" : "is") \(state) for \(entry.name)",
       nextStep: "warren backup list")
     condition.detail = entry.reason
-    // The failure of a command quotes its output.
+    // A failed backup command's error quotes its output, which must not go into an alert.
     condition.sendsDetail = entry.item?.policy.method != .command
     if !entry.stack.isEmpty { condition.stacks = [entry.stack] }
     if let node = entry.item?.volume.nodeID { condition.nodes = [node] }

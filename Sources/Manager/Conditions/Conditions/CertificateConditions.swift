@@ -6,10 +6,10 @@ package import X509
 
 /// The certificates of nodes, contexts and the authority that expire soon.
 package enum CertificateConditions {
-  /// A node renews its certificate at half of its life, so one that gets this far has failed to for weeks.
+  /// A node renews its certificate at half of its lifetime, so one this close to expiry has failed to for weeks.
   private static let warningTime = Duration.seconds(14 * 86_400)
 
-  /// Nil unless that is soon.
+  /// The certificate's expiry if it is within `warningTime`; otherwise nil.
   package static func nearExpiry(of certificate: Certificate, now: Timestamp) -> Timestamp? {
     certificate.expiresAt - now < warningTime ? certificate.expiresAt : nil
   }

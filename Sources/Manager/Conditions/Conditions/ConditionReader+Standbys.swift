@@ -6,7 +6,7 @@ import WarrenAPI
 package import WarrenProto
 
 extension ConditionReader {
-  /// For each volume that has a standby, or is to get one.
+  /// The standby status of each volume that has a standby, or is to get one.
   package func standbys(in view: StoreView, now: Timestamp) -> [VolumeID: Warren_V1_StandbyStatus] {
     var answers: [VolumeID: Warren_V1_StandbyStatus] = [:]
     for volume in view.volumes {
@@ -24,7 +24,7 @@ extension ConditionReader {
     return answers
   }
 
-  /// By the volume's name; nil for one without a copy. Empty on a follower.
+  /// The age of each volume's standby, by name; nil for a volume without a copy. Empty on a follower.
   package func standbyAges(in view: StoreView, now: Timestamp) -> [String: Duration?] {
     var ages: [String: Duration?] = [:]
     let reports = replicas.reports(of: view.standbyGroups, now: now)

@@ -14,7 +14,7 @@ enum Conditions {
     ]
   }
 
-  /// - Returns: the critical ones first.
+  /// - Returns: all current conditions, the critical ones first.
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     let view = inputs.view
     let silenced = Set(AlertRules.silences(at: inputs.now, in: view).map(\.subject))
@@ -34,13 +34,13 @@ enum Conditions {
     return conditions.sorted { ($0.rank, $0.since, $0.id) < ($1.rank, $1.since, $1.id) }
   }
 
-  /// Such a condition stays in the list: an operator should see that the quorum is at risk before the next reboot.
+  /// Whether a reboot explains the condition, which is then silenced but listed, so a quorum at risk stays visible.
   private static func isDueToReboot(_ condition: Condition, in view: StoreView) -> Bool {
     guard condition.subject.kind != "service", condition.kind != "no-quorum" else { return false }
     return !condition.nodes.isEmpty && condition.nodes.allSatisfy { view.node($0)?.isRebooting == true }
   }
 
-  /// The drill itself reports what its copy of a service does.
+  /// Whether the condition is about a drill's copy of a service, which the drill reports by itself.
   private static func isAboutDrill(_ condition: Condition, in view: StoreView) -> Bool {
     guard condition.subject.kind == "service", let service = view.service(named: condition.subject.name) else {
       return false
@@ -58,7 +58,7 @@ enum Conditions {
     }
   }
 
-  /// Also of a stack that is down, which has no task to wait for it.
+  /// Reports lost data directly, since a stack that is down has no waiting task to reveal it.
   private static func lostData(_ inputs: ConditionInputs) -> [Condition] {
     let lost = inputs.view.volumes.filter { $0.hold == .lost }
     guard let since = lost.map(\.meta.updatedAt).min() else { return [] }
@@ -94,7 +94,7 @@ enum Conditions {
 }
 
 extension Condition {
-  /// A shortened list must still show a lost quorum or node, which may be the cause of the rest.
+  /// The sort order, so that a shortened list still shows a lost quorum or node, which may be the cause of the rest.
   fileprivate var rank: Int {
     (severity == .critical ? 0 : 4) + (["cluster", "node", "service"].firstIndex(of: subject.kind) ?? 3)
   }
@@ -102,7 +102,7 @@ extension Condition {
   fileprivate func isCovered(by silenced: Set<ConditionSubject>) -> Bool {
     func coversAll(_ subjects: [ConditionSubject]) -> Bool { !subjects.isEmpty && silenced.isSuperset(of: subjects) }
     if silenced.contains(.cluster) || silenced.contains(subject) { return true }
-    // Work on a service does not explain a fault of its node. Work on the peers explains a broken path.
+    // A service's silence does not cover a fault of its node, but the silences of a node's peers cover a broken link.
     if subject.isNode { return coversAll(nodes.map(ConditionSubject.node).filter { $0 != subject }) }
     return coversAll(nodes.map(ConditionSubject.node)) || coversAll(services.map(ConditionSubject.service))
       || coversAll(stacks.map(ConditionSubject.stack))

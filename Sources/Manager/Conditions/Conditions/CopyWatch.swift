@@ -8,9 +8,9 @@ package struct CopyWatch {
   private struct Copy {
     let task: TaskID
     let path: LivePath
-    /// By the path of each file's original.
+    /// The stored value of each copied file, by the path of its original.
     let files: [String: SecretValue.ID]
-    /// Other mounts inside the path hide files, which the copy therefore lacks.
+    /// Whether other mounts inside the path hide files, which the copy therefore lacks.
     let isPartial: Bool
   }
 
@@ -24,7 +24,7 @@ package struct CopyWatch {
     self.reader = reader
   }
 
-  /// Until cancelled. No node is asked while every task mounts the original.
+  /// Runs the loop until the task is cancelled. No node is asked while every task mounts the original.
   package func run(in loops: LoopContext) async {
     await LeaderLoop("compare-copies", in: loops).run {
       let view = context.store.view
@@ -54,7 +54,7 @@ package struct CopyWatch {
     }
   }
 
-  /// If the node does not answer, the last result stands.
+  /// The copies that differ from their originals on the node. If the node does not answer, the last result stands.
   private func differing(_ copies: [Copy], from node: NodeID, in view: StoreView) async -> [Copy] {
     let paths = Set(copies.flatMap { [$0.path.source] + $0.files.keys }).sorted()
     let answer = try? await withDeadline(.seconds(10)) { [context] in
@@ -69,7 +69,7 @@ package struct CopyWatch {
       hashes[id] = try? context.sealer.open(id, in: view).data?.stableHash
     }
     return copies.filter { copy in
-      // Without its original, every task gets the copy.
+      // If the original is gone, every task gets the copy, so there is nothing to differ from.
       guard let original = answer.usage[copy.path.source] else { return false }
       if !copy.isPartial, original.files != copy.files.count { return true }
       return copy.files.contains { path, value in

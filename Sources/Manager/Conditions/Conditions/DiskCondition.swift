@@ -34,7 +34,7 @@ enum DiskCondition {
     (item.isPartial ? "at least " : "") + (inFiles ? "\(item.files) files" : ByteCount.text(item.bytes))
   }
 
-  /// Nil for an item that is needed, or that Warren removes by itself. No remedy deletes a volume or a path in use.
+  /// How to free the item's space, or nil if it is needed or Warren removes it itself. Never deletes data in use.
   private static func remedy(for item: DiskItem, on node: NodeID, in view: StoreView) -> String? {
     switch item.kind {
     case .container, .log:
@@ -42,7 +42,7 @@ enum DiskCondition {
         "to discard \(item.title), run \($0)"
       }
     case .volume, .path:
-      // Not through a container, which may have crashed on the full disk.
+      // Name the directory on the node, since the container may have crashed on the full disk.
       let data = "\(view.node(node)?.description.dataDirectory ?? "")/volumes/\(item.id)/data"
       return
         "empty or delete the files that are not needed; "

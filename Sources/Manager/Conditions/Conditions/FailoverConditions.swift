@@ -6,7 +6,7 @@ import Protection
 
 /// Failovers that have lost writes, and those that are needed and do not happen.
 enum FailoverConditions {
-  /// It reports an event, so alerts do not wait for it to last.
+  /// This kind reports an event, so alerts do not wait for it to last.
   static let failedOver = "failed-over"
   /// Long enough that a failover at night is still shown the next day.
   private static let shownFor = Duration.seconds(24 * 3600)
@@ -17,7 +17,7 @@ enum FailoverConditions {
       + inputs.view.groupsWithoutPrimary.compactMap { waiting($0, inputs) }
   }
 
-  /// - Parameter records: of the data that one failover has superseded.
+  /// - Parameter records: the records of the data that one failover has superseded.
   private static func loss(of records: [ClusterVolume], _ inputs: ConditionInputs) -> Condition? {
     guard let old = records.first, let event = old.superseded, inputs.now - event.at < shownFor else { return nil }
     let names = records.compactMap(\.superseded?.volume)

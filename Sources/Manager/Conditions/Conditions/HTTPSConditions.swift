@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import Ingress
 
-/// The ingress's certificates that fail or expire. It is critical when a published name has no valid one.
+/// The ingress's certificates that fail or expire. The condition is critical if a published name has no valid one.
 enum HTTPSConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     guard inputs.view.cluster?.ingress != nil else { return [] }

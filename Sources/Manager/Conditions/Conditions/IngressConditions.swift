@@ -5,7 +5,7 @@ import ManagerCore
 
 /// Published names that do not answer, and a proxy that needs an update.
 enum IngressConditions {
-  /// Longer than a restart, or a move of the address.
+  /// How long a name may be down before it is a condition: longer than a restart, or a move of the floating address.
   private static let settlingTime = Duration.seconds(30)
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {
@@ -64,7 +64,7 @@ enum IngressConditions {
       reason = "the proxy on \(entrance.id) reaches none of its tasks; see: warren network peers --node \(entrance.id)"
       changes.append(entrance.meta.updatedAt)
     }
-    // Only tasks on nodes that are down can be left here, and those may still run.
+    // A task that still counts as serving here is on a node that is down, and may or may not be running.
     let isUncertain =
       view.problem(of: host) != nil && view.tasks(ofService: service.id).contains(where: \.status.isServing)
     let verdict = isUncertain ? "may not answer" : "does not answer"
@@ -74,7 +74,7 @@ enum IngressConditions {
     return inputs.onsets[condition.id] != nil || condition.since + settlingTime <= inputs.now ? condition : nil
   }
 
-  /// A node that clients arrive at: the holder of the floating address, or without one any with a proxy.
+  /// An entry node that reaches none of the service's tasks: the floating address's holder, or else any with a proxy.
   private static func entranceThatMisses(_ service: ClusterService, in view: StoreView) -> ClusterNode? {
     func places(of service: ClusterService?) -> Set<NodeID> {
       Set(service.map { view.tasks(ofService: $0.id) }?.filter(\.status.isServing).compactMap(\.nodeID) ?? [])

@@ -5,7 +5,7 @@ import ManagerCore
 import NodeMembership
 import Raft
 
-/// The quorum, and the managers as members of Raft.
+/// The conditions of the quorum, and of the managers as members of Raft.
 enum ManagerConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     let group = inputs.raft.configuration.voters.union(inputs.raft.configuration.learners)
@@ -40,7 +40,7 @@ enum ManagerConditions {
   }
 
   private static func fault(of node: ClusterNode, _ inputs: ConditionInputs) -> Condition? {
-    // The condition of a lost quorum names the unreachable managers.
+    // Without a leader, the condition of the lost quorum already names the unreachable managers.
     guard node.state == .ready, node.isLastingManager, inputs.raft.leader != .none else { return nil }
     if !inputs.raft.isActive(node.member) {
       if node.availability == .drain { return nil }

@@ -16,7 +16,7 @@ enum NodeConditions {
       + view.nodes.compactMap { slowRestart(of: $0, now: inputs.now) }
   }
 
-  /// The node counts as ready while the leader waits for it. A running upgrade renews its order before this holds.
+  /// Warns of an overdue restart, during which the node still counts as ready. A running upgrade renews its deadline.
   private static func slowRestart(of node: ClusterNode, now: Timestamp) -> Condition? {
     let timeLeft = node.restartTimeLeft(at: now)
     guard node.state == .ready, timeLeft > .zero, timeLeft < OrderedRestart.limit * 0.75 else { return nil }
@@ -65,7 +65,7 @@ enum NodeConditions {
     return found + dockerCopies(on: node, in: view)
   }
 
-  /// Clients may reach Docker's container and its old data, and both may write to the same paths.
+  /// Warns of services that also run in Docker: clients may reach the old data, and both may write to the same paths.
   private static func dockerCopies(on node: ClusterNode, in view: StoreView) -> [Condition] {
     let services = node.reportedFaults.dockerCopies.compactMap { view.service(named: $0)?.spec.name }
     if services.isEmpty { return [] }
@@ -80,7 +80,7 @@ enum NodeConditions {
     // A single worker needs no mesh, and managers without containers do not open theirs for it.
     guard view.nodes.contains(where: { $0.id != node.id && $0.isWorker }) else { return nil }
     if node.reportedFaults.isMeshDown { return node.warning("mesh-broken", "cannot use its WireGuard device") }
-    // A path that both ends report belongs to the node with the lower id.
+    // A broken link that both ends report is attributed to the node with the lower id.
     let peers = node.reportedFaults.unreachablePeers.compactMap(view.node).filter {
       $0.state == .ready && !($0.id < node.id && $0.reportedFaults.unreachablePeers.contains(node.id))
     }.map(\.id)
@@ -93,7 +93,7 @@ enum NodeConditions {
 }
 
 extension ClusterNode {
-  /// A node that was downgraded never withdraws its last report.
+  /// The node's faults, or none for an old release, since a downgraded node never withdraws its last report.
   var reportedFaults: NodeFaults { description.featureLevel >= .safeguards ? faults ?? NodeFaults() : NodeFaults() }
 
   func warning(

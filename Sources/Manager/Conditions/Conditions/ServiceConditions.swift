@@ -6,15 +6,15 @@ import Stacks
 
 /// The conditions of one service. The messages of tasks and rollouts can quote a container, so they are only details.
 struct ServiceConditions {
-  /// The service runs again after such a rollback, so nothing else would end the condition.
+  /// How long an automatic rollback is reported. The service runs again, so nothing else would end the condition.
   private static let rollbackShownFor = Duration.seconds(86_400)
 
   private let service: ClusterService
   private let view: StoreView
   private let now: Timestamp
-  /// Those that should run, on nodes that are not down, without `candidates`.
+  /// The tasks that should run, on nodes that are not down, except for `candidates`.
   private var tasks: [ClusterTask] = []
-  /// The new tasks of a rollout whose slots an old task still serves. Their faults are the rollout's.
+  /// The new tasks of a rollout whose slots an old task still serves. Their faults are reported as the rollout's.
   private var candidates: [ClusterTask] = []
 
   private var name: String { service.spec.name }
@@ -47,7 +47,7 @@ struct ServiceConditions {
       ? job() : crashLoop() ?? gap() ?? memoryKill() ?? survivedMemoryKill() ?? slowCrashLoop()
   }
 
-  /// A dependency that fails has its own condition. One that is stopped has none.
+  /// Reports a wait for a stopped dependency, which, unlike a failing one, has no condition of its own.
   private func blocked() -> Condition? {
     let stopped = StartGate.blockers(of: service, in: view).filter { view.service(named: $0)?.isMeantToRun != true }
     guard let first = stopped.first else { return nil }
@@ -104,7 +104,7 @@ struct ServiceConditions {
   private var raiseMemory: String { "see 'warren stats \(name) --since 24h', and raise the memory limit of \(name)" }
 
   private func gap() -> Condition? {
-    // The leader asks this of every service every few seconds, so the usual case does not sort the slots.
+    // A fast path that avoids sorting the slots, since the leader checks every service every few seconds.
     let areAllUp = tasks.allSatisfy { $0.status.isUp && $0.status.health?.state != .unhealthy }
     if areAllUp, !tasks.isEmpty, candidates.isEmpty { return nil }
     let slots = ServiceSlots(service, in: view)
@@ -130,7 +130,7 @@ struct ServiceConditions {
     return condition("replicas-missing", severity, text, missing, next: hasCrashed ? logs : listTasks)
   }
 
-  /// A node that is down names the services that it interrupts in its own condition, but a rebooting one has none.
+  /// Reports a service that a reboot interrupts. A down node's condition names its services; a rebooting one has none.
   private func rebootOutage(_ slots: ServiceSlots) -> Condition? {
     let nodes = slots.downNodes.compactMap(view.node)
     guard slots.ready == 0, !nodes.isEmpty, nodes.allSatisfy(\.isRebooting) else { return nil }
@@ -138,7 +138,7 @@ struct ServiceConditions {
     return condition("replicas-missing", .critical, text, [], since: nodes.map(\.meta.updatedAt).max(), next: listTasks)
   }
 
-  /// A global service has no pending task to show that its constraints match no node.
+  /// Reports a global service whose constraints match no node, since it has no pending task to show that.
   private func withoutNodes() -> Condition? {
     guard service.spec.mode == .global, ServiceSlots.eligibleNodes(for: service, in: view).isEmpty else { return nil }
     return condition("replicas-missing", .critical, "runs on no node", [], next: "warren service inspect \(name)")
@@ -168,7 +168,7 @@ struct ServiceConditions {
     return condition("job-waiting", .warning, "has a due run that fits no node", [run], next: listTasks)
   }
 
-  /// Runs never overlap, so one that hangs stops all later ones.
+  /// Reports a run that overruns the job's schedule. Runs never overlap, so one that hangs blocks all later ones.
   private func overrun(_ run: ClusterTask) -> Condition? {
     guard let schedule = service.spec.schedule, let due = service.scheduleState.nextRunAt, due < now else { return nil }
     let latest = due + .seconds(3600)
@@ -225,13 +225,12 @@ struct ServiceConditions {
     return found
   }
 
-  /// False for an anonymous volume of an earlier image or template, for which the task has turned out to have no mount.
+  /// False if the data is an anonymous volume of an earlier image or template, which the task turns out not to mount.
   private func needs(_ task: ClusterTask, _ left: Finding) -> Bool {
     guard task.status.hasMountedVolumes, let owner = view.volume(named: left.object.name)?.owner else { return true }
     return task.status.anonymousVolumes.contains(owner.target)
   }
 
-  /// A container that lacks, crashes and is unhealthy in turns is one incident.
   private func missingJournal() -> Condition? {
     let affected = tasks.filter {
       $0.status.state == .running && $0.status.warnings.contains(TaskStatus.noJournalWarning)
@@ -244,11 +243,12 @@ struct ServiceConditions {
       incident: nil)
   }
 
+  /// The default `incident` makes a container that is missing, crashing and unhealthy in turn one incident.
   private func condition(
     _ kind: String, _ severity: Condition.Severity, _ predicate: String, _ affected: [ClusterTask],
     since: Timestamp? = nil, next: String, incident: String? = "health"
   ) -> Condition {
-    // A pending task is written again whenever the scheduler's reason changes.
+    // A pending task is rewritten whenever the scheduler's reason changes, so date it by its creation.
     let onsets = affected.map { $0.status.state == .pending ? $0.meta.createdAt : $0.meta.updatedAt }
     var condition = Condition(
       kind, severity, .service(name), incident: incident, since: since ?? onsets.min() ?? now,

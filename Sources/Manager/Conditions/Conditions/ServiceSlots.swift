@@ -9,7 +9,7 @@ struct ServiceSlots {
   private(set) var ready = 0
   /// The nodes whose outage leaves a slot empty.
   private(set) var downNodes: Set<NodeID> = []
-  /// The newest task of each slot that is empty for no such reason.
+  /// The newest task of each slot that is empty for a reason other than a node's outage or planned work.
   private(set) var missing: [ClusterTask] = []
 
   init(_ service: ClusterService, in view: StoreView) {
@@ -36,7 +36,7 @@ struct ServiceSlots {
       return
     }
     let data = Self.awaitedData(of: task, in: view)
-    // The node that it had to leave explains the gap only until the replacement fails by itself.
+    // The node that the slot had to leave explains the gap only until the replacement fails by itself.
     let hasFailed = task.status.lastExit != nil || task.status.health?.state == .unhealthy
     let former = hasFailed || task.provenAt != nil ? nil : history.last { $0.id != task.id && $0.isPlaced }
     let left = former?.nodeID.flatMap(view.node)
@@ -64,7 +64,7 @@ extension StoreView {
 }
 
 extension ServiceSlots {
-  /// The workers that meet its constraints, whatever their state.
+  /// The workers that meet the service's constraints, whatever their state.
   static func eligibleNodes(for service: ClusterService, in view: StoreView) -> [ClusterNode] {
     view.workers(matching: service.spec.task.placement.constraints)
   }

@@ -4,7 +4,7 @@ import DataRules
 import ManagerCore
 import Protection
 
-/// Standbys that would not help as the user expects. A group is named after its first volume with a policy.
+/// Standbys that would not help as the user expects. A group is named after its first volume that has a policy.
 enum StandbyConditions {
   private static let unverifiedAfter = Duration.seconds(14 * 24 * 3600)
 
@@ -20,7 +20,7 @@ enum StandbyConditions {
           var condition = found
           let nodes = [status.group.primary, status.group.standbyNode].compactMap(\.self)
           let away = nodes.filter(inputs.view.isLost)
-          // So a silence for work on one node covers it.
+          // Name only the nodes that are away, so that a silence for one of them covers the condition.
           condition.nodes = away.isEmpty ? nodes : away
           condition.services = status.placement.services.map(\.spec.name)
           return condition
@@ -28,7 +28,7 @@ enum StandbyConditions {
       }
   }
 
-  /// Volumes that the leader has yet to give their group.
+  /// Reports the volumes that the leader has yet to put into a standby group.
   private static func ungrouped(_ inputs: ConditionInputs) -> [Condition] {
     let view = inputs.view
     return view.volumes.filter { volume in
@@ -105,7 +105,7 @@ enum StandbyConditions {
       nextStep: "warren volume verify \(name)")
   }
 
-  /// Without a manager, the standby's node learns what its copy is only from a backup of the cluster's state.
+  /// Warns if no backup knows the standby, whose node needs one to identify its copy once the only manager is lost.
   private static func recovery(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
     let view = inputs.view
     let group = status.group

@@ -4,10 +4,10 @@ import ManagerCore
 
 /// Conditions and news about the images of services that have `x-warren.update`.
 enum UpdateConditions {
-  /// A new image is no fault. It is sent to receivers once, without a recovery, and is not part of the status.
+  /// The kind for a new image, which is not a fault: it is sent once, without a recovery, and is not in the status.
   static let newsKind = "image-available"
   private static let newsLifetime = Duration.seconds(86_400)
-  /// Registries have outages and rate limits, and a failed check is repeated every hour.
+  /// How long checks may fail unreported. Registries have outages and rate limits, and a check is retried every hour.
   private static let outageLimit = Duration.seconds(86_400)
 
   private struct Watched {
