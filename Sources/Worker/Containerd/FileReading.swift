@@ -5,10 +5,10 @@ func kernelText(_ path: String) -> String {
   String(decoding: (try? FileHandle(forReadingAtPath: path)?.readToEnd()) ?? Data(), as: UTF8.self)
 }
 
-/// Nil when it cannot be read.
+/// The file's text; nil when the file cannot be read.
 func fileText(_ path: String) -> String? {
   FileManager.default.contents(atPath: path).map { String(decoding: $0, as: UTF8.self) }
 }
 
-/// Empty when the directory cannot be read.
+/// The names in a directory; empty when the directory cannot be read.
 func fileNames(in path: String) -> [String] { (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? [] }

@@ -37,7 +37,7 @@ import Testing
     for files in [version1, version2] { #expect(reader(files).container("c", networkOf: 7) == expected) }
   }
 
-  @Test func aLimitIsRead() {
+  @Test func aCgroupsMemoryLimitIsRead() {
     #expect(
       reader(version2.merging(["w/c/memory.max": "8192\n"]) { $1 }).container("c", networkOf: nil)?.memoryLimitBytes
         == 8192)
@@ -45,7 +45,7 @@ import Testing
 
   @Test func aContainerThatIsGoneHasNoUsage() { #expect(reader(version2).container("other", networkOf: 7) == nil) }
 
-  @Test func theMachineCountsNeitherIdleTimeNorCaches() {
+  @Test func theMachinesUsageCountsNeitherIdleTimeNorCaches() {
     let files = [
       "/proc/stat": "cpu  100 100 100 9000 900 50 50 70 0 0\ncpu0 1 1",
       "/proc/meminfo": "MemTotal:  10 kB\nMemAvailable:  6 kB\n",

@@ -4,29 +4,29 @@ import Glibc
 
 /// The cgroups of the containers of one containerd namespace: `/<namespace>/<id>` in each hierarchy.
 ///
-/// The runtime removes them with the container, but not when it was killed before it had written down that it made
-/// them, and not when the kernel still called one busy after the fifth try.
+/// The runtime removes them with the container, unless it was killed before it had recorded them, or the kernel still
+/// reported one as busy on the fifth try.
 struct ContainerCgroups: Sendable {
   let namespace: String
   var root = "/sys/fs/cgroup"
 
-  /// Of everything that has, or had, a cgroup.
+  /// The ids of the containers that have a cgroup, including containers that are gone.
   func ids() -> Set<String> { Set(hierarchies().flatMap { Self.folders("\($0)/\(namespace)") }) }
 
-  /// - Parameter killing: whatever runs in it; else only what is empty goes.
-  /// - Returns: whether nothing is left.
+  /// - Parameter killing: kills the processes in the cgroups first. Otherwise only empty cgroups are removed.
+  /// - Returns: whether all of the container's cgroups are gone.
   func remove(_ id: String, killing: Bool) -> Bool {
     hierarchies().map { Self.remove("\($0)/\(namespace)/\(id)", killing: killing) }.allSatisfy { $0 }
   }
 
   /// Kills a process group of the container, and its session: shells and timeout(1) make groups of their own.
   ///
-  /// - Parameter group: the pid of the process that leads it, or led it. When none of them is left, the number may be a
-  ///   stranger's.
+  /// - Parameter group: the pid of the group's leader. Once the group has ended, a process outside the container may
+  ///   have that number.
   func endGroup(_ group: Int32, of id: String) {
     guard group > 1 else { return }
     let members = members(of: id)
-    // crun starts the session in a helper process, so it has another number than the command.
+    // crun starts the session in a helper process, so the session's id is not the command's pid.
     let reported = members.contains(group) ? getsid(group) : -1
     let session = reported > 1 ? reported : group
     if members.contains(where: { getpgid($0) == group }) { kill(-group, SIGKILL) }
@@ -42,8 +42,7 @@ struct ContainerCgroups: Sendable {
     hierarchies().contains { Self.processes("\($0)/\(namespace)/\(id)").contains(pid) }
   }
 
-  /// Where cgroups of version 2 are mounted alone, or each of version 1 with, on a hybrid machine, version 2 beside
-  /// them.
+  /// The mount points: one for cgroup v2 alone, or one for each v1 controller, plus v2's on a hybrid machine.
   private func hierarchies() -> [String] {
     if access("\(root)/cgroup.controllers", F_OK) == 0 { return [root] }
     return Self.folders(root).map { "\(root)/\($0)" }.filter { access("\($0)/cgroup.procs", F_OK) == 0 }
@@ -63,8 +62,9 @@ struct ContainerCgroups: Sendable {
     kernelText("\(path)/cgroup.procs").split(separator: "\n").compactMap { Int32($0) }.filter { $0 > 1 }
   }
 
-  /// A runtime freezes a container to signal all of it, and leaves it so when it is killed meanwhile. With cgroups of
-  /// version 1 no signal ends a frozen process. https://docs.kernel.org/admin-guide/cgroup-v1/freezer-subsystem.html
+  /// A runtime freezes a container to signal all its processes, and leaves it frozen if the runtime is killed
+  /// meanwhile. With cgroup v1, no signal ends a frozen process.
+  /// https://docs.kernel.org/admin-guide/cgroup-v1/freezer-subsystem.html
   private static func thaw(_ path: String) {
     guard let state = FileHandle(forWritingAtPath: "\(path)/freezer.state") else { return }
     try? state.write(contentsOf: Data("THAWED".utf8))

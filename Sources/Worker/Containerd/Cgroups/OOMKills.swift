@@ -1,8 +1,8 @@
-/// Asks the kernel how many processes of a cgroup it has killed for want of memory.
+/// Asks the kernel how many processes of a cgroup the out-of-memory killer has ended.
 ///
 /// The cgroup outlives its processes until the container is deleted, so this still answers when the event was missed.
 enum OOMKills {
-  /// - Parameter cgroup: absolute, as in the container's spec. 0 when it cannot be read.
+  /// Returns 0 if the count cannot be read. `cgroup` is an absolute path, as in the container's spec.
   static func count(cgroup: String) async -> Int {
     for file in ["/sys/fs/cgroup\(cgroup)/memory.events", "/sys/fs/cgroup/memory\(cgroup)/memory.oom_control"] {
       if let text = fileText(file) { return parse(text) }
@@ -10,7 +10,7 @@ enum OOMKills {
     return 0
   }
 
-  /// Both files have lines of a name and a number.
+  /// Reads the `oom_kill` line, which has the same format in cgroup v1 and v2.
   static func parse(_ text: String) -> Int {
     text.split(separator: "\n").first { $0.hasPrefix("oom_kill ") }.flatMap { Int($0.dropFirst(9)) } ?? 0
   }

@@ -14,11 +14,11 @@ package struct UsageReader: Sendable {
     (self.namespace, self.read) = (namespace, read)
   }
 
-  /// - Parameter pid: a process in its network namespace, if it has one of its own.
-  /// - Returns: nil when it has no cgroup any more.
+  /// - Parameter pid: a process in the container's network namespace, if the container has its own.
+  /// - Returns: nil when the container's cgroup is gone.
   package func container(_ id: String, networkOf pid: Int?) -> ResourceUsage? {
     guard var usage = version2(id) ?? version1(id) else { return nil }
-    // "eth0: RECEIVED" and seven more counters, then SENT.
+    // A row has the interface, the bytes received, seven more counters, and then the bytes sent.
     for fields in pid.map({ lines("/proc/\($0)/net/dev") }) ?? [] where fields.count == 17 && fields[0] != "lo" {
       usage.networkReceivedBytes += Int64(fields[1]) ?? 0
       usage.networkSentBytes += Int64(fields[9]) ?? 0
@@ -26,7 +26,7 @@ package struct UsageReader: Sendable {
     return usage
   }
 
-  /// Its CPU and memory.
+  /// The CPU time and memory that the whole machine uses.
   package func machine() -> ResourceUsage {
     var usage = ResourceUsage()
     let ticks = lines("/proc/stat").first?.compactMap { Double($0) } ?? []
@@ -68,7 +68,7 @@ package struct UsageReader: Sendable {
     usage.throttledSeconds = Double(counters(["throttled_time"], in: path("cpu.stat"))) / 1e9
     usage.cacheBytes = counters(["total_active_file", "total_inactive_file"], in: path("memory.stat"))
     usage.memoryKills = Int(counters(["oom_kill"], in: path("memory.oom_control")))
-    // No limit reads as the largest whole number of pages.
+    // Without a limit, the file holds the largest multiple of the page size.
     usage.memoryLimitBytes = number(path("memory.limit_in_bytes")).flatMap { $0 < 1 << 62 ? $0 : nil } ?? 0
     let disks = lines(path("blkio.throttle.io_service_bytes_recursive"))
     (usage.diskReadBytes, usage.diskWrittenBytes) = (
@@ -84,7 +84,7 @@ package struct UsageReader: Sendable {
     }
   }
 
-  /// The sum of these rows of a file with a name and a number in each. It makes no strings of the many other rows.
+  /// Sums the named rows of a file of `name number` rows, without making strings of the many other rows.
   private func counters(_ names: [String], in path: String) -> Int64 {
     Array(read(path).utf8).split(separator: UInt8(ascii: "\n")).reduce(0) { sum, row in
       let name = row.prefix { $0 != UInt8(ascii: " ") }

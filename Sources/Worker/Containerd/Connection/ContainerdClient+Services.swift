@@ -1,4 +1,3 @@
-/// containerd's services on this connection.
 extension ContainerdClient {
   var containers: Containerd_Services_Containers_V1_Containers.Client<Transport> { .init(wrapping: grpc) }
   var content: Containerd_Services_Content_V1_Content.Client<Transport> { .init(wrapping: grpc) }

@@ -8,8 +8,8 @@ package import SwiftProtobuf
 
 /// One connection to containerd's socket, for one containerd namespace.
 ///
-/// Connects again by itself after a restart of containerd: a call made meanwhile waits for the socket until its
-/// timeout; a call that was under way fails with `unavailable`, and its caller knows whether it may be repeated.
+/// The client reconnects after containerd restarts. A call made meanwhile waits for the socket until its timeout. A
+/// call that was under way fails with `unavailable`, and its caller decides whether to repeat it.
 package final class ContainerdClient: Sendable {
   package typealias Transport = HTTP2ClientTransport.Posix
 
@@ -17,7 +17,7 @@ package final class ContainerdClient: Sendable {
   package let namespace: String
   package let socketPath: String
   package let logger: Logger
-  /// For the generated clients: `Containerd_Services_Tasks_V1_Tasks.Client(wrapping: client.grpc)`.
+  /// The connection for generated clients: `Containerd_Services_Tasks_V1_Tasks.Client(wrapping: client.grpc)`.
   package let grpc: GRPCClient<Transport>
 
   /// containerd's own limit on a message, each way.
@@ -48,7 +48,7 @@ package final class ContainerdClient: Sendable {
 
   /// Keeps the connection until the task is cancelled. Calls wait until this runs.
   package func run() async {
-    // In a task of their own, for the reason that `whileConnected` gives.
+    // A separate task, because a call can hang on cancelled connections; see `GRPCClient.whileConnected`.
     let connections = Task { try? await grpc.runConnections() }
     await withTaskCancellationHandler {
       await connections.value
@@ -65,9 +65,9 @@ package final class ContainerdClient: Sendable {
   /// Makes one call with the namespace, an optional lease, a timeout and this client's message limits.
   ///
   /// - Parameters:
-  ///   - action: what was asked for, after "could not": `create the container web.1`.
-  ///   - timeout: nil for calls that may last, such as `Wait`. It includes waiting for containerd to answer at all.
-  ///   - lease: what the call creates is kept from garbage collection by this lease.
+  ///   - action: completes "could not …" in errors: `create the container web.1`.
+  ///   - timeout: nil for calls that may take any time, such as `Wait`. Waiting for the socket counts against it.
+  ///   - lease: protects what the call creates from garbage collection.
   /// - Throws: `WarrenError`, and `CancellationError` when the calling task was cancelled.
   package func call<Result: Sendable>(
     _ action: @autoclosure () -> String, timeout: Duration? = .seconds(30), lease: String? = nil,
@@ -97,7 +97,7 @@ package final class ContainerdClient: Sendable {
       Request, Metadata, CallOptions, @escaping @Sendable (ClientResponse<Response>) async throws -> Response
     ) async throws -> Response
 
-  /// `call` for a unary method. `fill` sets the fields of the request.
+  /// Calls a unary method through `call`. `fill` sets the fields of the request.
   @discardableResult
   package func unary<Request: Message, Response>(
     _ action: @autoclosure () -> String, timeout: Duration? = .seconds(30), lease: String? = nil,
@@ -109,9 +109,9 @@ package final class ContainerdClient: Sendable {
     }
   }
 
-  /// Makes a call that makes something, and waits for its end for a while also when the caller's task is cancelled:
-  /// containerd may go on with it, and what is removed meanwhile would be made afterwards.
-  /// - Throws: also `CancellationError`; then it may have been made.
+  /// Makes a call that creates something. A cancelled caller still waits a while for the answer: otherwise containerd
+  /// could create the object after the caller has cleaned up.
+  /// - Throws: also `CancellationError`, in which case the object may exist.
   @discardableResult
   func making<Request: Message, Response>(
     _ action: String, timeout: Duration? = .seconds(30), _ method: @escaping UnaryMethod<Request, Response>,
@@ -122,7 +122,7 @@ package final class ContainerdClient: Sendable {
     return result
   }
 
-  /// Does something that a cancellation must not cut short; after `patience` it does, as containerd may be gone.
+  /// Runs `work`, and delays its cancellation by `patience`. The delay is bounded because containerd may be gone.
   static func finishing<Result: Sendable>(
     patience: Duration = .seconds(5), _ work: @escaping @Sendable () async throws -> Result
   ) async throws -> Result {
@@ -138,7 +138,7 @@ package final class ContainerdClient: Sendable {
     }
   }
 
-  /// Makes a call that removes something, as well as it can be done and whatever became of the caller's task.
+  /// Makes a call that removes something, even if the caller's task is cancelled. Errors are ignored.
   func cleanUp<Request: Message, Response>(
     _ action: String, _ method: @escaping UnaryMethod<Request, Response>,
     _ fill: @escaping @Sendable (inout Request) -> Void
@@ -152,10 +152,8 @@ package final class ContainerdClient: Sendable {
     return try await unary("tell its version", timeout: timeout, service.version).version
   }
 
-  /// Does work that may take any time, for as long as containerd answers at all: one that hangs would keep it waiting
-  /// for ever.
-  ///
-  /// - Throws: `WarrenError(.deadlineExceeded)` or `.unavailable` when it does not answer, and what `body` throws.
+  /// Runs `body` without a time limit, but cancels it if containerd stops answering requests for its version.
+  /// - Throws: `WarrenError(.deadlineExceeded)` or `.unavailable` if containerd hangs, and what `body` throws.
   package func whileAnswering<Result: Sendable>(
     first: Duration = .seconds(5), every interval: Duration = .seconds(5), within limit: Duration = .seconds(20),
     _ body: @escaping @Sendable () async throws -> Result
@@ -164,7 +162,7 @@ package final class ContainerdClient: Sendable {
     return try await withCancellation(
       when: {
         while true {
-          // A containerd that hangs sends nothing that could be waited for: it has to be asked now and then.
+          // Only polling can detect a containerd that hangs.
           try await Task.sleep(for: interval)
           _ = try await self.version(timeout: limit)
         }

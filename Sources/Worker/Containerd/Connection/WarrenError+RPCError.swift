@@ -3,9 +3,7 @@ import GRPCCore
 import GRPCSupport
 
 extension WarrenError {
-  /// containerd's answer, as an error of ours.
-  ///
-  /// - Parameter action: what was asked for, after "could not".
+  /// Converts the error of a call to containerd. `action` completes "could not …" in the message.
   init(_ error: RPCError, action: String, socketPath: String) {
     let code = Code(error.code)
     switch code {
@@ -20,8 +18,7 @@ extension WarrenError {
   }
 }
 
-/// The cause of an error that is containerd's absence, not its answer. What was asked for may or may not have been
-/// done.
+/// The cause of an error when containerd did not answer. The request may or may not have been carried out.
 package struct ContainerdUnreachable: Error, CustomStringConvertible {
   var code: RPCError.Code
   var cause: (any Error)?

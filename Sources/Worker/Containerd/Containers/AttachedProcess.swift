@@ -11,12 +11,12 @@ import SwiftProtobuf
 package final class AttachedProcess: Sendable {
   private typealias Outputs = ExecProcess.Outputs
 
-  /// containerd takes the empty exec id for the first process.
+  /// The first process, which containerd addresses by an empty exec id.
   private let process: ExecProcess
   private let streams: ExecProcess.Streams
   private let stopGrace: Duration
   private let log: NIOLockedValueBox<OutputLog?>
-  /// By a client, or by `close`.
+  /// Whether a client, or `close`, has claimed the streams.
   private let isTaken = NIOLockedValueBox(false)
   private let attached = AsyncStream<Never>.makeStream()
   private let delivered = AsyncStream<Never>.makeStream()
@@ -41,7 +41,7 @@ package final class AttachedProcess: Sendable {
     }
   }
 
-  /// - Returns: the output, with `.exit` last. A reader that lets go of it early stops the container.
+  /// - Returns: the output, with `.exit` last. Dropping the stream early stops the container.
   /// - Throws: `failedPrecondition` for a second client.
   package func attach(
     size: TerminalSize?, input: AsyncStream<ExecInput>
@@ -51,7 +51,7 @@ package final class AttachedProcess: Sendable {
     }
     if process.hasTerminal, let size { try? await process.resize(size) }
     let outputs = Outputs()
-    // It ends with the container, whether or not the client stays.
+    // The copying ends with the container, whether or not the client stays.
     Task { await copy(input, to: outputs) }
     attached.continuation.finish()
     let client = ExecProcess.Reading(outputs) {
@@ -66,10 +66,10 @@ package final class AttachedProcess: Sendable {
     try Task.checkCancellation()
   }
 
-  /// Call it before the container is removed: containerd then drops the output that a slow client has not taken.
+  /// Waits until the client has all output. Call it before removing the container, which drops unread output.
   package func waitForDelivery() async { for await _ in delivered.stream {} }
 
-  /// Call it when the container is gone.
+  /// Releases the pipes and the log. Call it when the container is gone.
   package func close() {
     process.fifos.remove()
     guard take() else { return }
@@ -97,7 +97,7 @@ package final class AttachedProcess: Sendable {
     delivered.continuation.finish()
   }
 
-  /// Input that breaks off is not closed, or the process would take half of a file for all of it.
+  /// Forwards the client's input. If the input breaks off, stdin stays open, so half a file does not pass as whole.
   private func feed(_ input: AsyncStream<ExecInput>) async {
     for await event in input {
       switch event {
@@ -125,7 +125,7 @@ package final class AttachedProcess: Sendable {
     }
   }
 
-  /// It does nothing to a container that has ended.
+  /// Stops the container if it still runs, and retries while containerd is unavailable.
   private func stop() async {
     while true {
       do {

@@ -5,7 +5,7 @@ package struct ContainerConfiguration: Sendable {
   /// Absolute path of the program that writes containers' output: Warren itself (see `LogDriver`).
   package var logDriver: String
   package var logLimits = LogLimits()
-  /// For the FIFOs of exec; on a tmpfs. Made when missing; its content does not survive `Containers.cleanUp`.
+  /// A directory on a tmpfs for the FIFOs of exec. It is created when missing; `Containers.cleanUp` clears leftovers.
   package var runDirectory: String
   package var runtime = "io.containerd.runc.v2"
   /// The OCI runtime's program, such as `crun`; nil means runc.

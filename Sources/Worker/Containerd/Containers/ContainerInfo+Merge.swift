@@ -2,7 +2,7 @@ import ClusterModel
 import SwiftProtobuf
 
 extension ContainerInfo {
-  /// One list from the three that containerd keeps.
+  /// Joins containerd's lists of containers, tasks and snapshots into one entry for each container.
   static func merge(
     containers: [Containerd_Services_Containers_V1_Container], tasks: [Containerd_V1_Types_Process],
     snapshots: [Containerd_Services_Snapshots_V1_Info]

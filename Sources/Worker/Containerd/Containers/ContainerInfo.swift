@@ -1,27 +1,27 @@
 /// One container of ours, as containerd knows it.
 package struct ContainerInfo: Hashable, Sendable, Identifiable {
   package enum State: Hashable, Sendable {
-    /// Made, its first process waits to be started.
+    /// The container exists, and its first process waits to be started.
     case created
     case running
     case paused
     case stopped
-    /// Recorded, but nothing runs and no exit is known: its creation was cut short, or the machine or its shim died.
+    /// The container is recorded, but has no process or exit code: its creation broke off, or its machine or shim died.
     case lost
-    /// Its shim did not answer containerd in time.
+    /// The container's shim did not answer containerd in time.
     case unknown
-    /// Only its snapshot is left.
+    /// Only the container's snapshot is left.
     case leftover
   }
 
   package var id: String
   package var labels: [String: String] = [:]
   package var image = ""
-  /// The recipe's; empty when only a snapshot or a process is left.
+  /// The recipe's memo; empty when only a snapshot or a process is left.
   package var memo: [UInt8] = []
   package var state: State
-  /// 0 unless created, running or paused.
+  /// The first process's pid; 0 unless the container is created, running or paused.
   package var pid = 0
-  /// When stopped.
+  /// Nil unless the container is stopped.
   package var exitCode: Int32?
 }

@@ -13,9 +13,8 @@ extension Containers {
     let hasTerminal: Bool
   }
 
-  /// Looks whether what is to be mounted from the node is there. A file system whose server is gone is waited for, so
-  /// do it before `prepare` and where that holds up nobody else.
-  ///
+  /// Checks that the sources of bind mounts exist. A file system whose server is gone makes this wait, so call it
+  /// before `prepare`, where it delays no other task.
   /// - Throws: `WarrenError(.failedPrecondition)` naming what is missing or does not answer.
   package func checkMounts(_ spec: ContainerSpec) async throws {
     for mount in spec.mounts where mount.kind == .bind {
@@ -32,7 +31,6 @@ extension Containers {
     }
   }
 
-  /// `prepare` and `createTask` in one.
   package func create(_ recipe: ContainerRecipe) async throws {
     try await createTask(try await prepare(recipe))
   }
@@ -83,7 +81,7 @@ extension Containers {
   }
 
   /// Makes the container's first process, which then waits for `start`.
-  /// - Parameter fifos: in place of the log driver.
+  /// - Parameter fifos: pipes that take the place of the log driver.
   func createTask(_ container: Prepared, fifos: ExecFIFOs? = nil) async throws {
     try await client.making(
       "create the container \(container.id)", timeout: .seconds(120), client.tasks.create
@@ -105,7 +103,7 @@ extension Containers {
   func prepareSnapshot(
     _ recipe: ContainerRecipe, named name: String? = nil, label: String = containerLabel
   ) async throws -> [Containerd_Types_Mount] {
-    // Without overlayfs it copies the whole image.
+    // No timeout: without overlayfs, containerd copies the whole image.
     try await client.whileAnswering(first: .seconds(30)) {
       try await client.making(
         "prepare the files of the container \(recipe.id)", timeout: nil, client.snapshots.prepare

@@ -7,9 +7,8 @@ extension Containers {
   private static let killLimit = Duration.seconds(30)
   private static let removeAttempts = 5
 
-  /// Removes the container's processes, record, snapshot and cgroups, whatever is left of it. Safe to repeat.
-  ///
-  /// - Returns: how it ended when this call found its last trace; nil when nothing had run.
+  /// Removes whatever is left of the container's processes, record, snapshot and cgroups. Safe to repeat.
+  /// - Returns: the container's exit, if this call deleted a task that had been started; otherwise nil.
   @discardableResult
   package func delete(_ id: String) async throws -> ExitStatus? {
     try await freezer.whileThawed(id) {}
@@ -46,7 +45,7 @@ extension Containers {
         return ExitStatus(
           code: code, reason: Self.reason(code: code, outOfMemory: false), at: Timestamp(response.exitedAt))
       } catch let error as WarrenError where attempt < Self.removeAttempts {
-        // Still stopping, or its shim has just died and containerd is cleaning up behind it.
+        // The container is still stopping, or its shim has just died and containerd is cleaning up.
         logger.debug("container.delete.retry", metadata: ["container": "\(id)", "error": "\(error)"])
         try await Task.sleep(for: .milliseconds(100) * attempt)
         try await kill(id, .kill, all: true)
@@ -55,15 +54,15 @@ extension Containers {
     return nil
   }
 
-  /// Ends a shim of which containerd knows no container: containerd died when it had just started the shim, or before
-  /// it had ended it.
+  /// Kills a shim that containerd has lost track of, because containerd died just after starting the shim or just
+  /// before ending it.
   private func endShim(_ id: String) async throws {
     for attempt in 1...Self.removeAttempts {
       let processes = Shim.processes(of: id, namespace: client.namespace)
       if processes.isEmpty { return }
       for pid in processes { Glibc.kill(pid, SIGKILL) }
       logger.info("container.shim-ended", metadata: ["container": "\(id)", "pids": "\(processes)"])
-      // The one that was just starting it may have done so meanwhile.
+      // Look again: a killed launcher may already have started the real shim.
       try await Task.sleep(for: .milliseconds(10) * attempt)
     }
     logger.warning("container.shim-stays", metadata: ["container": "\(id)"])
@@ -84,7 +83,7 @@ extension Containers {
         } catch let error as WarrenError where error.code == .notFound || error.code == .invalidArgument {
           break
         } catch  where attempt < Self.removeAttempts {
-          // Still mounted by a shim that is going away.
+          // The snapshot is still mounted by a shim that is exiting.
           try await Task.sleep(for: .milliseconds(100) * attempt)
         }
       }

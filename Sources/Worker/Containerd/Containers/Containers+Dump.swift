@@ -1,7 +1,7 @@
 package import ClusterModel
 
 extension Containers {
-  /// Fixed, so that the next daemon finds the command.
+  /// The exec id of a dump. It is fixed, so that a restarted daemon can find the command.
   static let dumpID = "dump"
 
   /// Runs a command whose output must be complete. Only one at a time may run in a container.
@@ -14,7 +14,7 @@ extension Containers {
       isDump: true)
   }
 
-  /// Ends a dump that has lost its reader. It would wait for ever, and keep its locks in the database.
+  /// Kills a dump that has lost its reader, and would otherwise hold its database locks for ever.
   package func endDump(in id: String) async {
     let directory = "\(configuration.runDirectory)/exec/\(Identifier<ExecCommand>.random())"
     guard let fifos = try? ExecFIFOs(directory: directory, hasErrorStream: false) else { return }

@@ -7,8 +7,7 @@ extension Containers {
   private static let markTopic = "/warren/subscribed"
   private static let markInterval = Duration.milliseconds(50)
 
-  /// Lists the containers, for as long as the stream is read: at first, and after each loss of containerd, when it has
-  /// connected again.
+  /// Yields the list of containers once at the start, and again after each reconnection to containerd.
   package func listings() -> AsyncStream<[ContainerInfo]> {
     let (stream, continuation) = AsyncStream.makeStream(of: [ContainerInfo].self)
     let task = Task {
@@ -26,8 +25,8 @@ extension Containers {
     return stream
   }
 
-  /// containerd does not confirm a subscription. So a mark is published until it arrives: from then on nothing is
-  /// missed, and the list that follows leaves no gap.
+  /// containerd does not confirm a subscription, so this publishes a marker event until it comes back. From then on no
+  /// event is missed, and the containers are listed.
   private func subscribe(_ continuation: AsyncStream<[ContainerInfo]>.Continuation) async throws {
     let mark = UInt64.random(in: .min ... .max)
     try await withThrowingTaskGroup(of: Void.self) { group in

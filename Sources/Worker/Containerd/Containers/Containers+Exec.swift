@@ -7,12 +7,11 @@ import SwiftProtobuf
 extension Containers {
   /// Runs a command in a running container.
   ///
-  /// - Parameter input: ends, or says `.stdinClosed`, when the command's stdin ends.
-  /// - Parameter leavesNoZombies: kills it with `ProcessTree`, which may let a script run one more step.
-  /// - Returns: its output as it comes; `.exit` is last, with 127 when there is no such program and 126 when it cannot
+  /// - Parameter input: the command's stdin, which closes at `.stdinClosed` or at the stream's end.
+  /// - Parameter leavesNoZombies: an abort kills with `ProcessTree`, which may let a script run one more step.
+  /// - Returns: the output as it comes. `.exit` is last, with 127 when there is no such program and 126 when it cannot
   ///   be run. A reader that stops early ends the command, and what it has started, with SIGKILL.
-  /// - Throws: `WarrenError` when there is nothing to run it in: the container does not run; or when there is no such
-  ///   user.
+  /// - Throws: `WarrenError` when the container does not run, or has no such user.
   package func exec(
     in id: String, _ command: ExecCommand, input: AsyncStream<ExecInput>, leavesNoZombies: Bool = false,
     isPrivileged: Bool = false, isDump: Bool = false
@@ -31,8 +30,8 @@ extension Containers {
       leavesNoZombies: leavesNoZombies,
       fifos: try ExecFIFOs(directory: "\(configuration.runDirectory)/exec/\(execID)", hasErrorStream: !command.tty))
     do {
-      // Not cut short by cancellation: a command whose output nobody takes while it starts holds up all that is asked
-      // of its container.
+      // Cancellation must not interrupt the start: a starting command whose output nobody reads blocks every other
+      // request to its container.
       let streams = try await freezer.whileThawed(id) { [process] in
         try await ContainerdClient.finishing { try await exec.start(process, size: command.size) }
       }
@@ -51,7 +50,7 @@ extension Containers {
     }
   }
 
-  /// Removes what commands of an earlier run of Warren have left.
+  /// Removes the FIFOs and image mounts that an earlier run of the daemon left behind.
   package func cleanUp() {
     let directory = configuration.runDirectory + "/exec"
     try? FileManager.default.removeItem(atPath: directory)
@@ -60,7 +59,7 @@ extension Containers {
     }
   }
 
-  /// The container's own process with the command's differences.
+  /// The spec of the container's first process, overridden by the command's settings.
   private func execProcess(_ id: String, _ command: ExecCommand) async throws -> RuntimeSpec.Process {
     let container = try await record(id)
     var process = try JSONDecoder().decode(RuntimeSpec.self, from: container.spec.value).process

@@ -3,7 +3,7 @@ import ClusterModel
 extension Containers {
   /// Runs `work` while the containers are frozen. Starts, signals and commands wait meanwhile.
   /// - Parameter work: cancelled at the limit, and must return at once then.
-  /// - Returns: for how long they were frozen.
+  /// - Returns: how long the containers were frozen.
   /// - Throws: `DeadlineExceeded` at the limit.
   package func whileFrozen(
     _ ids: Set<String>, limit: Duration, _ work: @escaping @Sendable () async throws -> Void
@@ -16,8 +16,8 @@ extension Containers {
     return try await freezer.whileFrozen(ids, limit: limit, work)
   }
 
-  /// Time in a freeze does not count against `grace`.
-  /// - Returns: nil when it still runs.
+  /// Waits up to `grace` for the container to exit. Time in a freeze does not count.
+  /// - Returns: nil when the container still runs.
   func wait(_ id: String, grace: Duration) async throws -> ExitStatus? {
     var left = grace
     repeat {

@@ -21,7 +21,7 @@ extension Containers {
 
   private func withMounted(_ layers: [String], at root: String, _ body: (String) async throws -> Void) async throws {
     guard layers.count > 1 else { return try await body(layers.first ?? root) }
-    // The options must fit into a page, which the paths of many layers would not.
+    // Mount options must fit into one page, which the full paths of many layers would not.
     let descriptors = layers.map { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
     defer { for descriptor in descriptors { close(descriptor) } }
     let options = "lowerdir=" + descriptors.map { "/proc/self/fd/\($0)" }.joined(separator: ":")
@@ -42,7 +42,7 @@ extension Containers {
     rmdir(root)
   }
 
-  /// Follows symbolic links inside the image only.
+  /// Resolves `path` in the image at `root`, following links inside the image only. Nil unless it is a directory.
   static func directory(_ path: String, in root: String) -> String? {
     var (done, rest, links) = ([Substring](), path.split(separator: "/")[...], 0)
     let current = { ([Substring(root)] + done).joined(separator: "/") }

@@ -3,10 +3,10 @@ import SwiftProtobuf
 
 /// Writable layers that outlive their container, so that the next one continues with its files.
 extension Containers {
-  /// In place of `containerLabel`, which would make the snapshot a leftover once its container is gone.
+  /// Labels a kept snapshot. `containerLabel` would make it count as a leftover once its container is gone.
   static let keptFilesLabel = "warren.kept-files"
 
-  /// The labels of each, by its `ContainerRecipe.keptFiles`.
+  /// The labels of each kept snapshot, by its name (`ContainerRecipe.keptFiles`).
   package func keptFiles() async throws -> [String: [String: String]] {
     Dictionary(try await snapshots(labelled: Self.keptFilesLabel).map { ($0.name, $0.labels) }) { $1 }
   }
@@ -24,7 +24,7 @@ extension Containers {
     return nil
   }
 
-  /// Safe to repeat. No container may use them.
+  /// Deletes a kept snapshot, which no container may be using. Safe to repeat.
   package func deleteKeptFiles(_ name: String) async throws { try await deleteSnapshot(name) }
 
   func writableLayer(_ recipe: ContainerRecipe) async throws -> [Containerd_Types_Mount] {

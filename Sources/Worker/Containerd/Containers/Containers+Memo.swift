@@ -2,7 +2,7 @@ import FoundationEssentials
 import SwiftProtobuf
 
 extension Containers {
-  /// Replaces the memo of a container, which goes on running.
+  /// Replaces a container's memo without restarting the container.
   package func setMemo(_ memo: [UInt8], of id: String) async throws {
     try await client.unary("update the container \(id)", client.containers.update) {
       $0.container.id = id

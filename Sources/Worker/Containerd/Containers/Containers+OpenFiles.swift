@@ -2,20 +2,20 @@ import Foundation
 
 extension Containers {
   /// The TCP ports that the container's own processes listen on, except ephemeral ones and those on a loopback address.
-  /// It blocks while it reads /proc.
+  /// Blocks while reading /proc.
   package func listeningPorts(of id: String) -> Set<UInt16> {
     let pids = ContainerCgroups(namespace: client.namespace).members(of: id)
     guard let first = pids.min() else { return [] }
-    // The tables also list the sockets of all else that shares the network namespace.
+    // The tables also list the sockets of other processes in the same network namespace.
     let files = Set(pids.flatMap(Self.descriptors).compactMap(Self.target))
     let rows = ["tcp", "tcp6"].flatMap { kernelText("/proc/\(first)/net/\($0)").split(separator: "\n") }
     let listeners = rows.compactMap(TCPListener.init(row:))
     return Set(listeners.filter { $0.isFixedAndReachable && files.contains("socket:[\($0.inode)]") }.map(\.port))
   }
 
-  /// The space that the container holds in files that were deleted while it has them open, by device. It blocks while
-  /// it reads /proc.
-  /// - Parameter rootDevice: the one that holds the container's own files, whose overlay has a number of its own.
+  /// The bytes, by device, of deleted files that the container still has open. Blocks while reading /proc.
+  /// - Parameter rootDevice: the device that holds the container's own files. Their overlay reports another device
+  ///   number.
   package func deletedOpenBytes(of id: String, rootDevice: UInt64) -> [UInt64: Int64] {
     let pids = ContainerCgroups(namespace: client.namespace).members(of: id)
     var root = stat()
@@ -44,7 +44,7 @@ struct TCPListener {
   /// The default of `net.ipv4.ip_local_port_range`.
   private static let firstEphemeralPort = 32768
 
-  /// In hexadecimal, as 32-bit words in little-endian order.
+  /// The local address in hexadecimal, as 32-bit words in little-endian order.
   let address: Substring
   let port: UInt16
   let inode: Substring

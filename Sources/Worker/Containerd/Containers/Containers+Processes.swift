@@ -3,7 +3,7 @@ import Foundation
 import SwiftProtobuf
 
 extension Containers {
-  /// The processes of a container, by pid. It blocks while it reads /proc.
+  /// The processes of a container, sorted by pid. Blocks while reading /proc.
   package func processes(in id: String) async throws -> [TaskProcess] {
     let listed = try await client.unary("list the processes of the container \(id)", client.tasks.listPids) {
       $0.containerID = id
@@ -27,14 +27,14 @@ extension Containers {
     }
   }
 
-  /// Stops the container's processes until they are killed. It bypasses containerd, to take effect at once.
+  /// Sends SIGSTOP to the container's processes. This bypasses containerd, to take effect at once.
   package func suspend(_ id: String) {
     for pid in ContainerCgroups(namespace: client.namespace).members(of: id) { Glibc.kill(pid, SIGSTOP) }
   }
 }
 
 extension TaskProcess {
-  /// From proc_pid_stat(5); nil for a process that is gone. The command is its name in brackets.
+  /// Parses proc_pid_stat(5); nil for a process that is gone. `command` is set to the process's name in brackets.
   init?(stat: String, uptime: Duration) {
     let bytes = Array(stat.utf8)
     guard let pid = Int32(stat.prefix { $0 != " " }), let open = bytes.firstIndex(of: UInt8(ascii: "(")),

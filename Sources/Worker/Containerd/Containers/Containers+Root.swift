@@ -11,7 +11,7 @@ extension Containers {
   package func withRoot(of id: String, _ body: (Int32) async throws -> Void) async throws {
     let root = clinux_open_namespace_root(try await livePID(id))
     do {
-      // Otherwise the pid may already be another process's.
+      // Check again: if the process ended before the open, its pid may have been reused.
       _ = try await livePID(id)
     } catch {
       if root >= 0 { close(root) }
@@ -25,7 +25,7 @@ extension Containers {
     _ = try await livePID(id)
   }
 
-  /// As which the container's first process was started.
+  /// The user as which the container's first process was started.
   package func user(of id: String) async throws -> RuntimeSpec.User {
     try JSONDecoder().decode(RuntimeSpec.self, from: try await record(id).spec.value).process.user
   }

@@ -5,8 +5,9 @@ import SwiftProtobuf
 extension Containers {
   /// Waits until the container's first process has ended, across restarts of containerd.
   ///
-  /// Open it before `start`: an end in between is then not missed. A container that had ended already answers at once.
-  /// - Throws: `WarrenError(.notFound)` when it is not there, or its shim died and took the exit code with it.
+  /// Call this before `start`, so that an early exit is not missed. A container that had ended already answers at once.
+  /// - Throws: `WarrenError(.notFound)` when the container does not exist, or its shim died and took the exit code with
+  ///   it.
   package func wait(_ id: String) async throws -> ExitStatus {
     var backoff = ExponentialBackoff(.milliseconds(50)...(.seconds(1)))
     while true {
@@ -17,7 +18,7 @@ extension Containers {
         return await exitStatus(
           of: id, code: Int32(truncatingIfNeeded: response.exitStatus), at: Timestamp(response.exitedAt))
       } catch let error as WarrenError where error.code != .notFound {
-        // containerd or the shim's connection went away in the middle; whether the task is still there decides.
+        // The connection to containerd or the shim broke. Keep waiting for as long as the task exists.
         if let shim = Shim(of: id, namespace: client.namespace),
           let exit = try await wait(id, askingUntilContainerdIsBack: shim)
         {
@@ -60,12 +61,12 @@ extension Containers {
     return exit
   }
 
-  /// - Returns: nil when it still runs after `limit`.
+  /// - Returns: nil when the container still runs after `limit`.
   func wait(_ id: String, atMost limit: Duration) async throws -> ExitStatus? {
     do { return try await withDeadline(limit) { try await wait(id) } } catch is DeadlineExceeded { return nil }
   }
 
-  /// How an end is told to people.
+  /// Describes an exit for the user.
   package static func reason(code: Int32, outOfMemory: Bool) -> String {
     let killed: Int32 = 128 + Signal.kill.number
     if outOfMemory { return code == killed ? "out of memory" : "exited with \(code) after running out of memory" }

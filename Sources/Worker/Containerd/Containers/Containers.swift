@@ -6,8 +6,8 @@ import SwiftProtobuf
 
 /// The containers of one containerd namespace.
 ///
-/// Holds no state of its own: containerd and the labels Warren writes are the truth, so everything here works on
-/// containers that an earlier process made.
+/// containerd and the labels that Warren writes are the only record, so every method also works on containers that an
+/// earlier process made.
 package struct Containers: Sendable {
   let client: ContainerdClient
   let configuration: ContainerConfiguration
@@ -15,12 +15,12 @@ package struct Containers: Sendable {
   let appArmor = AppArmor()
   package let freezer: ContainerFreezer
 
-  /// Written on snapshots, so that one whose container is gone is found.
+  /// Labels a snapshot with its container's id, so that it is found when the container is gone.
   static let containerLabel = "warren.container"
   static let stopSignalLabel = "warren.stop-signal"
-  /// Of a container's extensions, which containerd keeps as they are.
+  /// The key of the memo among a container's extensions, which containerd stores unchanged.
   static let memoKey = "warren.memo"
-  /// Those that images may be unpacked with (see `PreparedImage.snapshotter`).
+  /// The snapshotters that images may be unpacked with (see `PreparedImage.snapshotter`).
   static let snapshotters = ["overlayfs", "native"]
   /// Keeps a snapshot from containerd's garbage collection while it belongs to no container yet.
   static let rootLabel = "containerd.io/gc.root"
@@ -35,7 +35,7 @@ package struct Containers: Sendable {
   /// Every container, including those of which only a part is left.
   package func list() async throws -> [ContainerInfo] {
     do { return try await listOnce() } catch let error as WarrenError where error.code == .unavailable {
-      // A restart of containerd breaks the calls that are under way, and only those: the next waits for the socket.
+      // A restart of containerd breaks only the calls that are under way. The next call waits for the socket.
       return try await listOnce()
     }
   }
@@ -49,8 +49,8 @@ package struct Containers: Sendable {
 
   /// Starts the first process of a created container.
   ///
-  /// - Returns: its pid on the node.
-  /// - Throws: `WarrenError` with the runtime's words, for example when there is no such program in the image.
+  /// - Returns: the process's pid on the node.
+  /// - Throws: `WarrenError` with the runtime's message, for example when there is no such program in the image.
   package func start(_ id: String) async throws -> Int {
     let response = try await freezer.whileThawed(id) {
       try await client.unary("start the container \(id)", client.tasks.start) { $0.containerID = id }
@@ -61,7 +61,7 @@ package struct Containers: Sendable {
   /// Sends the stop signal, and SIGKILL to everything in the container when it still runs after `grace`.
   ///
   /// - Parameter signal: nil means the one the container was made with.
-  /// - Returns: how it ended; nil when there was nothing to stop.
+  /// - Returns: the container's exit; nil when there was nothing to stop.
   package func stop(_ id: String, signal: Signal? = nil, grace: Duration) async throws -> ExitStatus? {
     guard try await process(id) != nil else { return nil }
     let chosen = if let signal { signal } else { try await stopSignal(id) }
@@ -105,7 +105,7 @@ package struct Containers: Sendable {
     return label.flatMap { try? Signal($0) } ?? .terminate
   }
 
-  /// Our containers' own snapshots; images' layers are not among them.
+  /// The snapshots that carry `label`. Images' layers have none of Warren's labels.
   func snapshots(labelled label: String) async throws -> [Containerd_Services_Snapshots_V1_Info] {
     var result: [Containerd_Services_Snapshots_V1_Info] = []
     for snapshotter in Self.snapshotters {
@@ -128,7 +128,7 @@ package struct Containers: Sendable {
 }
 
 extension ContainerdClient {
-  /// One by one: together they may be more than a message can hold.
+  /// Streams the records one by one, because together they may exceed the size limit of a message.
   func containerRecords() async throws -> [Containerd_Services_Containers_V1_Container] {
     try await call("list the containers") { metadata, options in
       try await self.containers.listStream(.init(), metadata: metadata, options: options) { response in

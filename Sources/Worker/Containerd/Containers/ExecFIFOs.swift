@@ -11,7 +11,6 @@ struct ExecFIFOs {
   var stdout: String { directory + "/stdout" }
   var stderr: String { hasErrorStream ? directory + "/stderr" : "" }
 
-  /// Makes the pipes in a folder of their own.
   init(directory: String, hasErrorStream: Bool) throws {
     self.directory = directory
     self.hasErrorStream = hasErrorStream
@@ -24,14 +23,14 @@ struct ExecFIFOs {
 
   func remove() { try? FileManager.default.removeItem(atPath: directory) }
 
-  /// - Returns: a descriptor that never blocks; end of file only comes after the shim has opened and closed its end.
+  /// - Returns: a non-blocking descriptor. It reports end of file only after the shim has opened and closed its end.
   func openForReading(_ path: String) throws -> Int32 {
     let descriptor = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
     guard descriptor >= 0 else { throw Self.failure("open", path) }
     return descriptor
   }
 
-  /// Both ends, because a pipe that nobody reads yet counts as broken.
+  /// Opens stdin for reading too, because a pipe that has no reader yet counts as broken.
   func openForWriting() throws -> Int32 {
     let descriptor = open(stdin, O_RDWR | O_NONBLOCK | O_CLOEXEC)
     guard descriptor >= 0 else { throw Self.failure("open", stdin) }

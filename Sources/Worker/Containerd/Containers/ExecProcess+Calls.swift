@@ -16,7 +16,7 @@ extension ExecProcess {
     try await client.unary("\(action) in the container \(containerID)", timeout: timeout, method, fill)
   }
 
-  /// - Returns: its pid on the node.
+  /// - Returns: the command's pid on the node.
   func startPrepared() async throws -> Int32 {
     try await client.call("start the command in the container \(containerID)") { metadata, options in
       let request = Containerd_Services_Tasks_V1_StartRequest.with {
@@ -50,7 +50,7 @@ extension ExecProcess {
         }
         return Int32(truncatingIfNeeded: response.exitStatus)
       } catch let error as WarrenError where error.code == .unavailable {
-        // containerd restarts; the command runs on.
+        // containerd is restarting, and the command keeps running.
         try await Task.sleep(for: .milliseconds(200))
       }
     }

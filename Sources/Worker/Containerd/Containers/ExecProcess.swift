@@ -17,8 +17,8 @@ struct ExecProcess: Sendable {
     var stdout: Reader
     /// Nil with a terminal, which has one stream only.
     var stderr: Reader?
-    /// The command's, on the node; also the number of the session and process group that it leads, as the runtime
-    /// starts it with setsid(2).
+    /// The command's pid on the node. The runtime starts it with setsid(2), so this is also the id of its session and
+    /// process group.
     var pid: Int32 = 0
 
     func close() { for channel in [stdin, stdout.channel, stderr?.channel] { channel?.close(promise: nil) } }
@@ -31,9 +31,9 @@ struct ExecProcess: Sendable {
   let leavesNoZombies: Bool
   let fifos: ExecFIFOs
 
-  /// Output of processes the command left behind is waited for this long.
+  /// How long to wait for output from processes that the command left behind.
   private static let drainLimit = Duration.seconds(2)
-  /// More pieces than pipes and channels hold.
+  /// An upper bound on the chunks of output that pipes and channels can buffer.
   private static let mostLeft = 64
 
   func openStreams() async throws -> Streams {
@@ -47,7 +47,7 @@ struct ExecProcess: Sendable {
     do {
       streams.pid = try await start(process)
     } catch {
-      // A command that cannot be started leaves nobody who would close them.
+      // The command did not start, so nothing else will close the streams.
       streams.close()
       throw error
     }
@@ -102,7 +102,7 @@ struct ExecProcess: Sendable {
   }
 
   func abort(_ pid: Int32) async {
-    // A frozen process neither dies nor collects its children. In a task of its own, as this one may be cancelled.
+    // A frozen process neither dies nor reaps its children. Wait in a new task, as the current one may be cancelled.
     await Task { try? await containers.freezer.whileThawed(containerID) {} }.value
     // containerd's signal reaches the command alone, and not what it has started.
     let cgroups = ContainerCgroups(namespace: containers.client.namespace)
@@ -111,10 +111,10 @@ struct ExecProcess: Sendable {
     await remove()
   }
 
-  /// A command whose output is not taken waits, as it would for a slow terminal.
+  /// An unbuffered channel: a command whose output is not read blocks, as it would on a slow terminal.
   typealias Outputs = AsyncThrowingChannel<ExecOutput, any Error>
 
-  /// Ends the command when its reader lets go of it.
+  /// The reader's handle on the output. Releasing the handle ends the command.
   final class Reading: Sendable {
     private let outputs: Outputs
     private let endCommand: @Sendable () -> Void
@@ -150,7 +150,7 @@ struct ExecProcess: Sendable {
       }
       let result = try await code
       group.cancelAll()
-      // A write that waits for a reader would wait for ever now.
+      // The command has ended, so a pending write to its stdin would wait for ever.
       streams.stdin.close(promise: nil)
       if execID == Containers.dumpID, result == 0 {
         // A dump that was cut short must not pass as complete.
@@ -158,7 +158,7 @@ struct ExecProcess: Sendable {
         return result
       }
       let limit = Task {
-        // A reader may take its time over what the command had written.
+        // Extend the limit while a slow reader is still taking what the command wrote before it ended.
         let before = flow.withLockedValue { $0.taken }
         repeat {
           try await Task.sleep(for: Self.drainLimit)
@@ -174,14 +174,14 @@ struct ExecProcess: Sendable {
   private func feed(_ input: AsyncStream<ExecInput>, to stdin: any Channel) async throws {
     events: for await event in input {
       switch event {
-      // Waits until it is in the pipe: what is not would be lost at the end.
+      // Wait until the bytes are in the pipe: closing it would drop unwritten ones.
       case .stdin(let bytes): try? await stdin.writeAndFlush(ByteBuffer(bytes: bytes))
       case .resize(let size): try? await resize(size)
       case .stdinClosed: break events
       }
     }
     try? await stdin.close()
-    // Cancelled means the command has ended.
+    // This task is cancelled when the command has ended.
     try Task.checkCancellation()
     try await call("close the command's input", client.tasks.closeIO) {
       $0.containerID = containerID

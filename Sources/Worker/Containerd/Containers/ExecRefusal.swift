@@ -1,18 +1,17 @@
 import ClusterModel
 
-/// A command that the runtime could not run in a container that is well: told as a shell and `docker exec` tell it, by
-/// an exit code and the runtime's words on standard error.
+/// The runtime's refusal to run a command in a working container. As with a shell or `docker exec`, it is reported as
+/// an exit code and a message on standard error.
 struct ExecRefusal: Error, Equatable {
   /// 127: there is no such program; 126: it cannot be run.
   /// https://pubs.opengroup.org/onlinepubs/9799919799/utilities/V3_chap02.html#tag_19_08_02
   let exitCode: Int32
   let words: String
 
-  /// Nil when the words are not about the command, but say that there is nothing to run it in, or that the runtime
-  /// itself failed.
+  /// Nil unless the message blames the command, rather than the container or the runtime.
   ///
-  /// - Parameter words: containerd's, with what runc or crun said: `OCI runtime exec failed: exec failed: …: exec: "x":
-  ///   executable file not found in $PATH: unknown`.
+  /// - Parameter words: containerd's message, which includes that of runc or crun: `OCI runtime exec failed: exec
+  ///   failed: …: exec: "x": executable file not found in $PATH: unknown`.
   init?(_ words: String) {
     let text = words.lowercased()
     guard text.contains("oci runtime exec failed") else { return nil }
@@ -31,7 +30,7 @@ struct ExecRefusal: Error, Equatable {
     self.words = words.hasSuffix(": unknown") ? String(words.dropLast(": unknown".count)) : words
   }
 
-  /// What the command would have left.
+  /// The refusal in the form of a command's output: the message, then the exit code.
   var output: AsyncThrowingStream<ExecOutput, any Error> {
     AsyncThrowingStream { continuation in
       continuation.yield(.stderr(Array("\(words)\n".utf8)))

@@ -3,18 +3,18 @@ import Foundation
 import Glibc
 import NIOConcurrencyHelpers
 
-/// Looks for files of the node that a user named.
+/// Checks whether paths that a user named exist on the node.
 ///
-/// A file system whose server is gone may never answer, and nothing ends the thread that asks it: so that is one of its
-/// own, and not one of the few on which all of Warren runs.
+/// A file system whose server is gone may block a thread for ever. So each check gets its own thread, instead of one of
+/// the few that all of Warren shares.
 enum NodePath {
-  /// How many threads ask for a path now.
+  /// The number of threads that are checking each path.
   private static let asking = NIOLockedValueBox<[String: Int]>([:])
-  /// For one path, and more than the worker looks for at once: so many have not been answered for long, and another
-  /// would not be.
+  /// The limit of threads for one path. The worker starts fewer checks at once, so reaching it means that the file
+  /// system hangs.
   private static let mostAsking = 64
 
-  /// - Parameter look: access(2), but in tests.
+  /// - Parameter look: access(2), except in tests.
   /// - Returns: nil when there is no answer within the limit.
   static func exists(
     _ path: String, within limit: Duration = .seconds(10), clock: any Clock<Duration>,

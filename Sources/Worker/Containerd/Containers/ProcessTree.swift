@@ -19,7 +19,7 @@ struct ProcessTree {
   }
 
   private func kill(_ pid: Int32) {
-    // Stopped, it cannot fork between the look at its children and its end.
+    // A stopped process cannot fork between the listing of its children and its own kill.
     while ContinuousClock.now < deadline, Glibc.kill(pid, SIGSTOP) == 0 {
       spin { [nil, "T", "Z"].contains(Self.state(of: pid)) }
       let children = Self.children(of: pid)
@@ -33,7 +33,7 @@ struct ProcessTree {
     }
   }
 
-  /// Does not sleep: a shell loop starts its next child within microseconds.
+  /// Busy-waits instead of sleeping, because a shell loop starts its next child within microseconds.
   private func spin(until isDone: () -> Bool) {
     let end = ContinuousClock.now + .milliseconds(50)
     while !isDone(), ContinuousClock.now < end { sched_yield() }
@@ -44,7 +44,7 @@ struct ProcessTree {
     return stat.lastIndex(of: ")").flatMap { stat[$0...].dropFirst(2).first }
   }
 
-  /// Zombies included.
+  /// The children of all of the process's threads, including zombies.
   private static func children(of pid: Int32) -> [Int32] {
     let threads = fileNames(in: "/proc/\(pid)/task")
     return threads.flatMap {

@@ -9,20 +9,19 @@ package import Logging
 /// unit needs `KillMode=process`.
 package struct ContainerdDaemon: Sendable {
   package struct Configuration: Sendable {
-    /// `nil` asks `systemSocket` first; a path is used as it is, and never replaced by an own containerd.
+    /// A socket to use unconditionally. With nil, `systemSocket` is tried first, and then Warren's own containerd.
     package var socketPath: String?
     package var systemSocket = "/run/containerd/containerd.sock"
-    /// Holds the own containerd's files, and the note of which one this node uses.
+    /// Holds the files of Warren's own containerd, and the record of which containerd this node uses.
     package var directory: String
-    /// A directory in memory for the own containerd's runtime state, without which no command can be started in a
-    /// container while the disk is full. Nil keeps that state in `directory`.
+    /// A directory in memory for the runtime state of Warren's own containerd, so that commands can start in containers
+    /// while the disk is full. Nil keeps that state in `directory`.
     package var runDirectory: String?
     /// Where programs are looked for.
     package var searchPath: [String]
-    /// Plugins of an own containerd to be left out, beside those that Warren has no use for:
-    /// `io.containerd.snapshotter.v1.overlayfs`.
+    /// Further plugins to disable in Warren's own containerd, such as `io.containerd.snapshotter.v1.overlayfs`.
     package var withoutPlugins: [String] = []
-    /// For the pauses between two starts of an own containerd.
+    /// Times the pauses between restarts of Warren's own containerd.
     package var clock: any Clock<Duration> = .continuous
 
     package init(directory: String, searchPath: [String]) {
@@ -31,10 +30,9 @@ package struct ContainerdDaemon: Sendable {
     }
   }
 
-  /// What the node's containers live in.
+  /// Which containerd holds the node's containers.
   package enum Choice: String, Sendable { case system, own }
 
-  /// To be given to `ContainerdClient`.
   package let socketPath: String
   package let choice: Choice
   private let own: OwnContainerd?
@@ -51,11 +49,11 @@ package struct ContainerdDaemon: Sendable {
     let system = ContainerdDaemon(socketPath: configuration.systemSocket, choice: .system, own: nil)
     let chosen: ContainerdDaemon
     switch earlier {
-    // Whether it answers now or not: this node's containers are in it. The worker says what is wrong, and waits.
+    // The node's containers are in the system's containerd, even if it is down now. The worker reports that and waits.
     case .system: chosen = system
     case .own: chosen = try makeOwn(configuration, logger: logger)
     case nil:
-      // Asking waits for a socket to appear; without one the start of a node need not.
+      // The probe waits for a missing socket to appear, which would only delay the node's start.
       var useSystem = FileManager.default.fileExists(atPath: system.socketPath)
       if useSystem { useSystem = await ContainerdProbe.answers(system.socketPath, within: .seconds(3)) }
       chosen = useSystem ? system : try makeOwn(configuration, logger: logger)
@@ -80,7 +78,7 @@ package struct ContainerdDaemon: Sendable {
     return ContainerdDaemon(socketPath: own.socketPath, choice: .own, own: own)
   }
 
-  /// Keeps the own containerd running until the task is cancelled; with the system's it only waits.
+  /// Keeps Warren's own containerd running until the task is cancelled. With the system's containerd, only waits.
   package func run() async throws {
     if let own { return await own.run() }
     for await _ in AsyncStream<Void>.makeStream().stream {}

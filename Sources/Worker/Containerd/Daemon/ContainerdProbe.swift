@@ -2,17 +2,16 @@ import Logging
 
 /// Asks whether a containerd answers on a socket.
 package enum ContainerdProbe {
-  /// - Parameter limit: how long a socket that is there but silent is given.
+  /// - Parameter limit: how long to wait for an answer.
   package static func answers(_ socketPath: String, within limit: Duration) async -> Bool {
     (try? await version(socketPath, within: limit)) != nil
   }
 
-  /// containerd's version.
   package static func version(_ socketPath: String, within limit: Duration) async throws -> String {
     try await withClient(socketPath) { try await $0.version(timeout: limit) }
   }
 
-  /// What Warren has kept with each of its containers.
+  /// The memos that Warren has stored with its containers.
   package static func memos(_ socketPath: String) async throws -> [[UInt8]] {
     try await withClient(socketPath) { client in
       try await client.containerRecords().compactMap { $0.extensions[Containers.memoKey] }.map { Array($0.value) }

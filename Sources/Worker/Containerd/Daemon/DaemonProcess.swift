@@ -5,17 +5,13 @@ import Glibc
 struct DaemonProcess: Sendable {
   let pid: Int32
 
-  /// Takes over a running process.
-  ///
-  /// - Returns: nil when it is gone, or its number now belongs to another program.
+  /// Adopts a running process. Returns nil when the process is gone, or its pid now belongs to another program.
   init?(running pid: Int32, commandContains text: String) {
     guard pid > 1, fileText("/proc/\(pid)/cmdline")?.contains(text) == true else { return nil }
     self.pid = pid
   }
 
-  /// Starts a program with nothing of ours but the environment given.
-  ///
-  /// - Parameter output: the file its stdout and stderr are appended to.
+  /// Starts a program that inherits nothing from this process. Its stdout and stderr are appended to the file `output`.
   init(launching arguments: [String], output: String, environment: [String]) throws(WarrenError) {
     pid = try spawn(arguments, environment: environment, inNewSession: true) { streams in
       posix_spawn_file_actions_addopen(streams, 0, "/dev/null", O_RDONLY, 0)
@@ -24,16 +20,16 @@ struct DaemonProcess: Sendable {
     }
   }
 
-  /// Also collects the exit status of a child, which would otherwise stay as a zombie.
+  /// Whether the process runs. Reading this reaps an ended child, which would otherwise stay as a zombie.
   var isRunning: Bool {
     var status: Int32 = 0
     let ended = waitpid(pid, &status, WNOHANG)
-    // One that was found may be a child, too: of what this process was before execv(2). Only of others is there nothing
-    // to collect.
+    // An adopted process can be a child too, if it was started before this process called execv(2). `waitpid` fails
+    // only for a process that is not a child.
     return ended == 0 || (ended < 0 && kill(pid, 0) == 0)
   }
 
-  /// SIGTERM, and SIGKILL when that was not enough.
+  /// Sends SIGTERM, and SIGKILL if the process still runs after `limit`.
   func stop(within limit: Duration) async {
     kill(pid, SIGTERM)
     let end = ContinuousClock.now + limit

@@ -17,7 +17,7 @@ struct OwnContainerd: Sendable {
 
   private static let longestSocketPath = 107
   private static let watchInterval = Duration.milliseconds(500)
-  /// containerd does not listen before it has heard of its containers' shims, one after the other, and gives each a
+  /// How long containerd may take to start listening. It first reconnects to each shim in turn, and gives each a
   /// minute.
   private static let loadLimit = Duration.seconds(120)
   private static let answerLimit = Duration.seconds(20)
@@ -52,7 +52,7 @@ struct OwnContainerd: Sendable {
     self.program = program
   }
 
-  /// Keeps one running until the task is cancelled, and then stops it; the containers stay.
+  /// Keeps containerd running until the task is cancelled, and then stops it. The containers keep running.
   func run() async {
     var backoff = ExponentialBackoff(.milliseconds(250)...Self.longestPause)
     while !Task.isCancelled {
@@ -70,7 +70,7 @@ struct OwnContainerd: Sendable {
     }
   }
 
-  /// Takes over what an earlier Warren has left running.
+  /// Takes over the containerd that an earlier run of Warren left running.
   private func adopt() async throws -> DaemonProcess? {
     let text = fileText(pidFile)
     guard let pid = text.flatMap({ Int32($0) }), let process = DaemonProcess(running: pid, commandContains: configFile)
@@ -78,7 +78,7 @@ struct OwnContainerd: Sendable {
     let begun = ContinuousClock.now
     while process.isRunning {
       let answers = await ContainerdProbe.answers(socketPath, within: .seconds(10))
-      // Whoever watches it stops it when this is cancelled.
+      // After a cancellation, return the process too, so that `watch` stops it.
       if answers || Task.isCancelled {
         logger.info("containerd.adopted", metadata: ["pid": "\(pid)"])
         return process
@@ -89,7 +89,7 @@ struct OwnContainerd: Sendable {
         await process.stop(within: Self.stopLimit)
         return nil
       }
-      // Nothing tells when it has loaded. To ask it takes its time mostly, but an error may come at once.
+      // containerd does not signal that it has loaded. The probe usually waits, but can fail at once, so pause.
       try? await Task.sleep(for: Self.watchInterval)
     }
     return nil
@@ -114,7 +114,7 @@ struct OwnContainerd: Sendable {
     let process = try DaemonProcess(
       launching: [program, "--config", configFile], output: logFile, environment: environment)
     do { try Self.keep("\(process.pid)", in: pidFile) } catch {
-      // It runs all the same, and has to be watched.
+      // containerd is running even without a pid file, and must be watched.
       logger.warning("containerd.pid-not-kept", metadata: ["pid": "\(process.pid)", "error": "\(error)"])
     }
     logger.info("containerd.started", metadata: ["pid": "\(process.pid)", "socket": "\(socketPath)"])
@@ -132,7 +132,7 @@ struct OwnContainerd: Sendable {
     return isInUse ? onDisk : runDirectory + "/state"
   }
 
-  /// Each start makes the sockets anew, which fails on a disk without inodes. So they are in memory, behind a link.
+  /// Moves the socket into memory, behind a link. Each start creates it anew, which fails on a disk without inodes.
   /// - Returns: the path on which containerd is to listen.
   private func linkSocket() -> String {
     guard let target = runDirectory.map(Self.socketPath(in:)) else { return socketPath }
@@ -141,14 +141,13 @@ struct OwnContainerd: Sendable {
     return symlink(target, socketPath) == 0 ? target : socketPath
   }
 
-  /// Writes only what the file does not say already: for that there is room on a full disk, too.
+  /// Writes the file only if its content differs, so that an unchanged file needs no room on a full disk.
   private static func keep(_ text: String, in path: String) throws {
     let data = Data(text.utf8)
     if FileManager.default.contents(atPath: path) != data { try data.write(to: URL(filePath: path), options: .atomic) }
   }
 
-  /// Moves the end of a log that has become long to `.1`. containerd has the file open and appends to it, so it is
-  /// emptied and not replaced.
+  /// Moves the end of a long log to `.1`. The log is truncated rather than replaced, because containerd has it open.
   private func shortenLog() {
     var log = clinux_file()
     guard clinux_stat(logFile, &log), log.size > Self.mostLogBytes else { return }
@@ -158,17 +157,17 @@ struct OwnContainerd: Sendable {
     while sendfile(copy, source, &offset, Self.mostLogBytes) > 0 {}
     close(source)
     close(copy)
-    // Also when it could not be copied, for want of room on the disk.
+    // Truncate even if the copy failed on a full disk.
     truncate(logFile, 0)
   }
 
-  /// Returns when it has ended by itself.
+  /// Returns when containerd exits by itself. Stops containerd when the task is cancelled.
   private func watch(_ process: DaemonProcess) async throws {
     var isPIDKept = false
     do {
       while process.isRunning {
         shortenLog()
-        // For the next Warren; there may have been no room for it.
+        // Retry the pid file, which the next daemon needs: the disk may have been full at the launch.
         if !isPIDKept { isPIDKept = (try? Self.keep("\(process.pid)", in: pidFile)) != nil }
         try await clock.tick(every: Self.watchInterval)
       }
@@ -180,9 +179,9 @@ struct OwnContainerd: Sendable {
     }
   }
 
-  /// Version 2 is read by 1.6, 1.7 and 2.x. The plugins left out are Kubernetes' and snapshotters that need set-up. A
-  /// shim that does not answer in time when containerd starts is taken for dead, and its container killed: on a busy
-  /// machine the usual 5 s are too short.
+  /// containerd's `config.toml`, in version 2, which 1.6, 1.7 and 2.x read. It disables Kubernetes' plugins and the
+  /// snapshotters that need set-up. A starting containerd kills the container of a shim that does not answer in time,
+  /// and the default of 5 s is too short on a busy machine.
   private func configuration(state: String, address: String) -> String {
     """
     # Written by Warren at each start.

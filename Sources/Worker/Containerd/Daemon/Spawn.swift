@@ -8,14 +8,14 @@ private let newSession: Int16 = 0x80
 /// Starts a program with no signal ignored or blocked, and with no descriptor of this process but its standard input,
 /// output and error.
 ///
-/// Whatever other threads open meanwhile stays here: the program itself closes all that it was not given.
+/// Descriptors that other threads open meanwhile do not leak, because the child closes all from 3 up.
 ///
 /// - Parameters:
 ///   - arguments: the program's path and its arguments.
 ///   - environment: `NAME=value` each; nothing is inherited.
-///   - inNewSession: whether it goes on when the session of this process is ended.
-///   - streams: makes descriptors 0 to 2 of the program what they shall be.
-/// - Returns: its process id. Someone has to wait for it.
+///   - inNewSession: lets the program outlive the session of this process.
+///   - streams: sets up the program's descriptors 0 to 2.
+/// - Returns: the pid, which the caller must reap.
 /// - Throws: `.internalError` when there is no such program, or no room for a process.
 package func spawn(
   _ arguments: [String], environment: [String], inNewSession: Bool = false,

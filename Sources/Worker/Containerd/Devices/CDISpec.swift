@@ -22,7 +22,7 @@ struct CDISpec: Decodable, Sendable {
 
   struct Unsupported: Decodable {}
 
-  /// The node's own device file supplies what is left out.
+  /// A device file to create in the container. Missing fields are taken from the node's own device file.
   struct DeviceNode: Decodable {
     var path: String
     var hostPath: String?
@@ -64,6 +64,6 @@ struct CDISpec: Decodable, Sendable {
   /// `VENDOR/CLASS`.
   var kind: String
   var devices: [Device]
-  /// Applied once if a container has any of the devices.
+  /// Edits that apply once to a container that has any of this file's devices.
   var containerEdits: Edits?
 }

@@ -7,7 +7,7 @@ package actor DeviceInventory {
   private static let mostProblems = 5
 
   private var devices = NodeDevices()
-  /// The change times of all that `devices` was read from. Nil for one that has to be read again.
+  /// The change time of each path that `devices` was read from; nil for a path that must be read again.
   private var stamps: [String: Int?] = ["/dev": nil]
 
   package init() {}
@@ -49,7 +49,7 @@ package actor DeviceInventory {
     stamps.updateValue(abs(time(nil) - changed) < 2 ? nil : changed, forKey: path)
   }
 
-  /// In seconds; 0 if there is no such file.
+  /// The file's ctime in seconds; 0 if there is no such file.
   private static func changeTime(of path: String) -> Int {
     var status = stat()
     return stat(path, &status) == 0 ? status.st_ctim.tv_sec : 0

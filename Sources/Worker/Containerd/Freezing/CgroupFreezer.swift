@@ -26,7 +26,7 @@ struct CgroupFreezer: Sendable {
     return access(controlFile, F_OK) == 0 ? .running : .missing
   }
 
-  /// Takes effect later; see `state`.
+  /// Requests a freeze, which takes effect asynchronously; see `state`.
   func freeze() { set(isUnified ? "1" : "FROZEN") }
   func thaw() { set(thawWord) }
 

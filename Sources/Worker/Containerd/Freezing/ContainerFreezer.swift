@@ -23,8 +23,8 @@ package struct ContainerFreezer: Sendable {
     self.clock = clock
   }
 
-  /// Runs `work` while all the containers are frozen. It is cancelled at the limit, and must return at once then.
-  /// - Returns: for how long they were frozen.
+  /// Runs `work` while all the containers are frozen. `work` is cancelled at the limit, and must return at once then.
+  /// - Returns: how long the containers were frozen.
   /// - Throws: `DeadlineExceeded` at the limit.
   func whileFrozen(
     _ ids: Set<String>, limit: Duration, _ work: @escaping @Sendable () async throws -> Void
@@ -47,14 +47,14 @@ package struct ContainerFreezer: Sendable {
     return took
   }
 
-  /// Waits for the end of a freeze. None begins until `call` returns.
+  /// Runs `call` once the container is not frozen. No freeze begins until `call` returns.
   func whileThawed<Value>(_ id: String, _ call: () async throws -> Value) async throws -> Value {
     while !beginCall(in: id) { try await clock.sleep(for: Self.pollInterval) }
     defer { entries.withLockedValue { $0[id]?.calls -= 1 } }
     return try await call()
   }
 
-  /// Waits for the end of a freeze, and returns the sum of all so far.
+  /// Waits for the end of a freeze, and returns the total time for which the container has been frozen.
   package func frozenTime(of id: String) async throws -> Duration {
     while true {
       let entry = entries.withLockedValue { $0[id] } ?? Entry()
@@ -63,7 +63,7 @@ package struct ContainerFreezer: Sendable {
     }
   }
 
-  /// For a container whose daemon and watchdog were killed together.
+  /// Thaws a container that stayed frozen because its daemon and watchdog were killed together.
   package func thaw(_ id: String) { CgroupFreezer(of: id, in: cgroups).thaw() }
 
   func canFreeze(_ id: String) -> Bool { CgroupFreezer(of: id, in: cgroups).state != .missing }
@@ -72,7 +72,7 @@ package struct ContainerFreezer: Sendable {
 
   private func freeze(_ freezers: [CgroupFreezer], for work: @Sendable () async throws -> Void) async throws {
     while case let running = freezers.filter({ $0.state == .running }), !running.isEmpty {
-      // Repeated, because version 1 can miss a process that is just being created.
+      // Freeze repeatedly, because cgroup v1 can miss a process that is just being created.
       for freezer in running { freezer.freeze() }
       try await clock.sleep(for: .milliseconds(1))
     }

@@ -4,7 +4,7 @@ import Foundation
 
 /// A process that thaws cgroups when the daemon dies, or stalls beyond the limit of a freeze.
 struct ThawWatchdog {
-  /// Its input ends when the daemon does. It thaws twice, because a daemon that stalled may freeze after the limit.
+  /// The script's stdin ends when the daemon dies. It thaws twice, as a stalled daemon may freeze after the limit.
   private static let script = """
     trap '' HUP INT TERM
     limit=$1 word=$2
@@ -41,7 +41,7 @@ struct ThawWatchdog {
     lifeline = ends[1]
   }
 
-  /// Lets it thaw and exit, and waits for that: it must not thaw the next freeze.
+  /// Lets the watchdog thaw and exit, and waits for that, so that it cannot thaw the next freeze.
   func finish() async {
     close(lifeline)
     await withCheckedContinuation { continuation in

@@ -1,4 +1,4 @@
-/// The cause of errors about a download that containerd did not take, for want of room perhaps.
+/// The cause of an error when containerd refused to store a download, for example on a full disk.
 struct ContentRefused: Error, CustomStringConvertible {
   var description: String { "containerd did not take the download" }
 }

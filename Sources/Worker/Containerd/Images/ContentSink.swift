@@ -2,24 +2,24 @@ import ClusterModel
 import NIOCore
 import OCI
 
-/// Receives a download into containerd. Unfinished downloads are kept without a lease, so that also the next pull goes
-/// on where this one stopped. What is finished is kept by a lease that named its digest before.
+/// Writes a download into containerd. An unfinished download has no lease, so that the next pull can resume it. A
+/// finished blob is protected by a lease that named its digest beforehand.
 struct ContentSink: BlobSink {
   typealias Body = @Sendable (_ offset: Int64, _ write: @escaping Write) async throws -> Void
 
   let content: ContentStore
   let descriptor: Descriptor
-  /// Those that the finished blob gets.
+  /// The labels that the finished blob gets.
   let labels: [String: String]
-  /// Shared by all that download into this containerd.
+  /// Serialises the writers of each blob. All downloads into this containerd share it.
   let turns: DownloadTurns
 
-  /// - Throws: also `WarrenError`, `.dataLoss` if the blob is not what its digest says; it is thrown away then.
+  /// - Throws: also `WarrenError(.dataLoss)` if the blob does not match its digest, in which case it is discarded.
   func append(_ body: @escaping Body) async throws {
     try await turns.enter(descriptor.digest)
     defer { turns.leave(descriptor.digest) }
     do { try await receive(body) } catch let error as WarrenError where error.code == .dataLoss {
-      // The part left by an earlier attempt may have been the damaged one: once more from the start.
+      // The part left by an earlier attempt may have been the damaged one, so try once more from the start.
       try await receive(body)
     }
   }
@@ -31,10 +31,10 @@ struct ContentSink: BlobSink {
     do {
       try await ingest.run { session in
         do { try await body(await session.offset) { try await session.write($0) } } catch let error as WarrenError {
-          // Not containerd's, whose errors become ours further out.
+          // Wrap the download's own error, so that the handlers below do not take it for containerd's.
           throw RegistryFailure(error: error, isTransient: false)
         }
-        // On another stream containerd would read all of it again first, and change nothing else meanwhile.
+        // Commit on the same stream: on a new one, containerd would reread the blob and block other changes meanwhile.
         _ = try await session.commit(labels: labels)
       }
     } catch let error as WarrenError where error.code == .alreadyExists {

@@ -11,7 +11,7 @@ import SwiftProtobuf
 struct ContentStore: Sendable {
   let client: ContainerdClient
 
-  /// The most that is read into memory: manifests and configurations.
+  /// The size limit of manifests and configurations, which are read into memory.
   static let maximumDocument = ImageArchive.maximumDocument
 
   /// The size of a blob, or nil if it is not there.
@@ -23,7 +23,7 @@ struct ContentStore: Sendable {
     }
   }
 
-  /// - Throws: `WarrenError`, `.notFound` if it is not there, `.dataLoss` if it is not what its digest says.
+  /// - Throws: `WarrenError`: `.notFound` if the blob is missing, `.dataLoss` if it does not match its digest.
   func read(_ digest: Digest) async throws -> [UInt8] {
     let bytes = try await client.call("read content \(digest)") { metadata, options in
       try await client.content.read(.with { $0.digest = "\(digest)" }, metadata: metadata, options: options) {

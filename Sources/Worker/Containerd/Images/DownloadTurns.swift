@@ -2,20 +2,20 @@ import ClusterModel
 import NIOConcurrencyHelpers
 import OCI
 
-/// Lets one download at a time write a blob. Who comes meanwhile waits, however long it takes, and then finds the blob
-/// or goes on with it.
+/// Lets one download at a time write a blob. Later downloads wait without a time limit, and then find the blob complete
+/// or resume it.
 ///
-/// containerd refuses a second writer at once, and who asks it again and again keeps it from everything else.
+/// containerd refuses a second writer at once, and retrying in a loop would starve its other work.
 final class DownloadTurns: Sendable {
   private struct Turn {
-    /// The first has its turn without it.
+    /// The limit is 0 because the first download does not pass the gate.
     let gate = Gate(limit: 0)
-    /// Who writes the blob, and who waits.
+    /// The number of downloads that write the blob or wait for it.
     var users = 1
   }
   private let turns = NIOLockedValueBox<[Digest: Turn]>([:])
 
-  /// - Throws: `CancellationError`; then it is not one's turn.
+  /// Waits for the caller's turn to write the blob. A cancelled caller gets no turn, and must not call `leave`.
   func enter(_ blob: Digest) async throws {
     let gate: Gate? = turns.withLockedValue { turns in
       turns[blob]?.users += 1
@@ -29,7 +29,7 @@ final class DownloadTurns: Sendable {
     }
   }
 
-  /// - Returns: whether nobody else writes the blob; then it is one's turn.
+  /// Takes the turn only if no other download writes the blob, and returns whether it did.
   func enterIfFree(_ blob: Digest) -> Bool {
     turns.withLockedValue { turns in
       if turns[blob] != nil { return false }

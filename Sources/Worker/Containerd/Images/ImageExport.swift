@@ -14,7 +14,7 @@ actor ImageExport {
   private let client: ContainerdClient
   private var pieces: ArraySlice<Piece>
 
-  /// - Parameter indexes: those of `parts`. With them the copy has the digest that revisions are pinned to.
+  /// - Parameter indexes: the indexes of `parts`, with their sizes. They preserve the digest that revisions pin.
   init(
     _ entry: ImageNames.Entry, _ parts: ImageInstaller.Parts, indexes: [(Digest, Int64)], client: ContainerdClient
   ) throws {

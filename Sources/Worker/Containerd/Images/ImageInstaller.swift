@@ -13,13 +13,13 @@ struct ImageInstaller: Sendable {
 
   /// The parts of one image that run on this node.
   struct Parts: Sendable {
-    /// From the named target down to the manifest: often one index, sometimes none.
+    /// The indexes between the named target and the manifest: often one, sometimes none.
     var indexes: [Digest] = []
     var manifestDescriptor: Descriptor
     var manifest: Manifest
     var config: ImageConfig
 
-    /// Bytes of what a container needs.
+    /// The total bytes of the manifest, the configuration and the layers.
     var size: Int64 { manifestDescriptor.size + manifest.config.size + manifest.layers.reduce(0) { $0 + $1.size } }
   }
 
@@ -56,7 +56,7 @@ struct ImageInstaller: Sendable {
     return chosen
   }
 
-  /// Sizes are added up, and a sum that is too large for its type would end the process.
+  /// Rejects an implausible size. Sizes are added up later, and an overflow would crash the process.
   private func check(_ document: Descriptor, name: String) throws {
     guard 0...Int64(ContentStore.maximumDocument) ~= document.size else {
       throw WarrenError(
@@ -81,7 +81,7 @@ struct ImageInstaller: Sendable {
     }
   }
 
-  /// All content of `parts` is there: unpack it and give it its name.
+  /// Unpacks and names an image. All content of `parts` must already be in containerd.
   func install(
     _ parts: Parts, as name: String, target: Descriptor, from source: ImageNames.Source?, lease: String,
     meter: PullMeter
@@ -105,7 +105,7 @@ struct ImageInstaller: Sendable {
     return prepared(parts, name: name, target: target, top: top)
   }
 
-  /// The image under `name` if all of it is here and unpacked, else nil.
+  /// The entry's image if it is complete and unpacked; otherwise nil.
   func installed(_ entry: ImageNames.Entry) async throws -> PreparedImage? {
     guard let parts = try await unlessMissing({ try await parts(of: entry.target, name: entry.name) }) else {
       return nil

@@ -3,8 +3,7 @@ import ImageArchives
 import NIOCore
 import OCI
 
-/// Loads image archives into containerd: everything under one lease, so that of an archive that turns out broken
-/// nothing stays.
+/// Loads image archives into containerd. A load runs under one lease, so a broken archive leaves nothing behind.
 struct ImageLoader: Sendable {
   let installer: ImageInstaller
 
@@ -17,7 +16,7 @@ struct ImageLoader: Sendable {
         try await ImageArchive(reading: plain) { try await store($0, $1, lease: lease) }
       }
       for digest in stored.omitted { try await content.keep(digest, in: lease) }
-      // All that can be wrong with any of them shows before the first one is named.
+      // Check every image before naming the first one.
       var ready: [(name: String, target: Descriptor, parts: ImageInstaller.Parts)] = []
       for image in try stored.images(for: installer.platform) {
         var (target, newManifest) = try image.source.target()
@@ -35,7 +34,7 @@ struct ImageLoader: Sendable {
     }
   }
 
-  /// The archive of `docker tag` gives only the digest of an image that this node has, not its type and size.
+  /// Looks up an image of this node by digest. The archive of `docker tag` gives neither its type nor its size.
   private func storedTarget(_ digest: Digest) async throws -> Descriptor {
     let targets = try await ImageNames(client: installer.client).all().map(\.target)
     if let target = targets.first(where: { $0.digest == digest }) { return target }
@@ -73,7 +72,7 @@ struct ImageLoader: Sendable {
     }
   }
 
-  /// containerd names the content that is there already: `content sha256:…: already exists`.
+  /// Extracts the digest from containerd's error `content sha256:…: already exists`.
   private static func existing(_ error: WarrenError) -> Digest? {
     guard let start = error.message.firstRange(of: "sha256:") else { return nil }
     return try? Digest(hex: String(error.message[start.upperBound...].prefix(64)))

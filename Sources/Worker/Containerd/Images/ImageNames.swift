@@ -11,7 +11,7 @@ struct ImageNames: Sendable {
     var name: String
     var target: Descriptor
     var createdAt: Timestamp
-    /// When it was last pulled, or last ceased to be used.
+    /// When the image was last pulled, or last ceased to be used.
     var usedAt: Timestamp
     /// Nil for an image that an earlier version or another program has named.
     var source: Source?
@@ -22,7 +22,7 @@ struct ImageNames: Sendable {
   private static let sourceLabel = "warren.source"
   private static let usedLabel = "warren.used"
 
-  /// Whether a registry had it. Otherwise this node may have the only copy.
+  /// Whether the image came from a registry. Otherwise this node may have the only copy.
   func isPulled(_ entry: Entry) async throws -> Bool {
     if let source = entry.source { return source == .registry }
     let labels = try await ContentStore(client: client).info(of: entry.target.digest)?.labels
@@ -47,7 +47,6 @@ struct ImageNames: Sendable {
     return try image.map(Self.entry)
   }
 
-  /// Sorted by name.
   func all() async throws -> [Entry] {
     let images = try await client.unary("list images", client.images.list).images
     return try images.map(Self.entry).sorted(on: \.name)
@@ -80,8 +79,8 @@ struct ImageNames: Sendable {
     try await set(name, to: entry.target, from: try await isPulled(entry) ? .registry : .archive, lease: lease)
   }
 
-  /// Waits until what only this name kept is gone.
-  /// - Returns: whether it was there.
+  /// Removes a name, and waits until the content that only it kept is gone.
+  /// - Returns: whether the name existed.
   func remove(_ name: String) async throws -> Bool {
     let removed = try await unlessMissing {
       try await client.unary("remove image \(name)", timeout: .seconds(120), client.images.delete) {

@@ -4,7 +4,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import OCI
 
-/// Brings one image from its registry into containerd. containerd.md: content under a lease, snapshots, then the name.
+/// Pulls one image into containerd: first its content under a lease, then its snapshots, and last its name.
 struct ImagePuller: Sendable {
   let installer: ImageInstaller
   let registry: RegistryConfiguration
@@ -33,7 +33,7 @@ struct ImagePuller: Sendable {
     }
   }
 
-  /// Indexes, manifest and configuration.
+  /// Fetches and stores the image's indexes, manifest and configuration.
   private func fetchDocuments(
     _ root: FetchedManifest, _ reference: ImageReference, from client: RegistryClient, lease: String
   ) async throws -> ImageInstaller.Parts {
@@ -85,8 +85,8 @@ struct ImagePuller: Sendable {
         while try await group.next() != nil { next() }
       }
     } catch let error as WarrenError where error.cause is ContentRefused {
-      // Where the disk is full, what came of the other layers would keep it so for as long as somebody tries again.
-      // What another pull has begun, or goes on with, is not thrown away.
+      // Discard the partial layers, which would keep a full disk full for as long as the pull is retried. Layers that
+      // another pull has begun or is writing stay.
       let ours = begun.withLockedValue { $0 }
       for layer in layers where ours.contains(layer.digest) && turns.enterIfFree(layer.digest) {
         await content.abort(Ingest.reference(for: layer))
@@ -96,18 +96,18 @@ struct ImagePuller: Sendable {
     }
   }
 
-  /// Downloads a blob that may be there, or be half there.
+  /// Downloads a blob, skipping whatever part of it containerd already has.
   private func fetch(
     _ blob: Descriptor, _ reference: ImageReference, from client: RegistryClient, lease: String,
     progress: @escaping @Sendable (Int64) -> Void
   ) async throws {
-    // The lease first: so what is there, or comes, cannot be collected in between.
+    // Lease the digest first, so that the blob cannot be collected at any point.
     try await content.keep(blob.digest, in: lease)
     let sink = ContentSink(content: content, descriptor: blob, labels: source(reference), turns: turns)
     try await client.download(blob, of: reference, into: sink, progress: progress)
   }
 
-  /// Where the content came from, in containerd's words; label values end at 4096 bytes, which no repository reaches.
+  /// containerd's label for the origin of content. No repository name reaches the limit of 4096 bytes for a label.
   private func source(_ reference: ImageReference) -> [String: String] {
     ["containerd.io/distribution.source.\(reference.registry)": reference.repository]
   }

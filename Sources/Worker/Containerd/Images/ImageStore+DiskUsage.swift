@@ -2,8 +2,8 @@ package import ClusterModel
 import OCI
 
 extension ImageStore {
-  /// Returns what each image takes: its content, and the layers that were unpacked from it. What images share counts
-  /// for the first of them, and those in use come first. So the size of an unused image is what a prune frees.
+  /// Returns the disk usage of each image: its content and its unpacked layers. Shared data counts for the first image
+  /// that has it, and images in use come first. So the size of an unused image is what a prune frees.
   package func diskItems(inUse: Set<String>) async throws -> [DiskItem] {
     let installer = try await installer()
     let used = Self.normalize(inUse)

@@ -10,10 +10,9 @@ package actor ImageStore {
   let pulls = SharedPulls()
   private let turns = DownloadTurns()
   let leases: Leases
-  /// overlayfs, or native where that does not work.
+  /// The snapshotter, once chosen: overlayfs, or native where overlayfs does not work.
   private var snapshotter: String?
-  /// What images were found to be, by name: their documents need not be read again while the name means the same
-  /// content.
+  /// A cache of prepared images by name, which saves rereading their documents while the name has the same digest.
   private var known: [String: PreparedImage] = [:]
   private static let mostKnown = 256
   /// Names that were in use at the last `noteUse`, or asked for since.
@@ -21,8 +20,7 @@ package actor ImageStore {
   var containerdRoot: String?
   var names: ImageNames { ImageNames(client: client) }
 
-  /// - Parameters:
-  ///   - owner: of the leases it makes; only one store at a time may have this one.
+  /// - Parameter owner: labels this store's leases. No two stores may have the same owner at once.
   package init(client: ContainerdClient, registry: RegistryConfiguration, owner: String = "", logger: Logger) {
     leases = Leases(client: client, owner: owner)
     self.client = client
@@ -30,18 +28,17 @@ package actor ImageStore {
     self.logger = logger
   }
 
-  /// Removes what pulls and loads that are over have left: those of a process that was killed, or whose end containerd
-  /// did not hear.
+  /// Removes the leases of past pulls and loads whose process was killed, or whose clean-up did not reach containerd.
   package func removeLeftovers() async throws { try await leases.removeLeftovers() }
 
-  /// The image, from this node if it is here, else from its registry. Everyone who asks for the same image shares one
-  /// pull; whoever is cancelled leaves it to the others.
+  /// Returns the image from this node if it is here, and otherwise from its registry. Callers that ask for the same
+  /// image share one pull, which goes on if one of them is cancelled.
   /// - Parameters:
   ///   - digest: what the tag is pinned to; empty when it is not.
-  ///   - refresh: whether to ask the registry what an unpinned tag means now. If it does not say, this node's copy is
+  ///   - refresh: whether to ask the registry what an unpinned tag means now. Without an answer, this node's copy is
   ///     used.
-  ///   - fromPeer: has the image copied from a node that has it from an archive. That comes before the registry, where
-  ///     the same name may be another image. It returns whether this node's loaded image of that name may be used now.
+  ///   - fromPeer: copies the image from a node that loaded it from an archive, and returns whether this node's loaded
+  ///     image may now be used. Peers come before the registry, where the same name may be another image.
   package func ensure(
     _ reference: String, digest: String = "", refresh: Bool = false, mayPull: Bool = true, login: RegistryLogin? = nil,
     progress: @escaping @Sendable (PullProgress) -> Void = { _ in },
@@ -81,14 +78,14 @@ package actor ImageStore {
     }
     guard let copy else { return try await pull(reference, login: login, progress: progress) }
     guard refresh else { return copy }
-    // Shared, because registries count requests for manifests.
+    // Concurrent callers share one refresh, because registries count requests for manifests.
     return try await pulls.run("refresh \(reference)", progress: progress) { progress in
       guard let current = await self.resolve(reference, login: login), current != copy.digest else { return copy }
       return try await self.pull(reference, login: login, progress: progress)
     }
   }
 
-  /// - Parameter names: under which the image may arrive, the best first.
+  /// - Parameter names: the names under which the image may arrive, in order of preference.
   private func load(
     _ missing: MissingImage, as names: [ImageReference?],
     _ fromPeer: @escaping @Sendable (MissingImage) async throws -> Bool
@@ -106,7 +103,7 @@ package actor ImageStore {
     } catch is NotShared { return nil }
   }
 
-  /// Nil unless this node has the name from an archive.
+  /// The image's digest; nil unless this node loaded the image from an archive.
   package func loadedDigest(of reference: String) async throws -> String? {
     try await loadedEntry(try Self.parse(reference)).map { "\($0.target.digest)" }
   }
@@ -116,7 +113,7 @@ package actor ImageStore {
     return entry
   }
 
-  /// - Throws: `notFound` unless this node has it from an archive.
+  /// Streams the image as an OCI layout archive. Throws `notFound` unless this node loaded it from an archive.
   package func export(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error> {
     guard let entry = try await loadedEntry(try Self.parse(reference)) else {
       throw WarrenError(.notFound, "no image \(reference) was loaded on this node")
@@ -129,7 +126,7 @@ package actor ImageStore {
     return AsyncThrowingStream { try await export.next() }
   }
 
-  /// One short attempt: a site without its registry must not wait for it.
+  /// Asks the registry for the tag's digest in one short attempt, so that an offline site is not held up.
   private func resolve(_ reference: ImageReference, login: RegistryLogin?) async -> String? {
     var registry = configuration(with: login)
     registry.retry.attempts = 1
@@ -201,7 +198,7 @@ package actor ImageStore {
     return registry
   }
 
-  /// The image as its registry has it now.
+  /// Pulls the image as its registry has it now.
   package func pull(
     _ reference: String, login: RegistryLogin? = nil, progress: @escaping @Sendable (PullProgress) -> Void = { _ in }
   ) async throws -> PreparedImage {
@@ -248,9 +245,9 @@ package actor ImageStore {
   }
 
   /// Removes every image that is neither in use nor being pulled, and the content and snapshots that only they used.
-  /// - Parameter inUse: references that must stay. Asked before each removal: one waits for containerd to collect, and
-  ///   tasks come meanwhile.
-  /// - Returns: the names removed, and the bytes freed: of content, and of what was unpacked from it.
+  /// - Parameter inUse: references that must stay. Asked before each removal, because a removal waits for containerd's
+  ///   garbage collection and tasks arrive meanwhile.
+  /// - Returns: the names removed, and the bytes of content and unpacked layers that were freed.
   package func prune(
     only references: [String] = [], inUse: @Sendable () async throws -> Set<String>
   ) async throws -> (references: [String], freedBytes: Int64) {
@@ -267,7 +264,7 @@ package actor ImageStore {
     return (removed, freed)
   }
 
-  /// What images take on the disk.
+  /// The bytes that all images take on the disk.
   private func footprint() async throws -> Int64 {
     try await ContentStore(client: client).sizes().values.reduce(0, +) + UnpackedLayers(client: client).size()
   }
@@ -294,8 +291,8 @@ package actor ImageStore {
     }
   }
 
-  /// A reference with a tag and a digest is also satisfied by the tag alone if it is that digest: images loaded from
-  /// archives have no digest in their name.
+  /// The image if this node has it. A reference with a tag and a digest also matches the bare tag at that digest,
+  /// because images loaded from archives have no digest in their name.
   private func local(_ reference: ImageReference) async throws -> PreparedImage? {
     let installer = try await installer()
     let tagged = reference.digest == nil ? nil : reference.tag.map { "\(reference.name):\($0)" }
@@ -321,7 +318,7 @@ package actor ImageStore {
     return image
   }
 
-  /// The content is here but not unpacked for this snapshotter.
+  /// Unpacks an image whose content is here, but which has no snapshots in this snapshotter.
   private func unpackAgain(_ entry: ImageNames.Entry, _ installer: ImageInstaller) async throws -> PreparedImage {
     let parts = try await installer.parts(of: entry.target, name: entry.name)
     return try await leases.with(collect: false) { lease in
@@ -340,7 +337,7 @@ package actor ImageStore {
     do { return try ImageReference(reference) } catch { throw WarrenError(.invalidArgument, "\(error).") }
   }
 
-  /// Names as containerd has them; a pinned reference also uses the tag it pins.
+  /// Converts references to containerd's names. A pinned reference also yields the tag that it pins.
   static func normalize(_ references: Set<String>) -> Set<String> {
     Set(references.compactMap { try? ImageReference($0) }.flatMap(\.storedNames))
   }

@@ -6,20 +6,20 @@ import NIOCore
 import OCI
 
 /// Writes one blob into containerd over the interactive `Write` stream. What was written stays under `ref` when the
-/// stream ends, and the next one goes on there.
+/// stream ends, and the next stream resumes from there.
 struct Ingest: Sendable {
   typealias Request = Containerd_Services_Content_V1_WriteContentRequest
   typealias Response = Containerd_Services_Content_V1_WriteContentResponse
 
   let client: ContainerdClient
   let ref: String
-  /// 0 where it is not known yet.
+  /// The blob's size; 0 if it is not known yet.
   var total: Int64 = 0
   var expected: Digest?
-  /// With a lease the unfinished blob goes with the lease; without one containerd keeps it for a day.
+  /// An unfinished blob is deleted with this lease. Without a lease, containerd keeps it for a day.
   var lease: String?
 
-  /// The same name containerd's own clients use, so that two of them share the work.
+  /// The `ref` of a blob. containerd's own clients use the same name, so a download can be shared with them.
   static func reference(for descriptor: Descriptor) -> String {
     let kind =
       if MediaType.isIndex(descriptor.mediaType) { "index" } else if MediaType.isManifest(descriptor.mediaType) {
@@ -38,7 +38,7 @@ struct Ingest: Sendable {
       do { return try await attempt(body) } catch let error as WarrenError
         where error.code == .unavailable && error.message.contains("locked")
       {
-        // Another writer, or one whose connection broke and which containerd has not noticed yet.
+        // Another writer holds the lock, perhaps one whose broken connection containerd has not noticed yet.
         guard waited < .seconds(60) else { throw error }
         let pause = Duration.milliseconds(200)
         try await Task.sleep(for: pause)
@@ -82,7 +82,7 @@ struct Ingest: Sendable {
           })
       } catch {
         feed.finish(throwing: error)
-        // Where nobody has cancelled us, it was the end of the stream that cancelled the body, and its error says why.
+        // If this task was not cancelled, the stream's end cancelled the body, and the stream's error says why.
         if case .failure(let original)? = outcome.withLockedValue({ $0 }),
           !(original is CancellationError) || Task.isCancelled
         {

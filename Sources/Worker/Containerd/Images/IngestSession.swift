@@ -6,7 +6,7 @@ import OCI
 
 /// One open `Write` stream: each message is answered before the next is sent, so containerd's disk sets the pace.
 actor IngestSession {
-  /// Large enough to make the answers cheap, small enough for containerd's 16 MiB and for little memory.
+  /// The bytes in one message: enough to make the replies cheap, and far below containerd's limit of 16 MiB.
   private static let messageSize = 1 << 20
 
   private let ingest: Ingest
@@ -14,7 +14,7 @@ actor IngestSession {
   private let replies: AsyncThrowingStream<Ingest.Response, any Error>
   private var pending = ByteBuffer()
   private var bytesToSkip: Int64 = 0
-  /// Bytes safely in containerd.
+  /// The number of bytes that containerd has confirmed.
   private(set) var offset: Int64 = 0
 
   init(ingest: Ingest, writer: RPCWriter<Ingest.Request>, replies: AsyncThrowingStream<Ingest.Response, any Error>) {
@@ -28,8 +28,8 @@ actor IngestSession {
     bytesToSkip = offset
   }
 
-  /// For a source that starts at the blob's first byte. containerd may have the beginning already, or all of the blob
-  /// if another namespace has it, such as Docker's.
+  /// Writes from a source that starts at the blob's first byte. containerd may have the beginning already, or all of
+  /// the blob if another namespace has it, such as Docker's.
   func writeSkippingStored(_ chunk: ByteBuffer) async throws {
     var rest = chunk
     let skipped = min(bytesToSkip, Int64(rest.readableBytes))
@@ -38,7 +38,7 @@ actor IngestSession {
     try await write(rest)
   }
 
-  /// For a source that starts at `offset`.
+  /// Writes from a source that starts at `offset`.
   func write(_ chunk: ByteBuffer) async throws {
     pending.writeImmutableBuffer(chunk)
     while pending.readableBytes >= Self.messageSize { try await send(Self.messageSize) }
@@ -48,8 +48,7 @@ actor IngestSession {
     while pending.readableBytes > 0 { try await send(min(pending.readableBytes, Self.messageSize)) }
   }
 
-  /// Ends the blob; containerd compares its size and digest with what was announced.
-  /// - Returns: its digest.
+  /// Completes the blob and returns its digest. containerd checks the size and digest against what was announced.
   func commit(labels: [String: String]) async throws -> Digest {
     try await flush()
     let reply = try await exchange(.commit) { $0.labels = labels }
@@ -73,7 +72,7 @@ actor IngestSession {
     request.offset = offset
     fill(&request)
     do { try await writer.write(request) } catch {
-      // The stream's own end says why.
+      // Prefer the reply stream's error, which says why the write failed.
       for try await _ in replies {}
       throw error
     }

@@ -7,9 +7,9 @@ import SwiftProtobuf
 /// Leases keep what a pull or a load has written so far from containerd's garbage collection.
 struct Leases: Sendable {
   let client: ContainerdClient
-  /// Whose they are: several nodes may share a containerd.
+  /// Labels the leases, because several nodes may share a containerd.
   let owner: String
-  /// Those in use. One that is in containerd and not in here was left behind.
+  /// The leases in use. Any other lease of this owner in containerd is a leftover.
   private let active = NIOLockedValueBox<Set<String>>([])
 
   private static let purposeLabel = "warren.purpose"
@@ -17,7 +17,7 @@ struct Leases: Sendable {
   private static let purpose = "image"
 
   /// Runs `body` under a fresh lease, which goes away with it, also when the task is cancelled.
-  /// - Parameter collect: whether what nothing refers to is removed at once, rather than by and by.
+  /// - Parameter collect: whether unreferenced content is removed at once, rather than at a later collection.
   func with<R: Sendable>(collect: Bool, _ body: (String) async throws -> R) async throws -> R {
     let id = "warren-image-" + String(UInt64.random(in: .min ... .max), radix: 36)
     let expiry = Date(timeIntervalSinceNow: 24 * 3600).formatted(.iso8601)
@@ -52,11 +52,11 @@ struct Leases: Sendable {
     let ours = leases.filter {
       $0.labels[Self.purposeLabel] == Self.purpose && $0.labels[Self.ownerLabel, default: ""] == owner
     }
-    // After the list: a lease is in use before it is made.
+    // Read `active` after the list: a lease is marked active before it is created, so no new one is deleted.
     for id in Set(ours.map(\.id)).subtracting(active.withLockedValue { $0 }) { await delete(id, collect: true) }
   }
 
-  /// Best effort, and whatever became of the caller's task: a lease that stays expires by itself.
+  /// Deletes a lease even if the caller's task is cancelled. Errors are ignored, because the lease expires anyway.
   private func delete(_ id: String, collect: Bool) async {
     await client.cleanUp("delete the lease \(id)", client.leases.delete) {
       $0.id = id

@@ -17,7 +17,7 @@ struct PullMeter: Sendable {
 
   func expect(_ bytes: Int64) { state.withLockedValue { $0.total += bytes } }
 
-  /// `done` bytes of one blob are there.
+  /// Records that `done` bytes of a blob have arrived.
   func reached(_ blob: String, _ done: Int64) {
     let update: PullProgress? = state.withLockedValue { state in
       state.done[blob] = done

@@ -1,7 +1,6 @@
 import ClusterModel
 
-/// Lets everyone who wants the same image share one pull. Who is cancelled leaves; when nobody is left, the pull is
-/// cancelled.
+/// Lets all callers that want the same image share one pull. The pull is cancelled when its last caller is.
 actor SharedPulls {
   typealias Progress = @Sendable (PullProgress) -> Void
 
@@ -23,7 +22,7 @@ actor SharedPulls {
   /// References being pulled now.
   var references: Set<String> { Set(pulls.keys) }
 
-  /// - Parameter pull: is run unless one for `reference` is under way already.
+  /// Runs `pull`, or joins the pull of `reference` that is already under way.
   func run(
     _ reference: String, progress: @escaping Progress,
     pull: @escaping @Sendable (_ progress: @escaping Progress) async throws -> PreparedImage

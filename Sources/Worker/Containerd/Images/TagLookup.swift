@@ -17,7 +17,7 @@ struct TagLookup: Sendable {
     var config: Descriptor?
   }
 
-  /// A new major version is looked for among this many, since each costs requests that registries count.
+  /// How many newer major versions are examined. Each costs requests, which registries count.
   private static let mostMajors = 4
   /// Maintained versions are rebuilt at different times, so only a much older image is no successor.
   private static let toleratedMonths = 3
@@ -50,8 +50,8 @@ struct TagLookup: Sendable {
     return answer
   }
 
-  /// An index changes whenever the image of any of its platforms is rebuilt, and `docker save` writes a manifest of its
-  /// own. Only the configuration, which names the layers' content, identifies an image.
+  /// Returns those of `digests` that are another image than `digest`. Only the configuration identifies an image: an
+  /// index changes when any platform is rebuilt, and `docker save` writes its own manifest.
   private func differing(_ digests: [String], from digest: Digest) async throws -> [String] {
     let others = digests.filter { $0 != digest.description }
     if others.isEmpty { return [] }
@@ -99,7 +99,7 @@ struct TagLookup: Sendable {
     return answer
   }
 
-  /// In months since the year 0. Nil for an image without a date; reproducible builds give 1970 or 1980.
+  /// The build date in months since year 0. Nil without a real date; reproducible builds give 1970 or 1980.
   private func monthBuilt(_ digest: Digest) async throws -> Int? {
     let descriptor = try await config(of: try await image(of: digest))
     let config: ImageConfig

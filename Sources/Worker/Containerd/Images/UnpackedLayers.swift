@@ -6,7 +6,7 @@ import SwiftProtobuf
 struct UnpackedLayers: Sendable {
   let client: ContainerdClient
 
-  /// What all of them take on the disk. What containers write is not in it.
+  /// The bytes that all unpacked layers take on the disk, without the files that containers write.
   func size() async throws -> Int64 {
     var total: Int64 = 0
     for snapshotter in Containers.snapshotters {

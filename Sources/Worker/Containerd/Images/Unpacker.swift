@@ -11,7 +11,7 @@ struct Unpacker: Sendable {
   let client: ContainerdClient
   let snapshotter: String
 
-  /// overlayfs where it works, else native copies. Nil when that cannot be tried now, as on a full disk.
+  /// Chooses overlayfs where it works, and otherwise native. Nil if the trial cannot run now, as on a full disk.
   static func choose(_ client: ContainerdClient, leases: Leases) async throws -> String? {
     let overlay = Unpacker(client: client, snapshotter: "overlayfs")
     if try await overlay.isLoaded() {
@@ -35,8 +35,8 @@ struct Unpacker: Sendable {
     return true
   }
 
-  /// containerd loads the snapshotter also on a file system that cannot hold an overlay's upper directory, such as
-  /// overlayfs itself. Only a mount tells.
+  /// Tries an overlay mount. containerd loads the snapshotter even on a file system that cannot hold an overlay's upper
+  /// directory, such as overlayfs itself.
   private func canMount(lease: String) async throws -> Bool {
     let mounts = try await client.unary("prepare a trial snapshot", lease: lease, client.snapshots.prepare) {
       $0.snapshotter = snapshotter
@@ -89,7 +89,7 @@ struct Unpacker: Sendable {
     return top
   }
 
-  /// The lease first, then the look: so what is found cannot be collected in between.
+  /// Returns whether a snapshot exists. Leases it first, so that it cannot be collected after the check.
   private func keepExisting(_ name: Digest, _ lease: String) async throws -> Bool {
     try await Leases.add(resource: "\(name)", type: "snapshots/\(snapshotter)", to: lease, client: client)
     return try await exists("\(name)")
@@ -99,7 +99,7 @@ struct Unpacker: Sendable {
     let key = "extract-\(String(UInt64.random(in: .min ... .max), radix: 36)) \(name)"
     let mounts: [Containerd_Types_Mount]
     do {
-      // Without overlayfs it copies all the layers below.
+      // No timeout: without overlayfs, containerd copies all the layers below.
       mounts = try await client.whileAnswering(first: .seconds(30)) {
         try await client.unary(
           "prepare a snapshot for layer \(layer.digest)", timeout: nil, lease: lease, client.snapshots.prepare
@@ -133,11 +133,11 @@ struct Unpacker: Sendable {
     }
   }
 
-  /// containerd syncs its database and not the files: after a power cut it would have a snapshot whose files are empty,
-  /// and keep it.
+  /// Flushes an unpacked layer to disk. containerd syncs only its database, so after a power cut it would keep a
+  /// snapshot whose files are empty.
   private func sync(_ layer: Descriptor, on mounts: [Containerd_Types_Mount]) async throws {
     guard let folder = LayeredFiles(mounts).layers.first else { return }
-    // Takes as long as the disk does, so it gets a thread of its own.
+    // The sync blocks until the disk is done, so it gets a thread of its own.
     let failure = await withCheckedContinuation { (continuation: CheckedContinuation<Int32, Never>) in
       Thread.detachNewThread { continuation.resume(returning: clinux_sync_file_system(folder)) }
     }

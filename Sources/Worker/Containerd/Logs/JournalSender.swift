@@ -7,7 +7,7 @@ import LogFiles
 /// What journald does not take at once is queued. When the queue is full, lines are left out and counted.
 package struct JournalSender {
   package static let socketPath = "/run/systemd/journal/socket"
-  /// A burst that the pipe and journald's own queue cannot hold.
+  /// The limit of the queue, which absorbs bursts that the pipe and journald's own queue cannot hold.
   static let mostQueuedBytes = 8 << 20
 
   private let path: String
@@ -58,7 +58,7 @@ package struct JournalSender {
     if queue.isEmpty { queue = [] }
   }
 
-  /// Sends the rest for as long as journald keeps taking it.
+  /// Sends the queued entries while journald keeps taking them, for about five seconds at most, and disconnects.
   mutating func close() {
     let end = ContinuousClock.now + .seconds(5)
     repeat {
@@ -78,7 +78,7 @@ package struct JournalSender {
 
   private mutating func transmit(_ entry: [UInt8]) -> Bool {
     let datagram = entry + fields
-    // A second time, because a journald that was restarted may have a new socket.
+    // Try twice, because a restarted journald may have a new socket.
     for _ in 0..<2 where descriptor >= 0 || connect() {
       if Glibc.send(descriptor, datagram, datagram.count, 0) >= 0 || errno == EMSGSIZE { return true }
       if errno == EAGAIN { return false }

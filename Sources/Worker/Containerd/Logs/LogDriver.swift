@@ -6,9 +6,9 @@ import LogFiles
 /// The process that writes a container's output to its log files, and to the journal if it is given fields for that.
 ///
 /// containerd's shim starts it, one per container, as `warren warren-log-driver <limits and folder>`, with the
-/// container's stdout as descriptor 3, its stderr as 4, and 5 to be closed when it is ready. It belongs to the shim, so
-/// a restart or upgrade of Warren or containerd loses no output. It ends when the shim closes its ends, after
-/// everything was written.
+/// container's stdout as descriptor 3, its stderr as 4, and 5 to be closed when it is ready. The driver is the shim's
+/// child, so a restart or upgrade of Warren or containerd loses no output. The driver ends when the shim closes its
+/// ends, after everything was written.
 /// https://github.com/containerd/containerd/blob/main/core/runtime/v2/README.md#logging
 package enum LogDriver {
   /// The first argument; `main` looks for it before anything else, to keep the process small.
@@ -19,10 +19,10 @@ package enum LogDriver {
   private static let pipeSize: Int32 = 256 << 10
   /// F_SETPIPE_SZ, which the Glibc module leaves out.
   private static let setPipeSize: Int32 = 1031
-  /// After this pause a line without an end is written as it is: a prompt, a progress bar.
+  /// After this pause, an unterminated line, such as a prompt or a progress bar, is written as it is.
   private static let pauseMilliseconds: Int32 = 1000
 
-  /// What containerd is given as a task's stdout. Exactly one query key: the shim passes keys in no fixed order.
+  /// The URI that containerd gets as a task's stdout. It has one query key, as the shim passes keys in no fixed order.
   static func uri(program: String, directory: String, limits: LogLimits, journalFields: [String] = []) -> String {
     let value = (["\(limits.bytesPerFile),\(limits.files),\(directory)"] + journalFields).joined(separator: "\n")
     return "binary://\(program.percentEncoded(keeping: "/,"))?\(argument)=\(value.percentEncoded(keeping: "/,"))"
@@ -30,7 +30,7 @@ package enum LogDriver {
 
   /// Runs the driver when the arguments ask for it.
   ///
-  /// - Parameter arguments: the process's, with its name first.
+  /// - Parameter arguments: the command line, including the program's name.
   /// - Returns: the exit code, or nil when this process is not a log driver.
   package static func run(_ arguments: [String]) -> Int32? {
     guard arguments.count >= 2, arguments[1] == argument else { return nil }

@@ -8,8 +8,8 @@ package struct ContainerRecipe: Sendable {
     case namespace(path: String)
   }
 
-  /// Unique in the containerd namespace; also the name of its snapshot and cgroup. Letters, digits, and single `.`, `_`
-  /// or `-` between them; at most 76 characters.
+  /// The container's id, unique in the containerd namespace, which also names its snapshot and cgroup. It has at most
+  /// 76 characters: letters, digits, and single `.`, `_` or `-` between them.
   package var id: String
   package var image: PreparedImage
   /// Names a writable layer that outlives the container. It is made if it does not exist.
@@ -18,7 +18,7 @@ package struct ContainerRecipe: Sendable {
   package var spec: ContainerSpec
   package var limits = Resources()
   package var reservations = Resources()
-  /// 0 means the default, 4096.
+  /// The limit of processes; 0 means the default, 4096.
   package var pidsLimit = 0
   package var hostname: String
   package var network: Network
@@ -28,15 +28,15 @@ package struct ContainerRecipe: Sendable {
   package var hostnameFile: String?
   /// An empty file for `/.dockerenv`, by which programs tell that they are in a container.
   package var markerFile: String?
-  /// Files on the node that are given to the container's user.
+  /// Files on the node whose owner is changed to the container's user.
   package var filesOfUser: [String] = []
-  /// `warren.service`, `warren.task`…: what a restarted worker adopts by.
+  /// Labels such as `warren.service` and `warren.task`, by which a restarted worker adopts the container.
   package var labels: [String: String] = [:]
-  /// Kept with the container for whoever finds it later, where labels are too small: at most some hundred kilobytes.
+  /// Data that is stored with the container and is too large for labels: at most a few hundred kilobytes.
   package var memo: [UInt8] = []
   /// Where the container's output is kept: see `LogReader`. Made when missing.
   package var logDirectory: String
-  /// `NAME=VALUE` for its entries in the journal. With none, its output is not sent there.
+  /// `NAME=VALUE` fields for the container's entries in journald. If empty, no output is sent to journald.
   package var journalFields: [String] = []
 
   package init(

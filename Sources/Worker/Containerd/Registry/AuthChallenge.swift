@@ -1,9 +1,9 @@
 /// One `WWW-Authenticate` challenge: `Bearer realm="…",service="…",scope="…"`.
 /// https://www.rfc-editor.org/rfc/rfc9110#section-11.6.1
 struct AuthChallenge: Hashable, Sendable {
-  /// Lower case: `bearer`, `basic`.
+  /// The scheme in lower case: `bearer`, `basic`.
   var scheme: String
-  /// Names in lower case.
+  /// The parameters, by name in lower case.
   var parameters: [String: String] = [:]
 
   /// All challenges of one header value. What cannot be understood is left out.

@@ -5,14 +5,13 @@ import NIOPosix
 import NIOSSL
 import NIOTLS
 
-/// Finds out why a server's certificate was not accepted: the TLS library says no more than that it was not.
+/// Finds out why a server's certificate was rejected, which the TLS library does not report.
 enum CertificateDiagnosis {
   private static let limit = TimeAmount.seconds(5)
 
-  /// - Parameters:
-  ///   - url: of the server. It is connected to once more, and nothing is sent to it.
-  ///   - name: what the server is called in the words.
-  /// - Returns: nil when the certificate's times are not what is wrong, or it cannot be had.
+  /// Connects to the server at `url` again, without sending a request, and checks its certificate's dates.
+  /// - Parameter name: the server's name in the message.
+  /// - Returns: the message; nil when the dates are valid, or the certificate cannot be fetched.
   static func words(for url: String, name: String) async -> String? {
     guard let certificate = try? await certificate(of: url) else { return nil }
     let now = Date.now.timeIntervalSince1970
@@ -61,7 +60,7 @@ enum CertificateDiagnosis {
     return try await promise.futureResult.get()
   }
 
-  /// Takes the certificate once the connection is made.
+  /// Captures the peer's certificate when the handshake completes.
   private final class Listener: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     private let promise: EventLoopPromise<NIOSSLCertificate?>

@@ -23,18 +23,18 @@ package struct DockerCredentials: Sendable {
     var Secret: String
   }
 
-  /// What Docker Hub is called: in references, by docker, and as a server.
+  /// Docker Hub's names: in image references, in Docker's configuration, and as a server.
   private static let hubNames = ["docker.io", "index.docker.io", "registry-1.docker.io"]
 
   private let path: String?
   private let helperPath: String?
   private let helperLimit: Duration
 
-  /// The most that a helper may say.
+  /// The limit of a helper's output, in bytes.
   private static let mostOutput = 64 << 10
 
   /// - Parameters:
-  ///   - path: of `config.json`; a file that is not there means no credentials.
+  ///   - path: the path of `config.json`. A missing file means no credentials.
   ///   - helperLimit: how long a helper program may take: one may wait for a person or for a server.
   package init(path: String?, helperPath: String? = nil, helperLimit: Duration = .seconds(30)) {
     self.path = path
@@ -42,7 +42,7 @@ package struct DockerCredentials: Sendable {
     self.helperLimit = helperLimit
   }
 
-  /// What is known about `registry` (`docker.io`, `host:port`), or nil.
+  /// The credential for `registry` (`docker.io`, `host:port`), or nil.
   /// - Throws: `WarrenError` if the file or the helper is there but does not work.
   package func credential(for registry: String) async throws -> RegistryCredential? {
     guard let path, let data = FileManager.default.contents(atPath: path) else { return nil }
@@ -64,11 +64,11 @@ package struct DockerCredentials: Sendable {
     return nil
   }
 
-  /// Keys are hosts, or URLs such as `https://index.docker.io/v1/`. What goes on behind that is no login: one in a
-  /// browser also leaves its tokens, at `https://index.docker.io/v1/access-token` and `…/refresh-token`.
+  /// Finds the login of a registry. Keys are hosts, or URLs such as `https://index.docker.io/v1/`. Longer URLs are
+  /// ignored: a browser login stores tokens at `…/v1/access-token` and `…/v1/refresh-token`.
   private static func entry(in entries: [String: File.Entry], for registry: String) -> File.Entry? {
     let names = registry == "docker.io" ? hubNames : [registry]
-    // In order, so that every process takes the same one.
+    // Sorted, so that every process picks the same entry.
     let match = entries.sorted(on: \.key).first { key, _ in
       let address = key.firstRange(of: "://").map { key[$0.upperBound...] } ?? Substring(key)
       let host = address.prefix { $0 != "/" }

@@ -2,7 +2,7 @@ package import AsyncHTTPClient
 import NIOCore
 
 extension HTTPClient {
-  /// It follows no redirects. The caller shuts it down.
+  /// Makes a client that follows no redirects. The caller must shut it down.
   package static func make(through proxy: ProxySettings.Proxy?) -> HTTPClient {
     var configuration = HTTPClient.Configuration(redirectConfiguration: .disallow)
     configuration.timeout = .init(connect: .seconds(10), read: .seconds(60))

@@ -5,7 +5,7 @@ import TOMLKit
 /// https://github.com/containerd/containerd/blob/main/docs/hosts.md
 enum HostsFile {
   /// - Parameters:
-  ///   - path: the file; relative certificate paths are relative to its directory.
+  ///   - path: the file's path. Relative certificate paths are relative to its directory.
   ///   - registry: the registry the file is for.
   /// - Returns: the mirrors in the order written, the registry itself (or `server`) last.
   static func endpoints(_ text: String, path: String, registry: String) throws -> [RegistryEndpoint] {
@@ -41,8 +41,8 @@ enum HostsFile {
     return endpoints
   }
 
-  /// TOML tables have no order, but mirrors do. A host's place is its first mention that defines it: the file up to the
-  /// end of that line has the host, or ends inside a value.
+  /// Sorts hosts as the file lists them, since TOML tables have no order. A host's place is its first mention that
+  /// defines it: the file up to the end of that line either parses to contain the host, or ends inside a value.
   private static func inWrittenOrder(_ hosts: [String], _ text: String) -> [String] {
     func place(_ host: String) -> String.Index {
       let definition = text.ranges(of: host).first { mention in
@@ -92,7 +92,7 @@ enum HostsFile {
     }
   }
 
-  /// `"both.pem"`, `["both.pem"]`, or `[["certificate", "key"], …]`.
+  /// Parses a `client` setting: `"both.pem"`, `["both.pem"]`, or `[["certificate", "key"], …]`.
   private static func clients(_ value: any TOMLValueConvertible, directory: String, path: String) throws -> [RegistryTLS
     .ClientCertificate]
   {

@@ -1,12 +1,12 @@
 import Glibc
 
-/// One entry of `NO_PROXY`: `*`, an address, a network (`10.0.0.0/8`), a name with all below it, or only what is below
-/// it (`.example.com`); with `:port` for that port only.
+/// One entry of `NO_PROXY`: `*`, an address, a network (`10.0.0.0/8`), a domain with its subdomains, or only the
+/// subdomains (`.example.com`). A `:port` suffix limits the entry to that port.
 struct ProxyException: Sendable, Hashable {
   private enum Pattern: Hashable {
     case everything
     case network([UInt8], bits: Int)
-    /// With its leading dot.
+    /// Matches subdomains only. The value includes the leading dot.
     case below(String)
     case name(String)
   }
@@ -14,7 +14,7 @@ struct ProxyException: Sendable, Hashable {
   private var pattern: Pattern
   private var port: Int?
 
-  /// Nil for what cannot be understood, which excepts nothing.
+  /// Returns nil for a malformed entry, which then exempts no host.
   init?(_ text: String) {
     if text == "*" {
       pattern = .everything

@@ -1,7 +1,6 @@
 package import ClusterModel
 
-/// Which proxy a request goes through, as the environment says it to most programs: `HTTP_PROXY`, `HTTPS_PROXY`,
-/// `NO_PROXY`, in either case.
+/// Which proxy a request goes through, according to `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`, in upper or lower case.
 ///
 /// The rules are those of Go's programs, containerd and docker among them:
 /// https://pkg.go.dev/golang.org/x/net/http/httpproxy#Config
@@ -40,7 +39,7 @@ package struct ProxySettings: Sendable, Hashable {
     }
   }
 
-  /// Nil when the server is to be asked directly: so it is for this machine itself, whatever is set.
+  /// The proxy for a URL; nil for a direct connection, which a loopback address always gets.
   ///
   /// - Parameter url: an http or https URL.
   /// - Throws: `WarrenError` naming the variable whose value is no proxy's address.
@@ -84,7 +83,7 @@ package struct ProxySettings: Sendable, Hashable {
     return proxy
   }
 
-  /// `host`, `host:port`, `[::1]:port`; the host in lower case, the port 0 when it is none.
+  /// Splits `host`, `host:port` or `[::1]:port`. The host is lowercased, and a port that is not a number becomes 0.
   static func split(_ authority: Substring, defaultPort: Int) -> (host: String, port: Int) {
     if authority.hasPrefix("["), let end = authority.firstIndex(of: "]") {
       let host = authority[authority.index(after: authority.startIndex)..<end].lowercased()
@@ -95,7 +94,7 @@ package struct ProxySettings: Sendable, Hashable {
     return (authority[..<colon].lowercased(), Int(authority[authority.index(after: colon)...]) ?? 0)
   }
 
-  /// Percent-encoding undone: https://www.rfc-editor.org/rfc/rfc3986#section-2.1
+  /// Decodes percent-encoding: https://www.rfc-editor.org/rfc/rfc3986#section-2.1
   private static func decoded(_ text: Substring) -> String {
     var bytes: [UInt8] = []
     var rest = text.utf8[...]

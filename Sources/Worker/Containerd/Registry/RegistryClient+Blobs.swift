@@ -5,19 +5,20 @@ package import NIOCore
 import NIOHTTP1
 package import OCI
 
-/// Where downloaded bytes go; it keeps what it got when an attempt fails, and checks the digest at the end.
+/// The destination of a download. It keeps the bytes of a failed attempt, and checks the digest at the end.
 package protocol BlobSink: Sendable {
   typealias Write = @Sendable (ByteBuffer) async throws -> Void
 
   /// Opens the destination and runs `body` with the number of bytes already there and a function that appends.
-  /// Errors of `body` that may pass come out unchanged.
+  /// Transient errors of `body` are rethrown unchanged.
   func append(_ body: @escaping @Sendable (_ offset: Int64, _ write: @escaping Write) async throws -> Void) async throws
 }
 
 extension RegistryClient {
-  /// Brings a blob into `sink`, going on where it stopped after each failure that may pass.
-  /// - Parameter progress: called with the number of bytes there are so far.
-  /// - Throws: `WarrenError` with the registry's words; `.dataLoss` if it sends more than `descriptor.size`.
+  /// Downloads a blob into `sink`, and resumes after each transient failure.
+  /// - Parameter progress: called with the number of bytes stored so far.
+  /// - Throws: `WarrenError` with the registry's message; `.dataLoss` if the registry sends more than
+  ///   `descriptor.size`.
   package func download(
     _ descriptor: Descriptor, of reference: ImageReference, into sink: some BlobSink,
     progress: @escaping @Sendable (Int64) -> Void = { _ in }

@@ -21,8 +21,8 @@ extension RegistryClient {
     return ["Accept": types.joined(separator: ", ")]
   }
 
-  /// Asks with HEAD, which Docker Hub does not count as a pull. A registry that refuses HEAD, or names no digest, is
-  /// asked with GET.
+  /// Gets a reference's digest with HEAD, which Docker Hub does not count as a pull. A registry that refuses HEAD, or
+  /// names no digest, is asked with GET.
   package func digest(of reference: ImageReference) async throws -> Digest {
     let digest: Digest? = try await retrying {
       do {
@@ -36,7 +36,7 @@ extension RegistryClient {
     return try await resolve(reference).descriptor.digest
   }
 
-  /// What a reference means now.
+  /// Fetches the manifest or index that a reference currently points to.
   package func resolve(_ reference: ImageReference) async throws -> FetchedManifest {
     try await manifest(
       reference.identifier, of: reference.repository, expected: reference.digest, subject: "image \(reference)")
@@ -49,7 +49,7 @@ extension RegistryClient {
       subject: "manifest \(descriptor.digest) of \(reference)")
   }
 
-  /// An image's configuration, for a look at it. A pull checks its digest, and stores it.
+  /// Fetches an image's configuration for inspection only. Unlike a pull, this neither verifies nor stores it.
   func configuration(_ descriptor: Descriptor, of reference: ImageReference) async throws -> [UInt8] {
     let subject = "the configuration of \(reference)"
     return try await retrying {
@@ -104,7 +104,7 @@ extension RegistryClient {
     }
   }
 
-  /// The header says what it is; some registries only say it in the document.
+  /// Takes the media type from the header, or from the document, since some registries state it only there.
   private static func mediaType(of bytes: [UInt8], header: String?, subject: String) throws -> String {
     struct Peek: Decodable {
       var schemaVersion: Int?

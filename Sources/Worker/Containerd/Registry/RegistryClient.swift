@@ -51,7 +51,7 @@ package struct RegistryClient: Sendable {
   }
 
   /// Runs `attempt` until it works, fails for good, or has failed too often without progress.
-  /// - Parameter progress: a number that grows while attempts get anywhere; growth starts the count of failures anew.
+  /// - Parameter progress: a counter, such as the bytes received. Its growth resets the count of failures.
   func retrying<R: Sendable>(progress: @Sendable () -> Int64 = { 0 }, _ attempt: () async throws -> R) async throws -> R
   {
     var failures = 0
@@ -94,7 +94,7 @@ package struct RegistryClient: Sendable {
         failures.append(error)
       }
     }
-    // Who could not be asked knows less of the image than a server that answered.
+    // Prefer the error of a server that answered, which says more about the image than a failed connection.
     guard var failure = failures.last(where: { !$0.isUnanswered }) ?? failures.last else {
       throw RegistryFailure(
         .failedPrecondition,

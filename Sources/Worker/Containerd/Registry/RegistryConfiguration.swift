@@ -1,17 +1,17 @@
 import ClusterModel
 
-/// Where the machine keeps what it knows about registries. Read anew for each pull, so that a change needs no restart.
+/// The machine's settings for registries. The files are read for each pull, so that a change needs no restart.
 package struct RegistryConfiguration: Sendable {
-  /// Directories with one folder a registry, holding `hosts.toml` (containerd's form) or `*.crt`, `*.cert`, `*.key`
-  /// (Docker's); the first that has one wins.
+  /// Directories with a folder for each registry, which holds `hosts.toml` (containerd's form) or `*.crt`, `*.cert` and
+  /// `*.key` (Docker's). The first directory with settings for a registry wins.
   package var hostDirectories: [String]
   /// Docker's `config.json` with credentials; nil for none.
   package var dockerConfigPath: String?
-  /// The cluster's login for the registry of this pull. It counts before Docker's, and is not sent to mirrors.
+  /// The cluster's login for the registry of this pull. It takes precedence over Docker's, and is not sent to mirrors.
   package var login: RegistryCredential?
   package var proxies = ProxySettings()
   package var retry = RetryPolicy()
-  /// Told of each failure after which the request is repeated.
+  /// Called with each failure after which the request is repeated.
   var onRetry: @Sendable (WarrenError) -> Void = { _ in }
   package var downloadsAtOnce = 3
 
@@ -42,12 +42,12 @@ package struct RegistryConfiguration: Sendable {
     return [RegistryEndpoint(registry: registry)]
   }
 
-  /// What is configured for the TLS of a server, be it a registry or another that a registry sends us to.
+  /// The TLS settings of a server, which may be a registry or the target of a redirect.
   package func tls(of authority: String) throws -> RegistryTLS {
     try endpoints(for: authority).first { $0.mirrorOf == nil && $0.authority == authority }?.tls ?? RegistryTLS()
   }
 
-  /// A colon cannot be in a file name everywhere, so containerd also takes `host_5000_`.
+  /// The folders to search for a registry. Like containerd, this accepts `host_5000_` for `host:5000`.
   private static func folders(for registry: String) -> [String] {
     var folders = [registry]
     if let colon = registry.lastIndex(of: ":"), registry.last != "]" {

@@ -3,9 +3,9 @@ import ClusterModel
 /// One server that can be asked for the images of a registry: the registry itself or a mirror of it.
 package struct RegistryEndpoint: Hashable, Sendable {
   package enum Capability: String, Hashable, Sendable {
-    /// May be asked for content by digest.
+    /// The server may be asked for content by digest.
     case pull
-    /// May be asked what a tag means.
+    /// The server may be asked to resolve a tag.
     case resolve
     case push
     case referrers
@@ -26,7 +26,7 @@ package struct RegistryEndpoint: Hashable, Sendable {
   package var capabilities: Set<Capability> = [.pull, .resolve]
   package var tls = RegistryTLS()
   package var headers: [Header] = []
-  /// The registry this is a mirror of: sent along, since one mirror may serve several registries.
+  /// The registry that this server mirrors. Requests name it, since one mirror may serve several registries.
   package var mirrorOf: String?
 
   /// - Parameter authority: `docker.io` means Docker Hub, whose registry has another name.
@@ -36,7 +36,7 @@ package struct RegistryEndpoint: Hashable, Sendable {
   }
 
   /// - Parameter url: `https://host[:port][/path]`; without a scheme https is meant.
-  /// - Throws: `WarrenError` if it is no such URL.
+  /// - Throws: `WarrenError` if `url` is not of that form.
   init(url: String) throws {
     var rest = Substring(url)
     var scheme = Scheme.https

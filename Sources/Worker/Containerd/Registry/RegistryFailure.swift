@@ -8,12 +8,11 @@ struct RegistryFailure: Error {
   var error: WarrenError
   var isTransient: Bool
   var retryAfter: Duration?
-  /// Part of the answer has been used: the next attempt goes on behind it, so no other server may be asked for the same
-  /// part.
+  /// Whether part of the answer was consumed. The next attempt resumes after it, so no other server is tried now.
   var isPartial = false
   /// The server's certificate was not accepted.
   var isDistrust = false
-  /// Nobody said anything about the image: no connection was made, or it broke.
+  /// Whether the connection failed or broke, so that the server said nothing about the image.
   var isUnanswered = false
 
   /// The server could not be reached or the connection broke.
@@ -59,8 +58,8 @@ struct RegistryFailure: Error {
       error: WarrenError(code, "\(said). \(advice)"), isTransient: transient, retryAfter: retryAfter)
   }
 
-  /// `errors[].code: message`, as https://github.com/opencontainers/distribution-spec/blob/main/spec.md#error-codes has
-  /// it; token servers say `details` or `message`.
+  /// Extracts the message of an error response: `details` or `message` from token servers, and otherwise `errors`, as
+  /// in https://github.com/opencontainers/distribution-spec/blob/main/spec.md#error-codes
   private static func words(in body: [UInt8]) -> String? {
     struct Body: Decodable {
       struct Entry: Decodable {
@@ -83,6 +82,6 @@ struct RegistryFailure: Error {
 }
 
 extension RegistryFailure {
-  /// One that asking again does not help.
+  /// Makes a permanent failure, which is not retried.
   init(_ code: WarrenError.Code, _ message: String) { self.init(error: WarrenError(code, message), isTransient: false) }
 }

@@ -15,7 +15,7 @@ package struct RegistryTLS: Hashable, Sendable {
 
   package init() {}
 
-  /// Nil where the defaults hold.
+  /// The TLS configuration; nil when the defaults apply.
   /// - Throws: `WarrenError` naming the file that cannot be read.
   package func configuration() throws -> TLSConfiguration? {
     guard self != RegistryTLS() else { return nil }

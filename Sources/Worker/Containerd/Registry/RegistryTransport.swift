@@ -5,14 +5,14 @@ import NIOCore
 import NIOHTTP1
 import NIOSSL
 
-/// Sends one request and follows its redirects; what it sends to one server never goes to another.
+/// Sends one request and follows its redirects. Credentials for one server never go to another.
 struct RegistryTransport: Sendable {
   let connections: RegistryConnections
   let configuration: RegistryConfiguration
 
   /// - Parameters:
-  ///   - first: its headers are for every server (Accept, Range); its body is for the first only.
-  ///   - name: of the server, for messages.
+  ///   - first: the request. Its headers (Accept, Range) go to every server, and its body only to the first.
+  ///   - name: the server's name, for messages.
   ///   - sensitive: the headers that only one origin may see (Authorization, and what hosts.toml adds).
   /// - Returns: the last response, and the URL that gave it.
   func send(
@@ -48,9 +48,9 @@ struct RegistryTransport: Sendable {
       .unavailable, "the registry \(name) redirects more than 5 times: report it to its operator.")
   }
 
-  /// What is known of the TLS of the server at `url`. Another one than `endpoint`, where a registry redirects to or
-  /// where its tokens come from, gets what certs.d says of it and may be vouched for by the registry's authorities; the
-  /// registry's client certificates are not for it.
+  /// The TLS settings for the server at `url`. A server other than `endpoint`, such as a redirect's target or a token
+  /// server, gets its own settings from certs.d plus the registry's authorities, but not the registry's client
+  /// certificates.
   func tls(of url: String, for endpoint: RegistryEndpoint) throws -> RegistryTLS {
     let origin = Self.origin(of: url)
     if origin == endpoint.origin { return endpoint.tls }
@@ -61,8 +61,8 @@ struct RegistryTransport: Sendable {
 
   /// One request without redirects. Failures to connect and broken connections become `RegistryFailure`.
   func execute(_ request: HTTPClientRequest, name: String) async throws -> HTTPClientResponse {
-    // A registry names where it redirects to and where its tokens come from, and NIO ends the process over a port that
-    // cannot be. The client reads the URL in this way, too: to it, a slash with an accent is still a slash.
+    // The registry chooses the URLs of redirects and tokens, and NIO crashes on a port that is out of range. `URL`
+    // parses them as the HTTP client does, which takes a slash with a combining accent for a slash.
     guard URL(string: request.url)?.port ?? 0 <= UInt16.max else {
       let authority = Self.authority(of: request.url)
       throw RegistryFailure(
@@ -122,7 +122,7 @@ struct RegistryTransport: Sendable {
     return "\(scheme)://\(authority)"
   }
 
-  /// Absolute URLs, `//host/path`, `/path`, and relative ones; nil for schemes other than http(s).
+  /// Resolves a redirect's location: an absolute URL, `//host/path`, `/path` or a relative path. Nil unless http(s).
   static func resolve(_ location: String, against url: String) -> String? {
     if location.hasPrefix("http://") || location.hasPrefix("https://") { return location }
     guard let separator = url.firstRange(of: "://"), location.firstRange(of: "://") == nil || location.hasPrefix("/")

@@ -1,6 +1,6 @@
-/// When to ask a registry again after a failure that may pass: exponential back-off with full jitter, bounded.
+/// When to ask a registry again after a transient failure: bounded exponential back-off with jitter.
 package struct RetryPolicy: Sendable, Equatable {
-  /// Requests in all, for one thing that makes no progress.
+  /// The total number of attempts at a request that makes no progress.
   package var attempts = 6
   package var base: Duration = .milliseconds(500)
   package var limit: Duration = .seconds(20)

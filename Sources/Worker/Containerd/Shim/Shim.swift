@@ -4,23 +4,23 @@ import NIOCore
 import NIOPosix
 import SwiftProtobuf
 
-/// The process that holds one container, asked directly.
+/// A direct connection to the shim, the process that holds one container.
 ///
-/// It lives on when containerd dies. From 1.7 on, a containerd that starts ends the shims whose containers have exited
-/// meanwhile, without telling how: so whoever needs to know asks the shim as long as containerd is away.
+/// A shim outlives containerd. From 1.7 on, a starting containerd ends the shims of containers that exited meanwhile,
+/// and discards their exit codes. So Warren asks the shim itself while containerd is down.
 struct Shim: Sendable, Equatable {
   let socketPath: String
-  /// Of the shim's API: 2 up to containerd 1.7, 3 from 2.0 on.
+  /// The version of the shim's API: 2 up to containerd 1.7, 3 from 2.0 on.
   let version: Int
 
-  /// Written by the shim into its working directory from containerd 2.0 on.
+  /// `bootstrap.json`, which the shim writes into its working directory from containerd 2.0 on.
   private struct Bootstrap: Decodable {
     var version: Int
     var address: String
     var `protocol`: String
   }
 
-  /// - Returns: nil when there is none, or none to talk to.
+  /// Returns nil when the container has no shim, or its shim has no ttrpc socket.
   init?(of id: String, namespace: String) {
     for pid in Self.processes(of: id, namespace: namespace) {
       if let shim = Shim(directory: "/proc/\(pid)/cwd") {
@@ -31,7 +31,7 @@ struct Shim: Sendable, Equatable {
     return nil
   }
 
-  /// Those of the node that are the container's shim, or are just starting it: containerd starts one as
+  /// The pids of the container's shim and of any process that is launching it. containerd starts a shim as
   /// `containerd-shim-runc-v2 -namespace N -id ID …`, in the container's bundle.
   static func processes(of id: String, namespace: String) -> [Int32] {
     let wanted = [["-namespace", namespace], ["-id", id]]
@@ -42,7 +42,7 @@ struct Shim: Sendable, Equatable {
     }
   }
 
-  /// - Parameter directory: of the container's bundle.
+  /// - Parameter directory: the container's bundle.
   init?(directory: String) {
     let address: String
     if let data = FileManager.default.contents(atPath: directory + "/bootstrap.json") {

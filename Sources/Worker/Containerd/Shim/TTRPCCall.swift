@@ -26,8 +26,8 @@ struct TTRPCCall: Sendable {
     return header + message
   }
 
-  /// - Returns: the answer's payload, nil until all of it is there.
-  /// - Throws: `WarrenError` with the shim's words when it refused, `.dataLoss` when this is no answer.
+  /// - Returns: the response's payload; nil until the whole frame has arrived.
+  /// - Throws: `WarrenError` with the shim's message if it refused, or `.dataLoss` for a malformed response.
   static func answer(in bytes: [UInt8]) throws -> [UInt8]? {
     guard bytes.count >= headerSize else { return nil }
     let size = bytes[0..<4].reduce(0) { $0 << 8 | Int($1) }

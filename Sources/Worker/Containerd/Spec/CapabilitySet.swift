@@ -2,7 +2,7 @@ import ClusterModel
 
 /// Linux capabilities by name. https://man7.org/linux/man-pages/man7/capabilities.7.html
 enum CapabilitySet {
-  /// By number, from 0.
+  /// Every capability, indexed by its number.
   static let all = [
     "CAP_CHOWN", "CAP_DAC_OVERRIDE", "CAP_DAC_READ_SEARCH", "CAP_FOWNER", "CAP_FSETID", "CAP_KILL", "CAP_SETGID",
     "CAP_SETUID", "CAP_SETPCAP",
@@ -24,10 +24,9 @@ enum CapabilitySet {
     "CAP_SETPCAP", "CAP_NET_BIND_SERVICE", "CAP_SYS_CHROOT", "CAP_KILL", "CAP_AUDIT_WRITE",
   ]
 
-  /// The defaults with `add` and without `drop`, by number. `ALL` in `drop` starts from nothing, so that `add` still
-  /// counts.
+  /// The default capabilities plus `add` and minus `drop`, sorted by number. With `ALL` in `drop`, only `add` remains.
   ///
-  /// - Parameter available: what this node's daemon has; `ALL` in `add` means these.
+  /// - Parameter available: the capabilities of this node's containerd; `ALL` in `add` means these.
   /// - Throws: `WarrenError(.invalidArgument)` for an unknown name.
   static func resolve(add: [String], drop: [String], available: Set<String>) throws(WarrenError) -> [String] {
     let added = try normalize(add)

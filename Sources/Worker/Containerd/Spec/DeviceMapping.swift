@@ -6,7 +6,7 @@ struct DeviceMapping: Hashable {
   var container: String
   var access: String
 
-  /// - Throws: `WarrenError(.invalidArgument)` when it is not of that form.
+  /// - Throws: `WarrenError(.invalidArgument)` unless `text` is `HOST[:CONTAINER[:rwm]]` with absolute paths.
   init(_ text: String) throws(WarrenError) {
     let parts = text.fields(separator: ":").map(String.init)
     let isAccess = { (part: String) in !part.isEmpty && part.allSatisfy { "rwm".contains($0) } }

@@ -1,6 +1,5 @@
 extension [String] {
-  /// `NAME=value` entries with later ones added: one of a name already there replaces the value where the first one
-  /// stood.
+  /// Appends `NAME=value` entries. An entry whose name is already present replaces the earlier one in place.
   func merged(with later: [String]) -> [String] {
     var result: [String] = []
     var position: [Substring: Int] = [:]

@@ -11,7 +11,7 @@ package struct IDMap: Equatable, Sendable {
     count = ranges.first { $0.count == 3 && $0[0] == 0 }?[2] ?? Self.allIDs
   }
 
-  /// False in an unprivileged guest of LXC or Incus.
+  /// Whether every id is mapped, which is false in an unprivileged guest of LXC or Incus.
   package var isComplete: Bool { count == Self.allIDs }
 
   var highestID: Int { min(count - 1, Int(Int32.max)) }

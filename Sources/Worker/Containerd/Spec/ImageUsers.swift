@@ -3,9 +3,9 @@ import OCI
 
 /// Finds users in an image's own `/etc/passwd` and `/etc/group`.
 struct ImageUsers {
-  /// passwd(5); nil when the image has none.
+  /// The text of passwd(5); nil when the image has none.
   var passwd: String?
-  /// group(5); nil when the image has none.
+  /// The text of group(5); nil when the image has none.
   var group: String?
 
   struct Resolved: Hashable {
@@ -39,7 +39,7 @@ struct ImageUsers {
     var user = RuntimeSpec.User(uid: uid, gid: known?.gid ?? 0)
     var additional: [UInt32] = []
     if parts.count == 2, !parts[1].isEmpty {
-      // A group given by hand replaces the user's groups, as with Docker.
+      // An explicit group replaces the user's groups, as with Docker.
       guard let gid = groups.first(where: { $0.name == parts[1] })?.id ?? UInt32(parts[1]), gid <= Int32.max else {
         throw Self.missing("group", parts[1], in: "/etc/group")
       }
@@ -53,8 +53,8 @@ struct ImageUsers {
       }
       additional.append(gid)
     }
-    // With its own group among them, a process cannot shed a file's group restrictions by changing its group
-    // (CVE-2022-2990).
+    // Listing the primary group as supplementary keeps a process from shedding a file's group restrictions by changing
+    // its group (CVE-2022-2990).
     user.additionalGids = [user.gid] + additional
     return Resolved(user: user, home: known.flatMap { $0.home.isEmpty ? nil : $0.home })
   }

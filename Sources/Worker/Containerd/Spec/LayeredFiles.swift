@@ -2,18 +2,18 @@ import CLinux
 import FoundationEssentials
 import Glibc
 
-/// Reads files of an image where its layers lie, without mounting them: the topmost layer that has the path decides.
+/// Reads an image's files from its layers' directories, without mounting them. The topmost layer with the path wins.
 ///
-/// https://docs.kernel.org/filesystems/overlayfs.html: a character device 0/0 marks a deleted file, an attribute a
-/// folder that hides the layers below.
+/// A character device 0/0 marks a deleted file, and an extended attribute marks a folder that hides the layers below:
+/// https://docs.kernel.org/filesystems/overlayfs.html
 struct LayeredFiles {
-  /// Folders, topmost first.
+  /// The layers' directories, topmost first.
   let layers: [String]
 
   private static let mostLinks = 16
   private static let mostBytes = 4 << 20
 
-  /// - Parameter mounts: as the snapshotter answered: one overlay, or one bind mount of the only layer.
+  /// - Parameter mounts: the snapshotter's mounts: one overlay, or one bind mount of the only layer.
   init(_ mounts: [Containerd_Types_Mount]) {
     guard let mount = mounts.last else {
       layers = []
@@ -51,7 +51,7 @@ struct LayeredFiles {
   private enum Found {
     case missing
     case file(String)
-    /// The path to go on with.
+    /// A symbolic link was found, and the search continues with this path.
     case link([String])
   }
 
@@ -70,7 +70,7 @@ struct LayeredFiles {
         case S_IFLNK: return Self.followed(path, components, at: index)
         case S_IFDIR: hidesBelow = hidesBelow || Self.isOpaque(path)
         case S_IFREG where index == components.count - 1: return .file(path)
-        // Deleted, or a device or a pipe, which would be read without end or never.
+        // A deleted file, or a device or pipe, whose read might never end.
         default: return .missing
         }
       }

@@ -15,7 +15,7 @@ extension NodeFacts {
     let capabilities =
       mask.flatMap { UInt64($0, radix: 16) }.map(CapabilitySet.names(inMask:)) ?? Set(CapabilitySet.all)
     let groups = IDMap(fileText(daemon + "/gid_map") ?? "")
-    // The kernel asks for this capability in the machine's own user namespace.
+    // Raising a hard limit needs this capability in the machine's initial user namespace.
     let mayRaise = capabilities.contains("CAP_SYS_RESOURCE") && groups.isComplete
     let isV2 = access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0
     return NodeFacts(
@@ -30,7 +30,7 @@ extension NodeFacts {
       hasRecursiveReadOnly: clinux_has_mount_setattr(), highestGroupID: groups.highestID)
   }
 
-  /// The CDI files are read for each container, because a vendor's tool rewrites them when the driver changes.
+  /// Looks up a container's devices. The CDI files are read each time, as a driver update rewrites them.
   mutating func findDevices(_ wanted: [String]) throws {
     let names = wanted.filter(CDIName.isValid)
     if !names.isEmpty { cdiEdits = try CDIRegistry().edits(for: names) }
@@ -46,7 +46,7 @@ extension NodeFacts {
     }
   }
 
-  /// The devices at a path on this node: itself, or those in and below a folder. Paths are as on the node.
+  /// The device at a path on this node, or all devices below it if it is a folder. Paths are as on the node.
   static func devices(at path: String) -> [RuntimeSpec.Device] {
     var file = clinux_file()
     guard clinux_stat(path, &file) else { return [] }
@@ -72,7 +72,7 @@ extension NodeFacts {
     return clinux_stat(path, &file) && file.mode & S_IFMT == S_IFDIR
   }
 
-  /// The node's, without links and without those that a container has its own of.
+  /// The node's devices, without links and without those that each container gets its own instance of.
   static func allDevices(in folder: String = "/dev") -> [RuntimeSpec.Device] {
     let names = fileNames(in: folder).sorted()
     return names.filter { !["pts", "ptmx", "console", "shm", "mqueue"].contains($0) }.flatMap {
@@ -105,7 +105,7 @@ extension NodeFacts {
       let hard = line?.dropFirst(label.count).split(separator: " ").dropFirst().first
       result[type] = mayRaise ? .max : hard.flatMap { UInt64($0) } ?? .max
     }
-    // Nobody may go above this one.
+    // `nr_open` caps the open files even of a privileged process.
     let openable = fileText("/proc/sys/fs/nr_open").flatMap { UInt64($0.filter { !$0.isWhitespace }) } ?? 1_048_576
     result["RLIMIT_NOFILE"] = min(result["RLIMIT_NOFILE"] ?? .max, openable)
     return result
@@ -124,12 +124,12 @@ extension NodeFacts {
 
   private static func swapAccounting(isV2: Bool) -> Bool {
     guard isV2 else { return access("/sys/fs/cgroup/memory/memory.memsw.limit_in_bytes", F_OK) == 0 }
-    // The root cgroup has no such file; its children do.
+    // The root cgroup has no `memory.swap.max`, so look at its children.
     let children = fileNames(in: "/sys/fs/cgroup")
     return children.contains { access("/sys/fs/cgroup/\($0)/memory.swap.max", F_OK) == 0 }
   }
 
-  /// A container's image need not have the libraries of this node, so only a static program will do.
+  /// Finds an init program. It must be statically linked, because an image may lack this node's libraries.
   private static func initProgram() -> String? {
     let folders = [
       "/usr/local/bin", "/usr/bin", "/usr/local/libexec", "/usr/libexec", "/usr/libexec/docker", "/usr/libexec/podman",

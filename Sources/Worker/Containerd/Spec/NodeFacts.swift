@@ -1,10 +1,10 @@
 import OCI
 
-/// What a container's spec depends on that this node decides, gathered before so that building the spec needs no I/O.
+/// The properties of this node that a container's spec depends on, gathered first so that building needs no I/O.
 struct NodeFacts: Sendable {
-  /// As in image platforms: `amd64`, `arm64`….
+  /// The CPU architecture, named as in image platforms: `amd64`, `arm64`….
   var architecture: String
-  /// The unified hierarchy (v2) alone is mounted.
+  /// Whether only the unified hierarchy (v2) is mounted.
   var cgroupV2: Bool
   /// Whether the kernel counts swap per cgroup.
   var swapAccounting: Bool
@@ -18,14 +18,14 @@ struct NodeFacts: Sendable {
   var initProgram: String?
   /// Whether the kernel can make a mount read-only together with those below it.
   var hasRecursiveReadOnly = false
-  /// The kernel accepts no higher one in `ping_group_range`. A user namespace has fewer groups than the machine.
+  /// The highest group id that `ping_group_range` accepts, which is lower in a user namespace.
   var highestGroupID = Int(Int32.max)
   /// Nil where AppArmor is off.
   var appArmorProfile: String?
-  /// What the paths of `--device` are, by path on the node. A folder's devices are listed one by one.
+  /// The devices at each `--device` path, by path on the node. A folder's devices are listed one by one.
   var devices: [String: [RuntimeSpec.Device]] = [:]
   /// The changes that the container's CDI devices ask for. `devices` has their device files.
   var cdiEdits: [CDISpec.Edits] = []
-  /// For a privileged container.
+  /// The node's devices; filled in only for a privileged container.
   var allDevices: [RuntimeSpec.Device] = []
 }

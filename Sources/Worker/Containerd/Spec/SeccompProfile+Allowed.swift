@@ -1,7 +1,7 @@
 extension SeccompProfile {
-  /// Allowed with any arguments and any capabilities: the calls ordinary programs need and that are namespaced or
-  /// harmless. The list of Docker and containerd, with the calls Linux has added since and, as in theirs by now,
-  /// without io_uring.
+  /// The system calls that are allowed with any arguments and capabilities, because they are namespaced or harmless.
+  /// This is the list of Docker and containerd, plus the calls that Linux has added since. Like theirs, it omits
+  /// io_uring.
   static let allowed = """
     _llseek _newselect accept accept4 access adjtimex alarm bind brk cachestat capget capset chdir chmod chown chown32 clock_adjtime
     clock_adjtime64 clock_getres clock_getres_time64 clock_gettime clock_gettime64 clock_nanosleep clock_nanosleep_time64 close close_range

@@ -13,7 +13,7 @@ enum SeccompProfile {
   private static let addressFamilyVsock: UInt64 = 40
   /// CLONE_NEWNS | NEWCGROUP | NEWUTS | NEWIPC | NEWUSER | NEWPID | NEWNET.
   private static let cloneNamespaceFlags: UInt64 = 0x7e02_0000
-  /// Linux, and with short or unfixed addresses; 0xffffffff asks which one is set.
+  /// The allowed arguments of personality(2): Linux, with PER_LINUX32 or UNAME26 or both; 0xffffffff only queries.
   private static let personalities: [UInt64] = [0x0, 0x8, 0x20000, 0x20008, 0xffff_ffff]
 
   /// - Parameters:
@@ -27,15 +27,15 @@ enum SeccompProfile {
     rules += capabilities.compactMap { name in byCapability[name].map { Rule(.allow, $0) } }
     if !capabilities.contains("CAP_SYS_ADMIN") {
       rules.append(Rule(.allow, ["clone"], args: [Argument(0, .maskedEqual, cloneNamespaceFlags, valueTwo: 0)]))
-      // Its flags are behind a pointer; ENOSYS makes libc fall back to clone.
+      // seccomp cannot inspect clone3's flags, which are behind a pointer. ENOSYS makes libc fall back to clone.
       rules.append(Rule(.errno, ["clone3"], errnoRet: noSuchSystemCall))
     }
     return RuntimeSpec.Seccomp(
       defaultAction: .errno, architectures: filterArchitectures[architecture] ?? [], syscalls: rules)
   }
 
-  /// Every family but AF_ALG (the kernel's crypto, often attacked) and AF_VSOCK (reaches the hypervisor). One rule
-  /// cannot compare the same argument twice, so the ranges around them are listed.
+  /// Allows every socket family but AF_ALG (the kernel's crypto, often attacked) and AF_VSOCK (reaches the hypervisor).
+  /// One rule cannot compare the same argument twice, so the ranges around them are listed.
   private static let socketRules = [
     Rule(.allow, ["socket"], args: [Argument(0, .less, addressFamilyALG)]),
     Rule(.allow, ["socket"], args: [Argument(0, .equal, addressFamilyALG + 1)]),
@@ -43,8 +43,7 @@ enum SeccompProfile {
   ]
 
   private static let filterArchitectures = [
-    // Not x32, which hardly a kernel still lets anybody use: each architecture makes the filter longer, and a container
-    // starts later.
+    // x32 is left out: few kernels enable it, and each architecture lengthens the filter and slows a container's start.
     "amd64": ["SCMP_ARCH_X86_64", "SCMP_ARCH_X86"],
     "arm64": ["SCMP_ARCH_AARCH64", "SCMP_ARCH_ARM"],
     "arm": ["SCMP_ARCH_ARM"],

@@ -45,14 +45,14 @@ package struct Signal: Hashable, Sendable, CustomStringConvertible {
     } else {
       return nil
     }
-    // An image can name any number, and a sum that is too large for its type ends the process.
+    // An image can name any offset, so bound it first: an overflow would crash the process.
     guard let offset = rest.isEmpty ? 0 : Int32(rest), (-30...30).contains(offset),
       (firstRealTime...lastRealTime).contains(base + offset)
     else { return nil }
     return base + offset
   }
 
-  /// `SIGKILL`.
+  /// The signal's name, such as `SIGKILL`.
   package var description: String {
     let index = Int(number) - 1
     if Self.names.indices.contains(index) { return "SIG" + Self.names[index] }

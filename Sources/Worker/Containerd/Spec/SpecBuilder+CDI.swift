@@ -2,7 +2,7 @@ import ClusterModel
 import OCI
 
 extension SpecBuilder {
-  /// As in Docker, the edits come last, so they replace the container's own variables, devices and mounts.
+  /// Applies CDI edits. As in Docker, they come last, and replace the container's own variables, devices and mounts.
   func apply(_ edits: CDISpec.Edits, to spec: inout RuntimeSpec) throws(WarrenError) {
     spec.process.env = spec.process.env.merged(with: edits.env ?? [])
     for node in edits.deviceNodes ?? [] {

@@ -2,15 +2,15 @@ import ClusterModel
 import OCI
 
 extension SpecBuilder {
-  /// On the container's own `/dev`, so that nothing of it stays in the image's files; in the root of the container when
-  /// `/dev` is the node's, or a folder of it.
+  /// Where the init program is mounted: in the container's own `/dev`, which leaves no trace in its files, or in its
+  /// root if `/dev` is a bind mount from the node.
   var initPath: String {
     recipe.spec.mounts.contains { $0.kind == .bind && Self.isInside("/dev/init", $0.target) }
       ? "/.warren-init" : "/dev/init"
   }
 
-  /// Parents before children, so that a mount never hides an earlier one. A user's mount wins over one of ours at the
-  /// same place, and a folder of the node's over all of ours inside, which would otherwise make files in it.
+  /// All mounts, parents first, so that none hides an earlier one. A user's mount replaces Warren's at the same path. A
+  /// bind mount also replaces all of Warren's below it, which would otherwise create files in the node's folder.
   func mounts() throws(WarrenError) -> [RuntimeSpec.Mount] {
     let given = recipe.spec.mounts
     var ours = Self.kernelMounts.map(adjusted)
@@ -32,7 +32,7 @@ extension SpecBuilder {
     return Self.parentsFirst(ours + (try given.map(userMount)))
   }
 
-  /// Mounts of equal depth keep their order.
+  /// Sorts mounts by depth. Mounts of equal depth keep their order.
   static func parentsFirst(_ mounts: [RuntimeSpec.Mount]) -> [RuntimeSpec.Mount] {
     mounts.sorted(on: { parts($0.destination).count })
   }
@@ -88,7 +88,8 @@ extension SpecBuilder {
     }
   }
 
-  /// As in Docker 25. It covers the mounts below the source when the container is created, whatever the propagation.
+  /// Whether the mounts below the source are made read-only too, as in Docker 25. That covers the mounts that
+  /// exist when the container is created, whatever the propagation.
   private func isRecursivelyReadOnly(_ mount: ClusterModel.Mount) throws(WarrenError) -> Bool {
     guard mount.readOnly, mount.recursive != "writable" else { return false }
     if mount.recursive == "readonly", !facts.hasRecursiveReadOnly {
@@ -124,7 +125,7 @@ extension SpecBuilder {
       "/dev/shm", type: "tmpfs", source: "shm", options: ["nosuid", "noexec", "nodev", "mode=1777", "size=65536k"]),
     .init("/dev/mqueue", type: "mqueue", source: "mqueue", options: ["nosuid", "noexec", "nodev"]),
     .init("/sys", type: "sysfs", source: "sysfs", options: ["nosuid", "noexec", "nodev", "ro"]),
-    // Programs read their own limits there (JVM, Go, Node).
+    // Runtimes such as the JVM, Go and Node read their own limits from the cgroup files.
     .init("/sys/fs/cgroup", type: "cgroup", source: "cgroup", options: ["ro", "nosuid", "noexec", "nodev"]),
   ]
 }

@@ -11,7 +11,7 @@ extension SpecBuilder {
   private static let cpuPeriod: Int64 = 100_000
   /// The kernel refuses less than 1 ms in a period.
   private static let minimumQuota: Int64 = 1000
-  /// `cpu.weight` ends at 10,000.
+  /// The largest reservation that adds weight, because `cpu.weight` ends at 10,000.
   private static let mostWeightedNanoCPUs: Int64 = 99_000_000_000
   private static let defaultPidsLimit: Int64 = 4096
   private static let defaultOpenFiles: UInt64 = 1_048_576
@@ -32,8 +32,8 @@ extension SpecBuilder {
     let limit = recipe.limits.memoryBytes > 0 ? recipe.limits.memoryBytes : nil
     let reservation = recipe.reservations.memoryBytes > 0 ? recipe.reservations.memoryBytes : nil
     if limit != nil || reservation != nil {
-      // Without swap the limit ends in an out-of-memory kill that is reported, not in a machine that swaps itself to
-      // death.
+      // Swap is off by default, so that exceeding the limit causes a reported out-of-memory kill instead of making the
+      // machine thrash.
       let swap = limit.map { options.memorySwapBytes < 0 ? -1 : max($0, options.memorySwapBytes) }
       result.memory = .init(limit: limit, reservation: reservation, swap: facts.swapAccounting ? swap : nil)
     }
@@ -50,7 +50,7 @@ extension SpecBuilder {
     } else if options.cpuShares > 0 {
       cpu.shares = UInt64(options.cpuShares)
     } else if reserved > 0, facts.cgroupV2 {
-      // Set directly: runtimes convert shares to a weight differently from one version to the next.
+      // Set the weight directly, because runtimes convert shares to a weight differently from version to version.
       result.unified = ["cpu.weight": "\(100 + Self.scaled(reserved, by: 100))"]
     } else if reserved > 0 {
       cpu.shares = UInt64(1024 + Self.scaled(reserved, by: 1024))

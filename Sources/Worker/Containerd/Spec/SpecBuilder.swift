@@ -63,7 +63,7 @@ struct SpecBuilder {
     return chosen.isEmpty ? "/" : chosen
   }
 
-  /// Docker's rules: an entrypoint given by hand drops the image's command; arguments replace the command alone.
+  /// The command line, by Docker's rules: an explicit entrypoint drops the image's command; arguments replace only it.
   private func arguments() throws(WarrenError) -> [String] {
     let image = recipe.image.config
     let entrypoint = recipe.spec.entrypoint ?? image.entrypoint
@@ -80,8 +80,7 @@ struct SpecBuilder {
     return [initPath, "--"] + arguments
   }
 
-  /// The image's variables, then the service's: a later one of the same name replaces the value where the first one
-  /// stood.
+  /// The image's variables, then the service's. A later variable replaces an earlier one of the same name in place.
   private func environment(home: String?) -> [String] {
     let inherited = recipe.image.config.env.filter { !options.unsetEnv.contains($0.keyAndValue.key) }
     var result = ["PATH=" + Self.defaultPath, "HOSTNAME=" + recipe.hostname].merged(
@@ -98,8 +97,8 @@ struct SpecBuilder {
     return result
   }
 
-  /// The container's ports are its own, so that no user of it needs a privilege to serve on 80 or to ping: as Docker
-  /// does. With the node's network, they are the node's.
+  /// The container's sysctls. As in Docker, any user in its own network namespace may ping and listen on low ports.
+  /// With the node's network, the node's settings apply.
   private var kernelSettings: [String: String]? {
     let own = ["net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 \(facts.highestGroupID)"]
     let usual = recipe.network == .host ? [:] : own

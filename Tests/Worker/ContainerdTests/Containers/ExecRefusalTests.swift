@@ -28,7 +28,7 @@ import Testing
       126
     ),
   ])
-  func anEndLikeAShells(words: String, code: Int) async throws {
+  func aCommandThatCannotRunExitsWith126Or127AsInAShell(words: String, code: Int) async throws {
     let refusal = try #require(ExecRefusal(words))
     #expect(refusal.exitCode == Int32(code))
     #expect(refusal.words == words.dropLast(": unknown".count))
@@ -41,5 +41,5 @@ import Testing
     "process does not exist", "container not running: no such file or directory",
     "OCI runtime exec failed: exec failed: cannot exec in a stopped container: unknown",
   ])
-  func nothingOfTheCommand(words: String) { #expect(ExecRefusal(words) == nil) }
+  func anErrorThatDoesNotBlameTheCommandIsNoExecRefusal(words: String) { #expect(ExecRefusal(words) == nil) }
 }

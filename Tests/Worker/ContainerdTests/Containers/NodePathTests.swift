@@ -5,7 +5,7 @@ import Testing
 @testable import Containerd
 
 @Suite struct NodePathTests {
-  @Test func aFileSystemThatDoesNotAnswerIsWaitedForAWhile() async throws {
+  @Test func aPathCheckTimesOutOnAFileSystemThatHangs() async throws {
     let (clock, server) = (ManualClock(), DispatchSemaphore(value: 0))
     #expect(try await NodePath.exists("/tmp", clock: clock) == true)
     #expect(try await NodePath.exists("/no/such", clock: clock) == false)
@@ -22,7 +22,7 @@ import Testing
     server.signal()
   }
 
-  @Test func onlySoManyThreadsWaitForIt() async throws {
+  @Test func atMost64ThreadsWaitForOneHungPath() async throws {
     let (clock, server) = (ManualClock(), DispatchSemaphore(value: 0))
     let looks = (0..<64).map { _ in
       Task {

@@ -8,7 +8,7 @@ import Testing
   }
 
   @Test(arguments: ["00000000:0050", "0500A8C0:0050", "00000000000000000000000000000000:0050"])
-  func aPortThatOthersCanReachCounts(local: String) throws {
+  func aListenerOnAFixedNonLoopbackPortIsReachable(local: String) throws {
     let found = try #require(listener(local))
     #expect(found.port == 80 && found.inode == "4711" && found.isFixedAndReachable)
   }
@@ -17,9 +17,9 @@ import Testing
     "0100007F:0050", "0B00007F:0035", "00000000000000000000000001000000:0050",
     "0000000000000000FFFF00000100007F:0050", "00000000:8000",
   ])
-  func loopbackAndEphemeralPortsDoNot(local: String) {
+  func aListenerOnLoopbackOrAnEphemeralPortIsNotCounted(local: String) {
     #expect(listener(local)?.isFixedAndReachable == false)
   }
 
-  @Test func aConnectionIsNoListener() { #expect(listener("00000000:0050", state: "01") == nil) }
+  @Test func anEstablishedConnectionIsNotParsedAsAListener() { #expect(listener("00000000:0050", state: "01") == nil) }
 }

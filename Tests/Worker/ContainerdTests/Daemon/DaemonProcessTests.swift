@@ -5,10 +5,10 @@ import Testing
 @testable import Containerd
 
 @Suite struct DaemonProcessTests {
-  /// As after execv(2): the program is another, its children are the same.
-  @Test func aChildThatIsTakenOverIsSeenToEnd() async throws {
+  /// An adopted process can be a child, as after execv(2), which replaces the program but keeps its children.
+  @Test func theExitOfAnAdoptedChildProcessIsNoticed() async throws {
     let child = try DaemonProcess(launching: ["/bin/sleep", "600"], output: "/dev/null", environment: [])
-    // Its arguments are there a moment after it has begun.
+    // The child's arguments appear in /proc a moment after it starts.
     try await eventually("it is found") { DaemonProcess(running: child.pid, commandContains: "sleep") != nil }
     let found = try #require(DaemonProcess(running: child.pid, commandContains: "sleep"))
     #expect(found.isRunning)

@@ -6,7 +6,7 @@ import Testing
 @testable import Containerd
 
 @Suite struct DownloadTurnsTests {
-  @Test func oneAtATimeWritesABlob() async throws {
+  @Test func onlyOneDownloadAtATimeWritesABlob() async throws {
     let (turns, blob) = (DownloadTurns(), Digest(of: [1]))
     let writers = NIOLockedValueBox(0)
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -24,10 +24,10 @@ import Testing
     }
   }
 
-  @Test func whoIsCancelledLeavesTheQueue() async throws {
+  @Test func aCancelledDownloadLeavesTheQueueForItsBlob() async throws {
     let (turns, blob) = (DownloadTurns(), Digest(of: [1]))
     try await turns.enter(blob)
-    // Another blob is not waited for.
+    // A different blob does not wait.
     #expect(turns.enterIfFree(Digest(of: [2])) && !turns.enterIfFree(blob))
     let impatient = Task { try await turns.enter(blob) }
     let next = Task { try await turns.enter(blob) }

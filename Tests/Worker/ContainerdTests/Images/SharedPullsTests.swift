@@ -10,7 +10,7 @@ import Testing
   private static let image = PreparedImage(
     reference: "a", digest: "d", config: ImageConfig(platform: .current), chainID: "c", snapshotter: "s")
 
-  @Test func everyoneGetsTheOneResult() async throws {
+  @Test func concurrentCallersShareOnePullAndItsResult() async throws {
     let pulls = SharedPulls()
     let runs = NIOLockedValueBox(0)
     let (gate, open) = AsyncStream<Void>.makeStream()
@@ -38,7 +38,7 @@ import Testing
     #expect(await pulls.references.isEmpty)
   }
 
-  @Test func theLastToLeaveCancelsThePull() async throws {
+  @Test func aSharedPullIsCancelledWhenItsLastCallerLeaves() async throws {
     let pulls = SharedPulls()
     let (started, start) = AsyncStream<Void>.makeStream()
     let (ended, end) = AsyncStream<Bool>.makeStream()
@@ -63,7 +63,7 @@ import Testing
     #expect(try await pulls.run("a", progress: { _ in }) { _ in Self.image } == Self.image)
   }
 
-  @Test func failuresReachEveryoneAndAreNotKept() async throws {
+  @Test func aFailedPullIsReportedAndNotCached() async throws {
     let pulls = SharedPulls()
     await #expect(throws: WarrenError.self) {
       try await pulls.run("a", progress: { _ in }) { _ in throw WarrenError(.notFound, "no") }
@@ -71,7 +71,7 @@ import Testing
     #expect(try await pulls.run("a", progress: { _ in }) { _ in Self.image } == Self.image)
   }
 
-  @Test func chainsLayers() throws {
+  @Test func aChainIDHashesEachLayerWithTheChainBelowIt() throws {
     let a = Digest(of: [1])
     let b = Digest(of: [2])
     let c = Digest(of: [3])

@@ -16,7 +16,7 @@ import Testing
     esac
     """
 
-  @Test func asksHelpers() async throws {
+  @Test func credentialsAreReadFromTheConfiguredHelper() async throws {
     let config = #"{"credHelpers":{"token.example":"fake"},"credsStore":"fake","auths":{"docker.io":{}}}"#
     try await RegistryClientTests.temporary(["config.json": config, "bin/docker-credential-fake": Self.helper]) {
       directory async throws in
@@ -31,8 +31,8 @@ import Testing
     }
   }
 
-  /// One that waits for a person has started something that goes on.
-  @Test func helpersHaveLimits() async throws {
+  /// The hanging helper has started a child process, which must be killed too.
+  @Test func aCredentialHelperThatHangsOrWritesTooMuchFails() async throws {
     let hanging = "#!/bin/sh\nsleep 86400 &\necho $! >\"$0.pid\"\nwait\n"
     let talking = "#!/bin/sh\nwhile echo xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx; do :; done\n"
     let files = [
@@ -76,7 +76,7 @@ import Testing
     }
   }
 
-  @Test func readsTheFile() async throws {
+  @Test func credentialsAreReadFromDockersConfigFile() async throws {
     let auth = Data("bob:a:b".utf8).base64EncodedString()
     let config =
       #"{"auths":{"https://index.docker.io/v1/":{"auth":"\#(auth)"},"r.example:5000":{"username":"u","password":"p"},"bad.example":{"auth":"!"}}}"#
@@ -95,7 +95,7 @@ import Testing
     }
   }
 
-  @Test func takesTheLoginAndNotTheTokensOfABrowser() async throws {
+  @Test func dockerHubsLoginIsUsedAndItsBrowserTokensAreIgnored() async throws {
     func entry(_ key: String, _ user: String) -> String { "\"\(key)\":{\"username\":\"\(user)\",\"password\":\"p\"}" }
     let hub = "https://index.docker.io/v1/"
     let tokens = [entry("\(hub)access-token", "access"), entry("\(hub)refresh-token", "refresh")]
@@ -112,7 +112,7 @@ import Testing
     }
   }
 
-  @Test func namesAMissingHelper() async throws {
+  @Test func aMissingCredentialHelperIsNamedInTheError() async throws {
     try await RegistryClientTests.temporary(["config.json": #"{"credsStore":"absent"}"#]) { directory async throws in
       let error = await #expect(throws: WarrenError.self) {
         try await DockerCredentials(path: "\(directory)/config.json").credential(for: "x")

@@ -2,11 +2,11 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 
-/// A proxy on loopback that takes every `CONNECT` to one server, whatever name it is for.
+/// A proxy on loopback that connects every `CONNECT` to one server, whatever host the request names.
 final class FakeProxy: Sendable {
   let port: Int
   private let recorded: NIOLockedValueBox<[String]>
-  /// The heads of the requests it got.
+  /// The heads of the requests that the proxy received.
   var requests: [String] { recorded.withLockedValue { $0 } }
 
   private init(port: Int, recorded: NIOLockedValueBox<[String]>) {
@@ -14,7 +14,7 @@ final class FakeProxy: Sendable {
     self.recorded = recorded
   }
 
-  /// - Parameter answer: its first line; other than 200 for a proxy that refuses.
+  /// - Parameter answer: the proxy's status line. Any status but 200 refuses the request.
   static func with(to target: Int, answer: String = "HTTP/1.1 200 OK", _ body: (FakeProxy) async throws -> Void)
     async throws
   {

@@ -20,7 +20,7 @@ final class FakeRegistry: Sendable {
     var status: HTTPResponseStatus = .ok
     var headers: HTTPHeaders = [:]
     var body: [UInt8] = []
-    /// Close the connection after so many bytes of the body, having announced all.
+    /// Closes the connection after this many bytes of the body, although the whole length was announced.
     var cutAfter: Int?
 
     static func json(_ status: HTTPResponseStatus, _ text: String, _ headers: HTTPHeaders = [:]) -> Response {

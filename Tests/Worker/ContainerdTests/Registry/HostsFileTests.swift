@@ -4,7 +4,7 @@ import Testing
 @testable import Containerd
 
 @Suite struct HostsFileTests {
-  @Test func readsMirrorsInOrderAndTheServerLast() throws {
+  @Test func aHostsFileListsItsMirrorsInOrderAndTheServerLast() throws {
     let text = """
       # mirrors
       server = "https://registry.example.com"
@@ -38,7 +38,7 @@ import Testing
     #expect(endpoints[3].tls.authorities == ["/certs/x/root.pem"])
   }
 
-  @Test func readsAllOfTOML() throws {
+  @Test func aHostsFileMayUseInlineTablesAndDottedKeys() throws {
     let text = """
       # Formerly "https://a.local".
       server = '''https://a.local/main'''
@@ -53,7 +53,7 @@ import Testing
     #expect(endpoints[1].tls.skipsVerification)
   }
 
-  /// containerd's own example.
+  /// The file is the example from containerd's documentation.
   @Test func dockerHubIsFoundByItsShortName() throws {
     let text = "server = \"https://docker.io\"\n[host.\"https://registry-1.docker.io\"]\n"
     #expect(
@@ -70,7 +70,7 @@ import Testing
     ("[host.\"https://x\"]\ncapabilities = [\"fly\"]", "unknown capability"),
     ("[host.\"https://x\"]\nskip_verify = \"yes\"", "neither true nor false"),
   ])
-  func refuses(text: String, reason: String) {
+  func anInvalidHostsFileIsRefusedWithItsPathAndReason(text: String, reason: String) {
     let error = #expect(throws: WarrenError.self) {
       try HostsFile.endpoints(text, path: "/c/hosts.toml", registry: "r")
     }
@@ -86,12 +86,12 @@ import Testing
     ("[::1]:5000", "http", "[::1]:5000"),
     ("localhost:443", "https", "localhost:443"), ("192.168.1.2:5000", "https", "192.168.1.2:5000"),
   ])
-  func choosesTheScheme(registry: String, scheme: String, authority: String) {
+  func aRegistryDefaultsToHTTPSExceptOnLoopback(registry: String, scheme: String, authority: String) {
     let endpoint = RegistryEndpoint(registry: registry)
     #expect(endpoint.scheme.rawValue == scheme && endpoint.authority == authority)
   }
 
-  @Test func findsTheDirectoryOfARegistry() async throws {
+  @Test func aRegistrysSettingsAreFoundInItsFolderOrTheDefaultOne() async throws {
     let files = [
       "a/host_5000_/hosts.toml": "server = \"http://one\"", "a/_default/hosts.toml": "server = \"http://default\"",
       "b/plain.example/ca.crt": "",
@@ -107,7 +107,7 @@ import Testing
     }
   }
 
-  @Test func parsesChallenges() {
+  @Test func severalAuthChallengesAreParsedFromOneHeader() {
     let header = #"Bearer realm="https://auth.example/token?a=b",service="r,s", scope="a\"b", Basic realm=x"#
     #expect(
       AuthChallenge.parse(header) == [
@@ -118,7 +118,7 @@ import Testing
     #expect(AuthChallenge.parse("").isEmpty && AuthChallenge.parse("=,\"").isEmpty)
   }
 
-  @Test func boundsRetries() {
+  @Test func registryRetriesBackOffAndAreBounded() {
     let policy = RetryPolicy()
     #expect(policy.delay(afterFailures: 1, retryAfter: nil, random: 0) == .milliseconds(250))
     #expect(policy.delay(afterFailures: 3, retryAfter: nil, random: 0.5) == .milliseconds(1500))
@@ -132,7 +132,7 @@ import Testing
     ("//c.example/x", "https://c.example/x"),
     ("x", "https://a.example:8443/v2/x"),
   ])
-  func resolvesRedirects(location: String, expected: String) {
+  func aRedirectsLocationIsResolvedAgainstTheRequestsURL(location: String, expected: String) {
     #expect(RegistryTransport.resolve(location, against: "https://a.example:8443/v2/blob?ns=q/r") == expected)
     #expect(RegistryTransport.resolve("ftp://x", against: "https://a/v2/b") == nil)
     #expect(RegistryTransport.origin(of: "HTTPS://A.example:443/x") == "https://a.example")

@@ -7,7 +7,7 @@ import Testing
     try ProxySettings { variables[$0] }.proxy(for: url).map { "\($0.host):\($0.port)" }
   }
 
-  @Test func eachSchemeHasItsOwnInEitherCase() throws {
+  @Test func eachSchemeTakesItsProxyFromAnUpperOrLowerCaseVariable() throws {
     #expect(try Self.host("https://r.example/v2", ["HTTPS_PROXY": "http://p:3128"]) == "p:3128")
     #expect(try Self.host("http://r.example/v2", ["HTTPS_PROXY": "http://p:3128"]) == nil)
     #expect(try Self.host("http://r.example:5000/v2", ["http_proxy": "P.example:8080/"]) == "p.example:8080")
@@ -17,7 +17,7 @@ import Testing
     #expect(try Self.host("https://r.example", [:]) == nil)
   }
 
-  @Test func loginsAreDecodedAndNotTold() throws {
+  @Test func aProxyLoginIsDecodedAndNeverShownInAnError() throws {
     let settings = ProxySettings { ["HTTPS_PROXY": "http://bob:a%40b%3a@p:1"][$0] }
     let proxy = try #require(try settings.proxy(for: "https://r.example"))
     #expect(proxy.user == "bob" && proxy.password == "a@b:")
@@ -36,7 +36,7 @@ import Testing
     ("10.1.2.3:5000", "10.1.2.3"), ("[fd00::1]:5000", "fd00::/8"), ("localhost:5000", ""), ("127.0.0.1:5000", ""),
     ("[::1]:5000", ""),
   ])
-  func exceptionsAreAskedDirectly(authority: String, exceptions: String) throws {
+  func aHostThatMatchesNoProxyIsReachedDirectly(authority: String, exceptions: String) throws {
     #expect(try Self.host("https://\(authority)/v2/", ["HTTPS_PROXY": "p:1", "no_proxy": exceptions]) == nil)
   }
 
@@ -46,7 +46,7 @@ import Testing
     ("r.example", "10.0.0.0/8"),
     ("r.example", "example.r,,"), ("10.1.2.3", "10.0.0.0/99"),
   ])
-  func othersAreNot(authority: String, exceptions: String) throws {
+  func aHostThatDoesNotMatchNoProxyGoesThroughTheProxy(authority: String, exceptions: String) throws {
     #expect(try Self.host("https://\(authority)/v2/", ["HTTPS_PROXY": "p:1", "NO_PROXY": exceptions]) == "p:1")
   }
 }

@@ -13,7 +13,7 @@ import Testing
     #"{"auths":{"http://\#(address)/v1/":{"auth":"\#(Data("bob:se:cret".utf8).base64EncodedString())"}}}"#
   }
 
-  /// Wants a token; gives one to anybody, or to bob only.
+  /// A registry that requires a token, and issues one to anybody, or only to bob if `needsLogin` is set.
   @Sendable private static func tokenServer(_ request: FakeRegistry.Request, _ address: String, needsLogin: Bool)
     -> FakeRegistry.Response
   {
@@ -33,7 +33,7 @@ import Testing
     return request.path.contains("/manifests/") ? RegistryClientTests.served : .init(body: [1, 2, 3])
   }
 
-  @Test func getsAnAnonymousTokenOnceForAllRequests() async throws {
+  @Test func anAnonymousTokenIsFetchedOnceForAllRequests() async throws {
     try await FakeRegistry.with({ Self.tokenServer($0, $1, needsLogin: false) }) { server in
       try await RegistryClientTests.client(for: server) { client, reference, _ in
         _ = try await client.resolve(reference)
@@ -48,7 +48,7 @@ import Testing
     }
   }
 
-  @Test func exchangesCredentialsForAToken() async throws {
+  @Test func aRegistryLoginIsExchangedForAToken() async throws {
     try await FakeRegistry.with({ Self.tokenServer($0, $1, needsLogin: true) }) { server in
       try await RegistryClientTests.temporary(["config.json": Self.config(server.address)]) { directory in
         try await RegistryClientTests.client(for: server, { $0.dockerConfigPath = "\(directory)/config.json" }) {
@@ -84,7 +84,7 @@ import Testing
     }
   }
 
-  @Test func exchangesAnIdentityToken() async throws {
+  @Test func anIdentityTokenIsExchangedForAnAccessToken() async throws {
     try await FakeRegistry.with({ request, address in
       if request.path == "/token" {
         return request.method == .POST && request.body.contains("grant_type=refresh_token&refresh_token=id%2F1")
@@ -103,7 +103,7 @@ import Testing
     }
   }
 
-  @Test func usesBasicAuthentication() async throws {
+  @Test func aBasicChallengeIsAnsweredWithTheLogin() async throws {
     try await FakeRegistry.with({ request, _ in
       request.authorization == Self.basic
         ? RegistryClientTests.served : .json(.unauthorized, "{}", ["WWW-Authenticate": #"Basic realm="x""#])
@@ -123,7 +123,7 @@ import Testing
     }
   }
 
-  @Test func keepsCredentialsFromOtherHosts() async throws {
+  @Test func aRedirectToAnotherHostCarriesNoCredentials() async throws {
     try await FakeRegistry.with({ _, _ in .init(body: [1, 2, 3]) }) { storage in
       try await FakeRegistry.with({ request, address in
         guard request.authorization == Self.basic else {
@@ -149,7 +149,7 @@ import Testing
     }
   }
 
-  @Test func asksMirrorsFirstAndFallsBack() async throws {
+  @Test func aMirrorIsAskedFirstAndTheRegistryAfterItFails() async throws {
     try await FakeRegistry.with({ _, _ in RegistryClientTests.served }) { server in
       try await FakeRegistry.with({ _, _ in .json(.notFound, "{}") }) { mirror in
         let hosts = """
@@ -173,7 +173,7 @@ import Testing
   }
 
   /// What a mirror sent before its connection broke is in the sink already: another server must not send it again.
-  @Test func goesOnAfterAMirrorBrokeInTheMiddle() async throws {
+  @Test func aDownloadResumesAfterAMirrorsConnectionBreaks() async throws {
     let blob = (0..<300_000).map { UInt8(truncatingIfNeeded: $0 &* 31) }
     let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: blob), size: Int64(blob.count))
     let serve: @Sendable (FakeRegistry.Request, Int?) -> FakeRegistry.Response = { request, cut in

@@ -45,7 +45,7 @@ import Testing
   }
 
   @Test(arguments: [("answers", "HEAD"), ("redirects", "HEAD HEAD"), ("refuses", "HEAD GET"), ("omits", "HEAD GET")])
-  func checksATagWithHEAD(registry: String, methods: String) async throws {
+  func aTagsDigestIsAskedWithHEADAndFallsBackToGET(registry: String, methods: String) async throws {
     let handler: FakeRegistry.Handler = { request, _ in
       guard request.method == .HEAD else { return Self.served }
       switch registry {
@@ -62,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func resolvesATag() async throws {
+  @Test func aTagResolvesToItsManifest() async throws {
     try await FakeRegistry.with({ _, _ in Self.served }) { server in
       let fetched = try await Self.client(for: server) { client, reference, _ in try await client.resolve(reference) }
       #expect(
@@ -75,7 +75,7 @@ import Testing
     }
   }
 
-  @Test func passesOnTheRegistrysWords() async throws {
+  @Test func aRegistrysErrorMessageIsPassedOn() async throws {
     let answer = FakeRegistry.Response.json(
       .notFound, #"{"errors":[{"code":"MANIFEST_UNKNOWN","message":"manifest unknown","detail":{}}]}"#)
     try await FakeRegistry.with({ _, _ in answer }) { server in
@@ -88,7 +88,7 @@ import Testing
     }
   }
 
-  @Test func honoursRetryAfterAndBacksOff() async throws {
+  @Test func aRetryHonoursRetryAfterAndOtherwiseBacksOff() async throws {
     let count = NIOLockedValueBox(0)
     try await FakeRegistry.with({ _, _ in
       switch count.withLockedValue({
@@ -108,7 +108,7 @@ import Testing
     }
   }
 
-  @Test func givesUpAfterBoundedAttempts() async throws {
+  @Test func aRequestToAFailingRegistryGivesUpAfterItsAttempts() async throws {
     try await FakeRegistry.with({ _, _ in
       .json(.serviceUnavailable, #"{"errors":[{"code":"UNAVAILABLE","message":"down for repairs"}]}"#)
     }) {
@@ -121,7 +121,7 @@ import Testing
     }
   }
 
-  @Test func reportsAnUnreachableRegistry() async throws {
+  @Test func anUnreachableRegistryIsNamedInTheError() async throws {
     let address = try await FakeRegistry.with({ _, _ in Self.served }) { $0.address }
     let error = await #expect(throws: WarrenError.self) {
       try await RegistryClient.withClient(for: address, RegistryConfiguration(hostDirectories: []), pause: { _ in }) {
@@ -131,8 +131,8 @@ import Testing
     #expect(error?.code == .unavailable && error?.message.contains(address) == true)
   }
 
-  /// The server is asked last, with TLS, which it does not speak.
-  @Test func anAnswerIsWorthMoreThanAFailureToConnect() async throws {
+  /// The mirror answers over HTTP. The registry is the same server, asked last and with TLS, which it does not speak.
+  @Test func aMirrorsAnswerIsReportedRatherThanAFailureToConnect() async throws {
     let count = NIOLockedValueBox(0)
     try await FakeRegistry.with({ _, _ in
       count.withLockedValue({
@@ -151,9 +151,9 @@ import Testing
     }
   }
 
-  /// Also where the first slash is half of a character.
+  /// In the second URL, a combining accent makes the path's first slash part of another `Character`.
   @Test(arguments: ["http://127.0.0.1:65536/there", "http://127.0.0.1:65536/\u{301}"])
-  func refusesToBeLedToAPortThatCannotBe(address: String) async throws {
+  func aRedirectOrRealmWithAPortOutOfRangeIsRefused(address: String) async throws {
     for answer in [
       FakeRegistry.Response(status: .temporaryRedirect, headers: ["Location": address]),
       .init(status: .unauthorized, headers: ["WWW-Authenticate": "Bearer realm=\"\(address)\""]),
@@ -169,7 +169,7 @@ import Testing
     }
   }
 
-  @Test func refusesContentThatIsNotWhatWasAskedFor() async throws {
+  @Test func aManifestWithTheWrongDigestIsRefused() async throws {
     try await FakeRegistry.with({ _, _ in Self.served }) { server in
       let other = Digest(of: [1, 2, 3])
       let error = await #expect(throws: WarrenError.self) {
@@ -181,7 +181,7 @@ import Testing
     }
   }
 
-  @Test func refusesAHugeManifest() async throws {
+  @Test func anOversizedManifestIsRefused() async throws {
     let huge = FakeRegistry.Response(
       headers: ["Content-Type": MediaType.ociManifest], body: [UInt8](repeating: 32, count: 4 << 20 + 1))
     try await FakeRegistry.with({ _, _ in huge }) { server in
@@ -192,7 +192,7 @@ import Testing
     }
   }
 
-  @Test func goesOnWhereAConnectionBroke() async throws {
+  @Test func aDownloadResumesWhereItsConnectionBroke() async throws {
     let blob = (0..<300_000).map { UInt8(truncatingIfNeeded: $0 &* 31) }
     let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: blob), size: Int64(blob.count))
     try await FakeRegistry.with({ request, _ in
@@ -206,7 +206,7 @@ import Testing
         try await client.download(descriptor, of: reference, into: sink)
       }
       #expect(sink.bytes == blob)
-      // What of a cut answer arrives before the cut is noticed varies; each request starts where the last one got to.
+      // How much of a cut answer arrives varies, but each request starts where the last one ended.
       let starts = server.requests.dropFirst().map {
         Int($0.headers.first(name: "Range")?.dropFirst(6).dropLast() ?? "") ?? 0
       }
@@ -214,7 +214,7 @@ import Testing
     }
   }
 
-  @Test func skipsWhatIsThereWhenTheServerIgnoresRanges() async throws {
+  @Test func aResumedDownloadSkipsStoredBytesWhenTheServerIgnoresRanges() async throws {
     let blob = [UInt8]("0123456789".utf8)
     let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: blob), size: 10)
     let count = NIOLockedValueBox(0)
@@ -233,7 +233,7 @@ import Testing
     }
   }
 
-  @Test func refusesMoreThanTheAnnouncedSize() async throws {
+  @Test func aBlobLargerThanItsAnnouncedSizeIsRefused() async throws {
     try await FakeRegistry.with({ _, _ in .init(body: [UInt8](repeating: 1, count: 20)) }) { server in
       let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: []), size: 10)
       let error = await #expect(throws: WarrenError.self) {

@@ -42,7 +42,7 @@ import Testing
       try await FakeRegistry.with(tls: try authority.server("server"), { _, _ in RegistryClientTests.served }) {
         server in
         try await FakeProxy.with(to: server.port) { proxy in
-          // The certificate is for localhost, which no proxy is asked for.
+          // The certificate is for localhost, which is never proxied, so use another name and skip verification.
           let environment = ["HTTPS_PROXY": "127.0.0.1:\(proxy.port)"]
           try await Self.resolve(
             "registry.invalid:5000", "server = \"https://registry.invalid:5000\"\nskip_verify = true", environment)
@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func noProxyIsHeeded() async throws {
+  @Test func aRegistryListedInNoProxyBypassesTheProxy() async throws {
     try await FakeRegistry.with({ _, _ in RegistryClientTests.served }) { server in
       try await FakeProxy.with(to: server.port) { proxy in
         let error = await #expect(throws: WarrenError.self) {

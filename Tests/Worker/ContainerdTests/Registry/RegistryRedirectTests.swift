@@ -54,7 +54,7 @@ import Testing
     }
   }
 
-  @Test func eachRetryIsToldWithItsReason() async throws {
+  @Test func eachRetryOfARegistryRequestIsReportedWithItsReason() async throws {
     var truncated = RegistryClientTests.served
     truncated.cutAfter = 10
     let answers = NIOLockedValueBox([.json(.tooManyRequests, "{}"), truncated, RegistryClientTests.served])

@@ -7,7 +7,7 @@ import NIOSSL
 import OCI
 import Testing
 
-/// Registries and the servers they send us to, with certificates of an authority that only certs.d names.
+/// TLS to registries and their redirect targets, whose certificates come from an authority that only certs.d names.
 @Suite struct RegistryTLSTests {
   private static let blob = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: [1, 2, 3]), size: 3)
 
@@ -31,7 +31,7 @@ import Testing
     return "no error"
   }
 
-  @Test func anAuthorityOfCertsDIsTrustedAndNoOther() async throws {
+  @Test func aPrivateAuthorityIsTrustedOnlyIfHostsTOMLNamesIt() async throws {
     try await TestAuthority.with { authority in
       try authority.issue("server")
       let tls = try authority.server("server")
@@ -52,7 +52,7 @@ import Testing
     }
   }
 
-  @Test func aCertificateThatHasExpiredIsSaidToHave() async throws {
+  @Test func anExpiredCertificateIsReportedWithItsDate() async throws {
     try await TestAuthority.with { authority in
       try authority.issue("server", days: -1)
       let tls = try authority.server("server")
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  /// A client certificate is as good as a password.
+  /// A client certificate must be protected like a password.
   @Test func aClientCertificateIsShownToItsRegistryOnly() async throws {
     try await TestAuthority.with { authority in
       for name in ["server", "client"] { try authority.issue(name) }
@@ -128,7 +128,7 @@ import Testing
           _ = await Self.refusal { try await download(["\(address)/hosts.toml": hosts]) }
           #expect(server.requests.count == 2, "the registry itself knows the client")
           #expect(storage.requests.isEmpty)
-          // Unless the other server is configured so, too.
+          // The other server gets the certificate only if its own hosts.toml names it too.
           try await download(["\(address)/hosts.toml": hosts, "localhost:\(storage.port)/hosts.toml": other])
           #expect(storage.requests.count == 1)
         }

@@ -16,11 +16,11 @@ import Testing
     }
   }
 
-  @Test func allPagesAreRead() async throws {
+  @Test func allPagesOfATagListAreRead() async throws {
     #expect(try await tags(secondPage: .json(.ok, #"{"tags":["2"]}"#)) == ["1", "2"])
   }
 
-  @Test func aPartOfTheListIsAnError() async {
+  @Test func anIncompleteTagListIsAnError() async {
     for page in [.json(.tooManyRequests, "", ["Retry-After": "3600"]), .json(.ok, "<html>"), Self.firstPage] {
       await #expect(throws: WarrenError.self) { try await tags(secondPage: page) }
     }

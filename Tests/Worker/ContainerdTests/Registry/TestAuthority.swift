@@ -22,7 +22,7 @@ struct TestAuthority {
   }
 
   /// Makes `name.pem` and `name.key`, for `localhost` and for clients.
-  /// - Parameter days: how long it holds; less than 0 for one that has expired.
+  /// - Parameter days: how long the certificate is valid; negative for an expired one.
   func issue(_ name: String, days: Int = 5) throws {
     try "subjectAltName=DNS:localhost\nextendedKeyUsage=serverAuth,clientAuth\n".write(
       toFile: "\(directory)/extensions", atomically: true, encoding: .utf8)
@@ -35,8 +35,8 @@ struct TestAuthority {
       "-extfile", "extensions", "-out", "\(name).pem")
   }
 
-  /// For a server with the certificate `name`.
-  /// - Parameter asksClients: take only clients with a certificate of this authority.
+  /// The TLS context of a server with the certificate `name`.
+  /// - Parameter asksClients: accepts only clients with a certificate of this authority.
   func server(_ name: String, asksClients: Bool = false) throws -> NIOSSLContext {
     var configuration = TLSConfiguration.makeServerConfiguration(
       certificateChain: try NIOSSLCertificate.fromPEMFile("\(directory)/\(name).pem").map { .certificate($0) },

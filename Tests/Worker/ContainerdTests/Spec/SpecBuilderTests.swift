@@ -43,7 +43,7 @@ import Testing
   }
 
   @Test("In a user namespace, ping is allowed to the groups that it has")
-  func userNamespace() throws {
+  func pingIsAllowedToTheGroupsThatAUserNamespaceHas() throws {
     let guest = IDMap("         0     100000      65536\n")
     #expect(!guest.isComplete && IDMap("         0          0 4294967295\n").isComplete && IDMap("").isComplete)
     var facts = Self.facts
@@ -52,7 +52,7 @@ import Testing
   }
 
   @Test("A plain service and one that uses everything, byte for byte", arguments: ["plain", "everything", "cgroup-v2"])
-  func golden(name: String) throws {
+  func theRuntimeSpecMatchesItsGoldenFile(name: String) throws {
     var facts = Self.facts
     facts.cgroupV2 = name == "cgroup-v2"
     let spec = try Self.spec(facts: facts) { recipe in if name == "everything" { Self.useEverything(&recipe) } }
@@ -101,11 +101,11 @@ import Testing
     #expect(try Self.spec { $0.limits.nanoCPUs = 500_000_000 }.linux.resources.cpu?.shares == nil)
   }
 
-  @Test func anEmptyEntrypointOfTheImageIsNone() throws {
+  @Test func anImagesEmptyEntrypointIsIgnored() throws {
     #expect(try Self.spec { $0.image.config.entrypoint = [""] }.process.args == ["--port", "80"])
   }
 
-  @Test func entrypointGivenByHandDropsTheImagesCommand() throws {
+  @Test func anExplicitEntrypointDropsTheImagesCommand() throws {
     #expect(try Self.spec { $0.spec.entrypoint = ["/bin/sh"] }.process.args == ["/bin/sh"])
     #expect(try Self.spec { $0.spec.args = ["x"] }.process.args == ["/bin/server", "x"])
     #expect(
@@ -115,7 +115,7 @@ import Testing
     #expect(throws: WarrenError.self) { try Self.spec { $0.spec.entrypoint = [] } }
   }
 
-  @Test func capabilities() throws {
+  @Test func capabilitiesAreAddedAndDroppedByName() throws {
     let all = Set(CapabilitySet.all)
     #expect(try CapabilitySet.resolve(add: [], drop: ["ALL"], available: all) == [])
     #expect(
@@ -125,7 +125,7 @@ import Testing
     #expect(throws: WarrenError.self) { try CapabilitySet.resolve(add: ["FLY"], drop: [], available: all) }
   }
 
-  @Test func usersByNameAndNumber() throws {
+  @Test func aUserIsResolvedByNameOrNumber() throws {
     #expect(try Self.users.resolve("web").user == .init(uid: 1000, gid: 1000, additionalGids: [1000, 2000]))
     #expect(try Self.users.resolve("1000").user == .init(uid: 1000, gid: 1000, additionalGids: [1000, 2000]))
     #expect(try Self.users.resolve("web:extra").user == .init(uid: 1000, gid: 2000, additionalGids: [2000]))
@@ -141,7 +141,7 @@ import Testing
     #expect(files.text("/dev/null") == nil, "reading /dev/zero in the place of /etc/passwd would not end")
   }
 
-  @Test func whatCannotBeMetIsSaid() throws {
+  @Test func aSpecThatTheNodeCannotMeetIsRefused() throws {
     var facts = Self.facts
     facts.initProgram = nil
     #expect(throws: WarrenError.self) { try Self.spec(facts: facts) { $0.spec.initProcess = true } }
@@ -151,12 +151,12 @@ import Testing
     #expect(throws: WarrenError.self) { try Self.spec { $0.spec.mounts = [Mount(kind: .tmpfs, target: "/")] } }
   }
 
-  @Test func portsOfItsOwnNeedNoPrivilege() throws {
+  @Test func lowPortsNeedNoPrivilegeInAContainersOwnNetwork() throws {
     #expect(try Self.spec().linux.sysctl?["net.ipv4.ip_unprivileged_port_start"] == "0")
     #expect(try Self.spec { $0.network = .host }.linux.sysctl == nil, "the node's ports are the node's")
   }
 
-  @Test func aUsersMountWins() throws {
+  @Test func aUsersMountReplacesWarrensMountsAtItsPath() throws {
     func targets(_ change: (inout ContainerRecipe) -> Void) throws -> [String] {
       try Self.spec(change).mounts.map(\.destination)
     }
@@ -182,7 +182,7 @@ import Testing
       devices.process.args.first == "/.warren-init" && devices.mounts.contains { $0.destination == "/.warren-init" })
   }
 
-  @Test func signals() throws {
+  @Test func aSignalIsParsedByNameOrNumber() throws {
     #expect(try Signal("SIGQUIT").number == 3)
     #expect(try Signal("term") == .terminate)
     #expect(try Signal("9") == .kill)
