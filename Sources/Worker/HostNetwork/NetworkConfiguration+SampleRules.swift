@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension NetworkConfiguration {
-  /// Rules that use all that the node's own ones will, for trying out whether this kernel and nftables take them.
+  /// Sample rules that use every feature of the real ones, to test whether this kernel and nftables accept them.
   package var sampleRules: String {
     let port = PublishedPort(hostIP: "127.0.0.1", hostPort: 1, containerPort: 1)
     let addresses = [subnet[2], subnet[3]].map(\.description)

@@ -4,13 +4,13 @@ import Foundation
 /// What a running daemon knows of its network, left in /run for `warren doctor`, which works without a manager.
 package struct NetworkReport: Codable, Equatable, Sendable {
   package var range: String?
-  /// The node has a block of the range.
+  /// Whether the node has a block of the range.
   package var isMember = false
-  /// WireGuard's; nil while the node is alone.
+  /// WireGuard's port; nil while the node is alone.
   package var port: UInt16?
   /// Why there is no mesh, though one is needed.
   package var problem: String?
-  /// Peers by how they are reached.
+  /// The ids of the peers that are reached through a relay.
   package var relayed: [String] = []
   package var unreachable: [String] = []
   /// Peers that are reached, but whose firewall drops probes. Nil from a daemon of 0.2.0.
@@ -26,7 +26,7 @@ package struct NetworkReport: Codable, Equatable, Sendable {
     droppingProbes = mesh.droppingProbes.map(\.rawValue)
   }
 
-  /// Nil when no daemon has run since the machine started.
+  /// Reads the report; nil when no daemon has run since the machine started.
   package static func read(for configuration: NetworkConfiguration) -> NetworkReport? {
     FileManager.default.contents(atPath: configuration.runPath("json")).flatMap {
       try? JSONDecoder().decode(Self.self, from: $0)

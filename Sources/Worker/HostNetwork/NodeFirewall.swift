@@ -9,7 +9,7 @@ package actor NodeFirewall {
   private let forwarding: Forwarding
   private let logger: Logger
   private var forwardingRules = ""
-  /// By container.
+  /// The local tasks that serve on published ports, by container id.
   private var published: [String: PublishedTask] = [:]
   /// The backends of mesh ports that are on other nodes.
   private var remote: [ServiceID: [PublishedTask]] = [:]
@@ -19,19 +19,19 @@ package actor NodeFirewall {
   private var portUsers: [String: ClusterTask] = [:]
   private var reservations = PortReservations()
   private var cluster: ClusterRules
-  /// The table of ports has to be written.
+  /// Whether the table of ports has to be written.
   private var havePortsChanged = false
   /// Transactions of this process that `watch` has not seen yet.
   private var ownTransactions = 0
-  /// Another program has changed a table since it was last written.
+  /// Whether another program has changed a table since Warren last wrote it.
   private var isStale = false
-  /// The tables were deleted on purpose, so nothing may put them back.
+  /// Whether the tables were deleted on purpose, so that nothing may put them back.
   private var isRemoved = false
   private var lastWrite: Task<Void, any Error>?
   /// Nil until `relayIPv6` is called.
   private var relay: RelaySupervisor?
   private var lastRelayUpdate: Task<Void, Never>?
-  /// Before that the ports are not known, and a relay that runs keeps those that it has.
+  /// Whether `restore` has run. Until then the ports are unknown, and a running relay keeps the ones that it has.
   private var isRestored = false
   private var foreignFilters: [ForwardFilter] = []
   private var haveForeignRulesChanged = true
@@ -50,7 +50,7 @@ package actor NodeFirewall {
   package func reservePorts(of task: ClusterTask?, for id: String) async {
     let new = task.flatMap { $0.spec.ports.isEmpty && $0.spec.network != .host ? nil : $0 }
     if exchange(&portUsers[id], with: new) != nil || new != nil { updateReservations() }
-    // It may bind ports that the relay has served for the task that it replaces.
+    // A host-network task may bind ports that the relay served for its predecessor, so wait until they are closed.
     if new?.spec.network == .host { await lastRelayUpdate?.value }
   }
 
@@ -59,10 +59,10 @@ package actor NodeFirewall {
     if reservations.failures.isEmpty { updateRelay() } else { updateReservations() }
   }
 
-  /// - Parameter program: this one, which the relay is a mode of.
+  /// Enables the IPv6 relay. `program` is the path of Warren's binary, which also runs as the relay.
   package func relayIPv6(with program: String) { relay = RelaySupervisor(configuration, program: program) }
 
-  /// A task with the host's network binds ports itself, in an update perhaps those of the task that it replaces.
+  /// The services with a host-network task. Such a task binds ports itself, perhaps those of the task that it replaces.
   private var hostNetworkServices: Set<ServiceID> {
     Set(portUsers.values.filter { $0.spec.network == .host }.map(\.serviceID))
   }
@@ -74,7 +74,7 @@ package actor NodeFirewall {
     let local = tasks.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task) } }
     let remotePorts = remote.filter { !exempt.contains($0.key) }.values.joined().flatMap(\.ports)
     let meshed = remotePorts.compactMap { RelayedPort($0, of: nil) }
-    // While the proxy is updated its two tasks may differ, and only the new one would understand a header.
+    // Prefer ports without a header: while the proxy is updated, only its new task may understand one.
     let ports = Set(
       (local.sorted { !$0.sendsHeader && $1.sendsHeader } + meshed).distinct { "\($0.address) \($0.port) \($0.isUDP)" })
     lastRelayUpdate = Task { [previous = lastRelayUpdate, logger, isRemoved] in
@@ -85,7 +85,7 @@ package actor NodeFirewall {
     }
   }
 
-  /// For a daemon that stops, or goes on in another role.
+  /// Releases all reserved ports, when the daemon stops or changes its role.
   package func closeReservations() { reservations = PortReservations() }
 
   private func updateReservations() {
@@ -104,7 +104,7 @@ package actor NodeFirewall {
       metadata: ["port": "\(port.hostPort)/\(port.transport)", "count": "\(new.count)", "reason": "\(reason)"])
   }
 
-  /// Leads the ports to the task unless another has one of them. Returns whether it did.
+  /// Publishes the task's ports unless another task has one of them. Returns false on such a conflict.
   package func publishFirst(_ id: String, address: String, ports: [PublishedPort]) async throws -> Bool {
     if ports.isEmpty { return true }
     let taken = PortIndex(targets.filter { $0.address != address }.flatMap(\.ports))
@@ -119,7 +119,7 @@ package actor NodeFirewall {
     let known = udpPorts
     let before = published.updateValue(PublishedTask(address: address, ports: ports), forKey: id)
     do { try await write(ports: true) } catch {
-      // What cannot be written would keep every other task's ports from being.
+      // Roll back, or this task's unwritable rules would make every later write fail.
       published[id] = before
       throw error
     }
@@ -127,12 +127,12 @@ package actor NodeFirewall {
     await UDPFlows.forget(onPorts: udpPorts.subtracting(known))
   }
 
-  /// Takes the task out of its published ports; connections it has stay. False when it was in none.
+  /// Removes the task from its published ports, and leaves its connections open. Returns false if it had no ports.
   @discardableResult
   package func withdraw(_ id: String) async throws -> Bool {
     guard let task = published.removeValue(forKey: id) else { return false }
     do { try await write(ports: true) } catch {
-      // The rules still lead there, so a retry must still know about it.
+      // The rules still lead to the task, so keep it for a retry.
       if published[id] == nil { published[id] = task }
       throw error
     }
@@ -184,7 +184,7 @@ package actor NodeFirewall {
     try await Tool.run("nft", ["list", "chain", "ip", configuration.table, "forward"]).succeeded
   }
 
-  /// The ingress proxy is left out: until it is ready it has no routes, and a client does better with another node.
+  /// The local tasks that take their ports although not ready. The ingress proxy is left out: it has no routes yet.
   private func unreadyTargets(of route: ServiceRoute, node: NodeID) -> [PublishedTask]? {
     let tasks = route.fallback.filter { $0.node == node }.compactMap { endpoint -> PublishedTask? in
       let task = portUsers.values.first { $0.id == endpoint.id }
@@ -200,7 +200,7 @@ package actor NodeFirewall {
     let added = Set(backends.flatMap(\.meshPorts)).subtracting(open)
     let listened = Set(added.isEmpty ? [] : HostPorts.listening().map(\.port))
     for port in added {
-      // The rules would silently take that program's connections.
+      // Skip a port on which another program listens, because the rules would silently take its connections.
       if listened.contains(port.hostPort), let holder = HostPorts.holder(of: port) {
         logger.warning("network.mesh-port-taken", metadata: ["port": "\(port.displayText)", "by": "\(holder)"])
       } else {
@@ -257,10 +257,10 @@ package actor NodeFirewall {
     try await openIPTables()
   }
 
-  /// Puts back what a firewall that was started or reloaded has taken, and lets containers' packets through it. Writes
-  /// nothing while all is there.
+  /// Restores the rules that a firewall removed when it started or reloaded, and lets containers' packets through that
+  /// firewall. Writes nothing while all is in place.
   ///
-  /// Only after `restore`: before that it is not known what is published.
+  /// Call it only after `restore`, which says what is published.
   package func reopen() async throws {
     guard !isStale, forwarding.isOn, try await hasPortRules() else {
       isStale = true
@@ -274,7 +274,7 @@ package actor NodeFirewall {
     try await IPTables.change { ForwardPolicy(links).commands(opening: $0) + PeerPort(links).commands(opening: $0) }
   }
 
-  /// Whether another program's rules drop the packets of containers. It lists the rules only after they have changed.
+  /// Whether another program's rules drop the packets of containers. The rules are listed only after a change.
   package func isBlocked(hasPeers: Bool) async -> Bool {
     guard isRestored else { return false }
     if exchange(&haveForeignRulesChanged, with: false) {
@@ -284,7 +284,7 @@ package actor NodeFirewall {
     return foreignFilters.contains { $0.interfaces.contains(where: used.contains) }
   }
 
-  /// Calls `reopen` whenever another program changes nftables, until it is cancelled.
+  /// Calls `reopen` whenever another program changes nftables, until the task is cancelled.
   package func watch() async {
     guard let events = RulesetMonitor.events() else { return logger.warning("network.firewall-not-watched") }
     ownTransactions = 0
@@ -310,7 +310,7 @@ package actor NodeFirewall {
     for await _ in changes {
       defer { haveForeignRulesChanged = true }
       do {
-        // A reload is a burst of transactions.
+        // Wait for the burst of transactions that a reload makes.
         try await Task.sleep(for: .milliseconds(100))
         try await reopen()
       } catch  where !Task.isCancelled {
@@ -331,7 +331,7 @@ package actor NodeFirewall {
     try await PeerPort(configuration.links).forbid()
   }
 
-  /// One nft process at a time, each with all that has changed until then; callers wait for the change they asked for.
+  /// Writes the pending changes and waits for them. One nft process runs at a time, with all changes made until then.
   private func write(ports: Bool) async throws {
     if ports { havePortsChanged = true }
     let previous = lastWrite

@@ -3,10 +3,8 @@ import Foundation
 package import Logging
 
 extension NodeNetwork {
-  /// Takes the network away that a node has had, so that it can have another. Nothing happens when both are laid out
-  /// alike.
-  ///
-  /// - Throws: `WarrenError(.failedPrecondition)` while containers are on it: they would be cut off.
+  /// Removes a node's earlier network so that it can have another. Does nothing if the bridge and subnet are unchanged.
+  /// - Throws: `WarrenError(.failedPrecondition)` while containers are on the earlier network: they would be cut off.
   package static func change(from earlier: NetworkConfiguration, to later: NetworkConfiguration, logger: Logger)
     async throws
   {

@@ -5,7 +5,7 @@ import Logging
 extension NodeNetwork {
   /// What is attached at one moment.
   package struct Inventory: Sendable {
-    /// Of namespaces and addresses.
+    /// The ids of the containers that have a namespace or an address.
     package var ids: Set<String>
     /// Names of the bridge's virtual links.
     var links: Set<String>
@@ -14,7 +14,7 @@ extension NodeNetwork {
   }
 
   package func inventory() -> Inventory {
-    // Links first: a namespace is there before its link is, so that links without one are strays and not news.
+    // List links first. A namespace exists before its link, so a listed link without a namespace is a stray, not new.
     let links = directoryNames(in: "/sys/class/net/\(configuration.bridge)/brif")
     let all = directoryNames(in: "/sys/class/net")
     let routed = all.compactMap(configuration.links.address(ofTaskLink:))
@@ -24,7 +24,7 @@ extension NodeNetwork {
   /// One line of `ip -json link show`.
   private struct Link: Decodable {
     var ifname: String
-    /// This namespace's number for the one at the other end.
+    /// The id, local to this namespace, of the namespace at the link's other end.
     var link_netnsid: Int?
   }
 

@@ -47,7 +47,7 @@ package final class NodeNetwork: Sendable {
   ) async throws -> IPv4Address {
     let (links, namespace) = (links, namespacePath(id))
     do {
-      // A container that the managers gave up on while the node was cut off may still be stopping.
+      // The address may still belong to a stopping container that the managers gave up on while the node was cut off.
       while let wanted, try !reservations.reserve(wanted, for: id) { try await Task.sleep(for: .milliseconds(100)) }
       let address = try wanted ?? reservations.reserve(in: configuration.subnet, for: id)
       try await offloaded {
@@ -63,7 +63,7 @@ package final class NodeNetwork: Sendable {
     }
   }
 
-  /// Removes the container's ports, link, address and namespace. Fine when part or all of it is gone.
+  /// Removes the container's ports, link, address and namespace. Parts that are already gone are skipped.
   package func detach(_ id: String) async throws {
     try await firewall.withdraw(id)
     await firewall.reservePorts(of: nil, for: id)
@@ -77,31 +77,30 @@ package final class NodeNetwork: Sendable {
     if exists { try NetworkNamespace.remove(namespaceName(id)) }
   }
 
-  /// Whether a namespace or an address of it exists.
+  /// Whether the container has a namespace or an address.
   package func isAttached(_ id: String) -> Bool {
     FileManager.default.fileExists(atPath: namespacePath(id)) || addresses[id] != nil
   }
 
-  /// Ids of everything that is attached: namespaces and addresses.
+  /// The ids of the containers that have a namespace or an address.
   package func list() -> Set<String> { namespaces().union(addresses.keys) }
 
   func namespaces() -> Set<String> {
     let prefix = "\(configuration.bridge)-"
     let names = directoryNames(in: NetworkNamespace.folder)
     let ids = names.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
-    // An id is `<task>-<attempt>`. With another hyphen it is of a bridge whose name goes on behind ours, such as
-    // warren0-b.
+    // An id is `<task>-<attempt>`. A further hyphen means another bridge with a longer name, such as warren0-b.
     return Set(ids.filter { id in id.count { $0 == "-" } <= 1 })
   }
 
-  /// Addresses by id.
+  /// Each container's address, by its id.
   package var addresses: [String: IPv4Address] {
     Dictionary(reservations.all.filter { !$0.id.isEmpty }.map { ($0.id, $0.address) }) { _, last in last }
   }
 
-  /// Brings the node to a known state after a start, before anything is attached: these tasks are published (only those
-  /// with ports need to be named), and nothing else is; addresses that a power cut left without an owner are free
-  /// again; forwarding works.
+  /// Brings the network to a known state after the daemon starts, before anything is attached. Publishes exactly these
+  /// tasks (those without ports may be left out), frees the addresses that a power cut left without an owner, and turns
+  /// forwarding on.
   package func restore(published tasks: [String: PublishedTask]) async throws {
     for (address, id) in reservations.all where id.isEmpty {
       reservations.release(address)
@@ -110,7 +109,7 @@ package final class NodeNetwork: Sendable {
     try await firewall.restore(published: tasks, hasContainers: !namespaces().isEmpty)
   }
 
-  /// Removes what of `found` is not in `keeping`, and writes the rules anew: others may have emptied or changed them.
+  /// Detaches the containers of `found` that are not in `keeping`, and rewrites the rules in case others changed them.
   package func sweep(_ found: Inventory, keeping: Set<String>) async throws {
     let orphans = found.ids.subtracting(keeping)
     for id in orphans.sorted() {

@@ -24,7 +24,7 @@ import Testing
     (accept(#"{"payload":{"protocol":"ip","field":"saddr"}}"#, #""10.0.0.2""#), []),
     (accept(#"{"ct":{"key":"state"}}"#, #""established""#), [8080, 7946]),
   ])
-  func findsClosedPorts(rule: String, closed: [Int]) {
+  func portsThatAnInputChainDropsAreFound(rule: String, closed: [Int]) {
     let fromBridge = Self.accept(#"{"meta":{"key":"iifname"}}"#, #""warren0""#)
     let rules = [("base", #"{"jump":{"target":"ufw-user-input"}}"#), ("ufw-user-input", rule), ("FORWARD", fromBridge)]
     let filters = InputFilter.parse(ruleset(hook: "input", policy: "drop", rules), ports: [8080, 7946])
@@ -48,7 +48,7 @@ import Testing
     #expect(filters.flatMap(\.interfaces) == closed)
   }
 
-  @Test func theRulesOfAnotherBridgeDropNothingOfOurs() {
+  @Test func anotherBridgesRulesAreNotReportedAsDroppingWarrensPackets() {
     let guardsOther = Self.accept(#"{"meta":{"key":"oifname"}}"#, #""warren1""#, op: "!=")
     let json = ruleset(hook: "forward", policy: "accept", [("base", guardsOther), ("base", #"{"drop":null}"#)])
     #expect(ForwardFilter.parse(json, links: LinkNames(bridge: "warren0"), hasBridge: true, own: "warren0").isEmpty)

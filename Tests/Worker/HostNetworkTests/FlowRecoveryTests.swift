@@ -4,7 +4,7 @@ import Testing
 @testable import HostNetwork
 
 @Suite struct FlowRecoveryTests {
-  /// In this order: to a virtual IP, from a remote task, of Docker, begun without rules, and a ping.
+  /// The flows, in order: to a virtual IP, from a remote task, Docker's, one begun without rules, and a ping.
   private let flows = """
     tcp 6 9 ESTABLISHED src=10.72.1.2 dst=10.79.0.1 sport=1 dport=80 src=10.72.2.2 dst=10.72.1.2 sport=80 dport=1
     tcp 6 9 ESTABLISHED src=10.72.2.3 dst=10.72.1.2 sport=2 dport=81 src=10.72.1.2 dst=10.72.2.3 sport=81 dport=2
@@ -20,7 +20,7 @@ import Testing
     #expect(recovery.deletions == [["--reply-src", "10.72.2.2"], ["--orig-src", "10.72.2.0/24"]])
   }
 
-  @Test func aFlushConcernsOnlyFlowsThatWarrenTranslates() {
+  @Test func recoveryFromAFirewallFlushTouchesOnlyWarrensFlows() {
     let recovery = FlowRecovery(flows, afterFlushOf: Set(blocks), udpPorts: [])
     #expect(recovery.tickles.map(\.sourcePort) == [1])
     #expect(

@@ -4,7 +4,7 @@ import Testing
 @testable import HostNetwork
 
 @Suite struct ForwardingTests {
-  /// A kernel made of files.
+  /// A directory that stands in for the kernel's files in /proc and /sys.
   private struct Machine {
     let directory = FileManager.default.temporaryDirectory.appending(
       path: "warren-forwarding-\(UInt32.random(in: .min ... .max))"
@@ -13,7 +13,7 @@ import Testing
       Forwarding(record: directory + "/run/record", setting: directory + "/ip_forward", interfaces: directory + "/net")
     }
 
-    /// - Parameter switchedOn: before Warren came.
+    /// - Parameter switchedOn: whether forwarding was on before Warren started.
     init(switchedOn: Bool) throws {
       for path in [
         "lo", "eth0/device", "eth1/device", "eth1/master", "br0/bridge", "br0/brif/eth1", "docker0/bridge",
@@ -39,7 +39,7 @@ import Testing
     #expect(machine.setting == "1\n")
   }
 
-  @Test func oneThatDidNotDoesNotBecomeARouter() throws {
+  @Test func turningForwardingOnDoesNotMakeTheMachineARouter() throws {
     let machine = try Machine(switchedOn: false)
     defer { machine.remove() }
     let rules = try machine.forwarding.rules()
@@ -71,13 +71,13 @@ import Testing
       "whoever made them counts on forwarding")
   }
 
-  @Test func aMachineWithNothingToRouteBetween() {
+  @Test func aMachineWithASingleBridgeGetsNoDropRule() {
     #expect(!Forwarding.script(uplinks: ["br0"], bridges: ["br0"]).contains("drop"))
   }
 }
 
 @Suite struct ForwardPolicyTests {
-  @Test func inwardsOnlyAnswersAndPublishedPorts() {
+  @Test func theForwardPolicyAdmitsOnlyRepliesAndPublishedPortsInbound() {
     let rules = ForwardPolicy(LinkNames(bridge: "warren0")).rules.map { $0.joined(separator: " ") }
     #expect(
       rules

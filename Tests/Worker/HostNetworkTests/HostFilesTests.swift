@@ -16,7 +16,7 @@ import Testing
   @Test func nameServersThatComeLaterReachTheContainer() throws {
     defer { try? FileManager.default.removeItem(atPath: folder) }
     try write("")
-    // As it is mounted: the file, not its name.
+    // Keep the file open: like a container's mount, the handle refers to the inode and not the name.
     let mounted = try #require(FileHandle(forReadingAtPath: "\(folder)/resolv.conf"))
     #expect(try HostFiles.renew(resolver: "nameserver 10.0.0.1\nsearch lan\n", in: folder))
     #expect(try mounted.readToEnd() == Data("nameserver 10.0.0.1\nsearch lan\n".utf8))
@@ -25,7 +25,7 @@ import Testing
     #expect(try !HostFiles.renew(resolver: "nameserver 10.0.0.2\n", in: folder))
   }
 
-  @Test func whatTheContainerWroteStays() throws {
+  @Test func aResolvConfThatTheContainerChangedIsNotReplaced() throws {
     defer { try? FileManager.default.removeItem(atPath: folder) }
     try write("nameserver 10.0.0.1\n")
     try "nameserver 10.9.9.9\n".write(toFile: "\(folder)/resolv.conf", atomically: false, encoding: .utf8)
@@ -38,7 +38,7 @@ import Testing
     #expect(!FileManager.default.fileExists(atPath: folder))
   }
 
-  @Test func theNodesNamesAreKnownBesideTheTasksOwn() {
+  @Test func aTasksHostsFileIncludesTheNodesEntries() {
     let files = HostFiles(hostname: "web-1", address: nil, resolver: "", nodeHosts: "127.0.0.1 localhost\n10.0.0.5 db")
     #expect(files.hosts == "127.0.0.1 localhost\n10.0.0.5 db\n127.0.1.1\tweb-1\n")
     #expect(

@@ -5,16 +5,16 @@ import Testing
 @testable import HostNetwork
 
 @Suite struct IPv4SubnetTests {
-  @Test func readsAndPrints() throws {
+  @Test func aSubnetIsParsedAndPrintedByItsNetworkAddress() throws {
     let subnet = try IPv4Subnet("10.88.3.7/16")
     #expect(subnet.description == "10.88.0.0/16")
     #expect(subnet.gateway.description == "10.88.0.1")
   }
 
   @Test(arguments: ["", "10.88.0.0", "10.88.0.0/33", "10.88.0/16", "10.88.0.256/16", "a.b.c.d/8", "10.0.0.0/8/8"])
-  func refuses(_ text: String) { #expect(throws: WarrenError.self) { try IPv4Subnet(text) } }
+  func aMalformedSubnetIsRefused(_ text: String) { #expect(throws: WarrenError.self) { try IPv4Subnet(text) } }
 
-  @Test func overlap() throws {
+  @Test func subnetsOverlapOnlyWhenOneContainsTheOther() throws {
     let subnet = try IPv4Subnet("10.88.0.0/16")
     #expect(subnet.overlaps(try IPv4Subnet("10.88.200.0/24")))
     #expect(subnet.overlaps(try IPv4Subnet("10.0.0.0/8")))
@@ -32,15 +32,15 @@ import Testing
     podman0\t0000580A\t00000000\t0001\t0\t0\t0\t0000FFFF\t0\t0\t0
     """
 
-  @Test func readsTheKernelsTable() throws {
+  @Test func theKernelsRouteTableIsParsed() throws {
     let routes = HostRoutes.parse(table)
     #expect(routes.map(\.interface) == ["wlan0", "eth0", "eth0", "podman0"])
     #expect(routes.map(\.subnet.description) == ["0.0.0.0/0", "0.0.0.0/0", "192.168.0.0/24", "10.88.0.0/16"])
   }
 
-  @Test func theDefaultRouteIsTheCheapest() { #expect(HostRoutes.defaultInterface(table) == "eth0") }
+  @Test func theDefaultRouteWithTheLowestMetricIsChosen() { #expect(HostRoutes.defaultInterface(table) == "eth0") }
 
-  @Test func aClashIsNamedWithAWayOut() throws {
+  @Test func aSubnetClashIsReportedWithAFreeSubnet() throws {
     func network(_ subnet: String, bridge: String = "warren0") throws -> NetworkConfiguration {
       NetworkConfiguration(bridge: bridge, subnet: try IPv4Subnet(subnet), stateDirectory: "/s")
     }
@@ -62,7 +62,7 @@ import Testing
 
 @Suite struct ListeningSocketTests {
   /// The kernel hands its table out in pages of some thirty sockets.
-  @Test func findsEveryOneOfMany() throws {
+  @Test func allOf200ListeningSocketsAreFound() throws {
     var descriptors: [Int32] = []
     defer { for descriptor in descriptors { close(descriptor) } }
     var ports: Set<UInt16> = []
@@ -89,7 +89,7 @@ import Testing
       nonsense
     """
 
-  @Test func onlyListenersAreRead() {
+  @Test func onlyListeningSocketsAreReadFromTheKernelsTable() {
     let sockets = ListeningSocket.parse(table, transport: .tcp)
     #expect(
       sockets == [
@@ -98,7 +98,7 @@ import Testing
       ])
   }
 
-  @Test func addressesThatOverlapBlock() {
+  @Test func aListenerBlocksAPortOnlyOnAnOverlappingAddress() {
     let sockets = ListeningSocket.parse(table, transport: .tcp)
     #expect(sockets[0].blocks(PublishedPort(hostPort: 8080, containerPort: 1)))
     #expect(sockets[0].blocks(PublishedPort(hostIP: "127.0.0.1", hostPort: 8080, containerPort: 1)))
@@ -109,13 +109,13 @@ import Testing
 }
 
 @Suite struct ResolverConfigurationTests {
-  @Test func loopbackServersAreLeftOut() {
+  @Test func loopbackNameServersAreLeftOutOfResolvConf() {
     let text = ResolverConfiguration.text(
       host: "# c\nnameserver 127.0.0.53\nnameserver 10.0.0.1\nsearch lan\n", upstream: nil)
     #expect(text == "nameserver 10.0.0.1\nsearch lan\n")
   }
 
-  @Test func serversWithoutAnIPv4AddressAreLeftOut() {
+  @Test func ipv6NameServersAreLeftOutOfResolvConf() {
     let host = "nameserver fe80::1%eth0\nnameserver 10.0.0.1\n"
     #expect(ResolverConfiguration.text(host: host, upstream: nil) == "nameserver 10.0.0.1\n")
     #expect(
@@ -123,19 +123,19 @@ import Testing
         == "nameserver 10.0.0.2\n")
   }
 
-  @Test func whenNoneIsLeftTheUpstreamIsAsked() {
+  @Test func theUpstreamNameServersAreUsedWhenTheNodeHasNoUsableOne() {
     #expect(
       ResolverConfiguration.text(host: "nameserver 127.0.0.53\n", upstream: "nameserver 10.0.0.2\n")
         == "nameserver 10.0.0.2\n")
   }
 
-  @Test func andAfterThatNobody() {
+  @Test func resolvConfHasNoNameServerWhenNoneIsUsable() {
     let text = ResolverConfiguration.text(host: "search lan\nnameserver ::1\n", upstream: "nameserver 127.0.0.1\n")
     #expect(text == "search lan\n")
     #expect(!ResolverConfiguration.hasNameServer(text))
   }
 
-  @Test func whatWasChosenIsAllThatIsAsked() {
+  @Test func chosenNameServersReplaceAllOthers() {
     let text = ResolverConfiguration.text(
       host: "search lan\nnameserver 10.0.0.1\n", upstream: "nameserver 10.0.0.2\n", chosen: ["10.0.0.3", "10.0.0.4"])
     #expect(text == "search lan\nnameserver 10.0.0.3\nnameserver 10.0.0.4\n")

@@ -24,7 +24,7 @@ import Testing
     #expect(commands("-P FORWARD DROP", own) == ["-A FORWARD -o"])
   }
 
-  @Test func rulesGoBehindTheAdministratorsAndBeforeAFinalRule() {
+  @Test func forwardRulesGoAfterTheAdministratorsAndBeforeAFinalRule() {
     let ban = "-A FORWARD -s 192.0.2.7/32 -j DROP"
     #expect(commands("-P FORWARD ACCEPT", ban, reject) == ["-I FORWARD 2 -i", "-I FORWARD 3 -o"])
     #expect(commands(#"-A FORWARD -m comment --comment "the rest" -j DROP"#) == ["-I FORWARD 1 -i", "-I FORWARD 2 -o"])
@@ -44,7 +44,7 @@ import Testing
     #expect(commands("-A FORWARD -i wg0 -j ACCEPT", reject, "-A INPUT -s 192.0.2.7/32 -j ACCEPT").count == 2)
   }
 
-  @Test func aListOfClientsThatIsWrittenLaterTakesEffect() {
+  @Test func warrensForwardRulesAreRemovedWhenAnAllowListAppears() {
     #expect(commands("-A FORWARD -s 192.0.2.7/32 -j ACCEPT", own, reject) == ["-D FORWARD -i"])
   }
 
@@ -54,7 +54,7 @@ import Testing
     ("-i eth0 -j list", "-i warren-ipv6 -j list"), ("! -s 192.0.2.7/32 -j DROP", nil), ("-i eth0 -j ACCEPT", nil),
     ("! -i docker0 -o docker0 -j DROP", nil), ("-i eth0 -o docker0 -j DROP", nil),
   ])
-  func aRuleThatIPv6ClientsPassNeedsATwin(rule: String, twin: String?) {
+  func aDropRuleThatIPv6ClientsBypassIsReportedWithItsRemedy(rule: String, twin: String?) {
     let entrances = IPv4OnlyFilter.Entrances(
       interfaces: ["eth0"], addresses: ["203.0.113.1"], links: LinkNames(bridge: "warren0"))
     func remedy(_ rules: [String]) -> String? {
@@ -65,7 +65,7 @@ import Testing
     #expect(remedy([rule, twin ?? rule]) == nil)
   }
 
-  @Test func everyCopyIsRemoved() {
+  @Test func everyCopyOfAnIPTablesRuleIsRemoved() {
     let tables = IPTables(listing: [own, own, "-A FORWARD -i wr0 -j ACCEPT"].joined(separator: "\n"))
     #expect(tables.commands(removing: policy.rules, from: "FORWARD").count == 2)
   }

@@ -7,7 +7,7 @@ import Testing
 @Suite struct PortRulesTests {
   private let rules = PortRules(table: "warren_t", bridge: "warren0", subnet: "10.88.0.0/16")
 
-  @Test func withoutTasksOnlyTheWayOutIsThere() {
+  @Test func withoutPublishedPortsNoRuleMatchesAPort() {
     let script = rules.script(publishing: [PublishedTask(address: "10.88.0.2", ports: [])])
     #expect(script == rules.script(publishing: []))
     #expect(
@@ -30,7 +30,7 @@ import Testing
       "for the moment in which the map is replaced")
   }
 
-  @Test func anAddressComesBeforeTheWildcardOfTheSamePort() throws {
+  @Test func aPortOnOneAddressIsMatchedBeforeItsWildcard() throws {
     let script = rules.script(publishing: [
       PublishedTask(address: "10.88.0.2", ports: [PublishedPort(hostPort: 53, containerPort: 53, transport: .udp)]),
       PublishedTask(
@@ -51,7 +51,7 @@ import Testing
     #expect(script.contains("iifname \"warren0\" ip daddr 127.0.0.0/8 drop"))
   }
 
-  @Test func onlyWhatWasLedHereComesIn() {
+  @Test func onlyRepliesAndPublishedPortsAreForwardedToTheBridge() {
     #expect(
       rules.script(publishing: []).contains(
         """
@@ -67,7 +67,7 @@ import Testing
         """))
   }
 
-  @Test func addressesAreBelievedFromTheirSideOnly() {
+  @Test func packetsWithASpoofedSourceAddressAreDropped() {
     let script = rules.script(publishing: [])
     #expect(script.contains("iifname \"warren0\" ip saddr != 10.88.0.0/16 drop"))
     #expect(script.contains("iifname != { \"warren0\", \"lo\" } ip saddr 10.88.0.0/16 drop"))
@@ -76,7 +76,7 @@ import Testing
       "what is published on 127.0.0.1 stays there")
   }
 
-  @Test func aRangeIsOneRuleForEachTask() {
+  @Test func aPortRangeTakesOneRuleForEachTask() {
     let ports = (55536...UInt16.max).map { PublishedPort(hostPort: $0, containerPort: $0, transport: .udp) }
     let script = rules.script(publishing: ["10.88.0.2", "10.88.0.3"].map { PublishedTask(address: $0, ports: ports) })
     #expect(
@@ -86,7 +86,7 @@ import Testing
       ])
   }
 
-  @Test func aShiftedRangeMapsEachPortAndEndsAtAGap() {
+  @Test func aShiftedPortRangeMapsEachPortAndEndsAtAGap() {
     let ports = ([UInt16](2000..<2100) + [2101]).map { PublishedPort(hostPort: $0, containerPort: $0 + 5) }
     let script = rules.script(publishing: [PublishedTask(address: "10.88.0.2", ports: ports)])
     #expect(script.contains("tcp dport 2000-2099 dnat ip to 10.88.0.2 : tcp dport map { 2000 : 2005, 2001 : 2006, "))

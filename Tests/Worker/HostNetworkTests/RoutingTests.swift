@@ -50,7 +50,7 @@ import Testing
     #expect(backends() == [Self.address(1), Self.address(2)])
   }
 
-  @Test mutating func aNodeKnowsItsTasksBetterThanTheManagers() {
+  @Test mutating func aNodesOwnReportOfItsTasksOverridesTheManagers() {
     router.apply(
       Changes(updated: [
         Self.task(on: 0), Self.task(on: 1), Self.task(on: 1, 3, .notReady), Self.task(on: 1, 4, .stopping),
@@ -62,14 +62,14 @@ import Testing
     #expect(backends() == nil, "the same news changes nothing")
   }
 
-  @Test mutating func aCompleteViewRemovesWhatItLacks() {
+  @Test mutating func aCompleteViewRemovesTheRecordsThatItLacks() {
     router.apply(Changes(updated: [Self.task(on: 1)]))
     let kept = router.records.values.filter { $0 != Self.task(on: 1) }
     #expect(router.apply(Changes(updated: kept), isComplete: true) == ["task/t1.2"])
     #expect(backends() == [] && router.wantedPeers.isEmpty)
   }
 
-  @Test mutating func oneBackendChangeIsAFewElements() {
+  @Test mutating func aBackendChangeWritesOnlyAFewSetElements() {
     var rules = ClusterRules(Self.configuration)
     router.apply(Changes(updated: (1...500).map(Self.service) + [Self.task(on: 1), Self.task(on: 2)]))
     _ = rules.apply(router.takeUpdate()!)
@@ -88,7 +88,7 @@ import Testing
   }
 
   /// Plays the scripts to a model of the kernel, which refuses what nftables would.
-  @Test(arguments: 1...20 as ClosedRange<UInt64>) mutating func changesAddUpToTheWholeTable(seed: UInt64) {
+  @Test(arguments: 1...20 as ClosedRange<UInt64>) mutating func incrementalRuleChangesEqualAFullRewrite(seed: UInt64) {
     func play(_ script: String, to elements: inout [String: String]) {
       if script.contains("delete table") { elements = [:] }
       for line in script.split(separator: "\n") where line.contains(" element ") {
@@ -104,7 +104,7 @@ import Testing
     var (rules, kernel) = (ClusterRules(Self.configuration), [String: String]())
     for _ in 0..<80 {
       let pick = { (count: Int) in Int.random(in: 0..<count, using: &random) }
-      // The last byte 1 is the host's network.
+      // A last byte of 1 is the node's own address, as a task on the host's network has.
       let task = Self.task(
         on: pick(3), 1 + pick(4), pick(2) == 0 ? .serving : .notReady, of: pick(3), in: "net\(pick(2))")
       let service = Self.service(pick(3), at: pick(2) == 0 ? nil : Self.fixed, in: "net\(pick(2))")
@@ -202,7 +202,7 @@ import Testing
     #expect(backends() == [Self.address(1)], "0.2.0 does not say what drains")
   }
 
-  @Test mutating func newsFromTheManagersCoversALostProbe() {
+  @Test mutating func aTaskThatTheManagersReportAsServingIsABackendDespiteALostProbe() {
     router.observe(["n1": PeerHealth(serving: [], tasks: PeerTasks())])
     #expect(targets(after: Self.task(on: 1)) == [Self.address(1)])
     router.observe(["n1": PeerHealth(serving: [Self.address(1, 9)], tasks: PeerTasks())])
@@ -252,7 +252,7 @@ import Testing
     #expect(router.nodeRoutes?.virtualIPs == [Self.range.virtualIPs])
   }
 
-  @Test mutating func aWithdrawnVirtualIPRefusesAndANewOneTakesOverItsFlows() {
+  @Test mutating func aWithdrawnVirtualIPIsRefusedUntilAServiceTakesItAgain() {
     var rules = ClusterRules(Self.configuration)
     router.apply(Changes(updated: [Self.task(on: 1)]))
     #expect(rules.apply(router.takeUpdate()!).map(\.backend) == [Self.range.virtualIPs[1]])

@@ -9,7 +9,7 @@ import Testing
   /// More than a pipe holds, so that the program is gone before all is written.
   private static let long = String(repeating: "x", count: 1 << 20)
 
-  /// In a process of its own, where nothing has turned off the signal that a broken pipe sends.
+  /// Runs in its own process, where SIGPIPE is not ignored.
   @Test func aProgramMayEndBeforeItHasReadItsInput() async {
     await #expect(processExitsWith: .success) {
       signal(SIGPIPE, SIG_DFL)
@@ -19,7 +19,7 @@ import Testing
     }
   }
 
-  /// In a process of its own, because it changes `PATH`.
+  /// Runs in its own process, because it changes `PATH`.
   @Test func aHangingNftIsKilledAndTheNextCallWorks() async {
     await #expect(processExitsWith: .success) {
       let directory = FileManager.default.temporaryDirectory.appending(path: "warren-\(UUID())").path
@@ -51,7 +51,7 @@ import Testing
     }
   }
 
-  @Test func allOfItsInputIsThereForAProgram() async throws {
+  @Test func aProgramReceivesAllOfALongInput() async throws {
     #expect(try await Tool.run("wc", ["-c"], input: Self.long).output == "\(1 << 20)\n")
   }
 }

@@ -4,7 +4,7 @@ import Testing
 
 /// Rules of iptables 1.8.7 as nftables 1.0.2 lists them, without the names and options of their extensions.
 @Suite struct UnnamedExtensionTests {
-  /// As `iptables -S` and nftables list it.
+  /// A rule as `iptables -S` lists it, and as nftables does.
   private typealias Rule = (line: String, statements: [String])
 
   private static let unnamed = #"{"xt": null}"#

@@ -23,7 +23,7 @@ import Testing
     return VRRPFilter.parse(#"{"nftables":[\#(chain)\#(rest)]}"#, instance: instance()) != nil
   }
 
-  @Test(arguments: [1, 3, AddressFitness.highestRank]) func prioritiesDiffer(count: Int) {
+  @Test(arguments: [1, 3, AddressFitness.highestRank]) func eachNodeGetsADifferentVRRPPriority(count: Int) {
     let priorities = Set((1...count).map { instance($0, of: count).rank })
     #expect(priorities.count == count)
     #expect(priorities.isSubset(of: 1...AddressFitness.highestRank))
@@ -33,14 +33,14 @@ import Testing
     #expect(instance(of: 1).configuration(label: "l", fitMark: "f").contains("unicast_peer {\n    10.0.0.250 "))
   }
 
-  @Test func theMostSpecificSubnetIsChosen() {
+  @Test func theInterfaceWithTheMostSpecificSubnetIsChosen() {
     let wide = LANInterface(name: "wide", address: subnet[1], prefixLength: 8)
     let narrow = LANInterface(name: "narrow", address: subnet[2], prefixLength: 24)
     #expect([wide, narrow].reaching(subnet[50]) == narrow)
     #expect([narrow].reaching(subnet[300]) == nil)
   }
 
-  @Test func theFirstRuleForVRRPDecides() {
+  @Test func theFirstFirewallRuleThatMatchesVRRPDecides() {
     let accept = #"{"accept":null}"#
     let drop = #"{"drop":null}"#
     let vrrp = match("protocol", #""vrrp""#)

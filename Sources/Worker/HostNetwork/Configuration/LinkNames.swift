@@ -3,7 +3,7 @@ package import ClusterModel
 /// The names of a daemon's interfaces. They follow from its bridge's, which keeps two daemons on one machine apart.
 package struct LinkNames: Sendable, Equatable {
   package let bridge: String
-  /// Begins the name of the node's end of each task's link.
+  /// The prefix of the name of each task's link, at the node's end.
   package let taskPrefix: String
   /// The WireGuard device.
   package let mesh: String
@@ -33,7 +33,7 @@ package struct LinkNames: Sendable, Equatable {
   /// The node's end of the link of a task that is on the bridge.
   func bridgePort(_ address: IPv4Address) -> String { "veth" + Hexadecimal.text(address.rawValue) }
 
-  /// The address of the task that has this link.
+  /// The address of the task that has this link; nil for any other interface.
   func address(ofTaskLink name: String) -> IPv4Address? {
     guard name.hasPrefix(taskPrefix), name.count == taskPrefix.count + 8 else { return nil }
     return UInt32(name.suffix(8), radix: 16).map(IPv4Address.init(rawValue:))

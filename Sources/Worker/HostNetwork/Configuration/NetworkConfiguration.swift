@@ -9,7 +9,7 @@ package struct NetworkConfiguration: Sendable, Equatable {
   package var subnet: IPv4Subnet
   /// Where the addresses of containers, and the endpoints of peers, are kept.
   package var stateDirectory: String
-  /// What tasks ask for names, as IPv4 addresses; empty: what the node asks.
+  /// The IPv4 addresses of the tasks' name servers; if empty, the node's are used.
   package var nameServers: [String]
 
   package init(
@@ -33,7 +33,7 @@ package struct NetworkConfiguration: Sendable, Equatable {
   /// The table of `PortRules`.
   var table: String { Self.table(of: bridge) }
 
-  /// The name of a bridge's nftables table, which has no hyphens in it: bridges `a-b` and `a_b` would share one.
+  /// The name of a bridge's nftables table. Hyphens become underscores, so bridges `a-b` and `a_b` would share one.
   package static func table(of bridge: String) -> String {
     String(bridge.map { $0.isLetter || $0.isNumber ? $0 : "_" })
   }

@@ -1,4 +1,4 @@
 import Foundation
 
-/// Empty when it cannot be read.
+/// The names in a directory; empty when the directory cannot be read.
 func directoryNames(in path: String) -> [String] { (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? [] }

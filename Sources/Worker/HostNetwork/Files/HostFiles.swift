@@ -1,7 +1,7 @@
 package import ClusterModel
 import Foundation
 
-/// The files about names that are mounted into a task: `hosts`, `hostname`, `resolv.conf`.
+/// The files for name resolution that are mounted into a task: `hosts`, `hostname` and `resolv.conf`.
 package struct HostFiles: Sendable, Equatable {
   package var hosts: String
   package var hostname: String
@@ -11,7 +11,7 @@ package struct HostFiles: Sendable, Equatable {
 
   /// - Parameters:
   ///   - address: the task's address on the bridge; nil until it has one, and with the node's own network.
-  ///   - nodeHosts: the node's `/etc/hosts`, whose names are known, too; nil for none.
+  ///   - nodeHosts: the node's `/etc/hosts`, to include in the task's; nil for none.
   ///   - domain: makes `NAME.DOMAIN` the canonical name, which `hostname -f` prints.
   package init(
     hostname name: String, address: String?, resolver: String, nodeHosts: String? = nil, domain: String = ""
@@ -24,7 +24,7 @@ package struct HostFiles: Sendable, Equatable {
     self.resolver = resolver
   }
 
-  /// With a service's own hosts and DNS settings.
+  /// Returns the files with a service's extra hosts and DNS settings applied.
   /// - Parameter gateway: the node's address, for `host-gateway`.
   package func with(_ options: ContainerOptions, gateway: String) -> HostFiles {
     var files = self
@@ -36,20 +36,18 @@ package struct HostFiles: Sendable, Equatable {
     return files
   }
 
-  /// The node's name servers as a task can use them.
-  ///
-  /// - Parameter chosen: instead of the node's own.
+  /// A `resolv.conf` with those of the node's name servers that a task can reach, or with `chosen` if there are any.
   package static func resolver(chosen: [String]) -> String {
     let upstream = try? String(contentsOfFile: "/run/systemd/resolve/resolv.conf", encoding: .utf8)
     return ResolverConfiguration.text(host: nodeResolver(), upstream: upstream, chosen: chosen)
   }
 
-  /// The node's name servers as they are, which is right with the node's own network.
+  /// The node's `/etc/resolv.conf` unchanged, for a task on the node's own network.
   package static func nodeResolver() -> String {
     (try? String(contentsOfFile: "/etc/resolv.conf", encoding: .utf8)) ?? ""
   }
 
-  /// The node's `/etc/hosts`, which is right with the node's own network; nil if there is none.
+  /// The node's `/etc/hosts`, for a task on the node's own network; nil if there is none.
   package static func nodeHosts() -> String? {
     FileManager.default.contents(atPath: "/etc/hosts").map { String(decoding: $0, as: UTF8.self) }
   }
@@ -70,7 +68,7 @@ package struct HostFiles: Sendable, Equatable {
   /// The name of the empty file that is mounted as `/.dockerenv`.
   package static let marker = "dockerenv"
 
-  /// A copy of the `resolv.conf` that was written last: one that differs from it was changed by the container.
+  /// The name of a copy of the last `resolv.conf` written. If the two differ, the container has changed the file.
   private static let memory = "resolv.conf.written"
 
   /// Replaces the `resolv.conf` in a folder, in place, unless the container has changed it. Returns whether there was
@@ -79,15 +77,15 @@ package struct HostFiles: Sendable, Equatable {
     let (path, copy, new) = ("\(folder)/resolv.conf", "\(folder)/\(Self.memory)", Data(text.utf8))
     guard let written = FileManager.default.contents(atPath: copy), written != new,
       let current = FileManager.default.contents(atPath: path),
-      // The second is what a crash between the two leaves.
+      // The file is already new if the daemon crashed between the two writes below.
       current == written || current == new
     else { return false }
     for file in [path, copy] { try overwrite(file, with: new) }
     return true
   }
 
-  /// Never empties the file first, which a full disk might leave so, and makes none where the container has just been
-  /// removed.
+  /// Overwrites a file in place. It is not truncated first, since a full disk could leave it empty, and not created,
+  /// since the container may just have been removed.
   private static func overwrite(_ path: String, with data: Data) throws {
     guard let file = FileHandle(forWritingAtPath: path) else { return }
     defer { try? file.close() }
@@ -95,7 +93,7 @@ package struct HostFiles: Sendable, Equatable {
     try file.truncate(atOffset: UInt64(data.count))
   }
 
-  /// Writes the one file that has the address in it, in place: a container has the file itself mounted, not its name.
+  /// Rewrites `hosts`, which holds the task's address, in place: the container has the inode mounted, not the name.
   package func writeHosts(to folder: String) throws { try Self.write(hosts, to: "\(folder)/hosts") }
 
   private static func write(_ text: String, to path: String) throws {

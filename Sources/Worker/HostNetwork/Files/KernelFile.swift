@@ -1,10 +1,10 @@
 import ClusterModel
 import Foundation
 
-/// Files of /proc and /sys, of which Foundation's whole-file calls read the first page only: they stop at the first
-/// short read.
+/// Reads and writes files of /proc and /sys. Foundation's whole-file calls stop at the first short read, so they return
+/// only the first page.
 package enum KernelFile {
-  /// Empty when it cannot be read.
+  /// The file's text; empty when the file cannot be read.
   package static func text(_ path: String) -> String {
     let data = try? FileHandle(forReadingAtPath: path)?.readToEnd()
     return String(decoding: data ?? Data(), as: UTF8.self)

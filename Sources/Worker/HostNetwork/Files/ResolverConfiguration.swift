@@ -3,12 +3,11 @@ import ClusterModel
 
 /// A task's `/etc/resolv.conf`, made from the node's.
 package enum ResolverConfiguration {
-  /// Name servers on the node's loopback do not answer inside a task's network namespace, nor do those with an IPv6
-  /// address, since tasks have IPv4 addresses only; both are left out. When none is left, `upstream` (what
-  /// systemd-resolved itself asks) is used. After that there is none: names that an administrator keeps on the machine
-  /// are not sent to strangers.
+  /// Leaves out the node's loopback and IPv6 name servers, which a task cannot reach from its IPv4-only namespace. If
+  /// none is left, the servers of `upstream` (those that systemd-resolved asks) are used. There is no public fallback,
+  /// so that names which an administrator keeps on the machine are not sent to strangers.
   ///
-  /// - Parameter chosen: for this node's tasks, by its administrator; when there are some, they are all that is asked.
+  /// - Parameter chosen: the administrator's name servers for this node's tasks. If there are any, no others are used.
   package static func text(host: String, upstream: String?, chosen: [String] = []) -> String {
     guard chosen.isEmpty else {
       return filtered(host, keepingServers: false) + chosen.map { "nameserver \($0)\n" }.joined()
@@ -19,17 +18,17 @@ package enum ResolverConfiguration {
     return own
   }
 
-  /// For a task in the cluster network. The cluster's domain is searched first, so that the name of a service never
-  /// waits for a server outside.
+  /// The `resolv.conf` of a task in the cluster network. The cluster's domain is searched first, so that the name of a
+  /// service never waits for a server outside.
   package static func clusterText(host: String) -> String {
     let lines = words(in: host)
-    // Of several such lines the last counts: resolv.conf(5).
+    // The last `search` or `domain` line wins: resolv.conf(5).
     let domains = lines.last { $0.first == "search" || $0.first == "domain" }?.dropFirst().filter { $0 != "." } ?? []
     let own = [["nameserver", "\(ClusterResolver.address)"], ["search", ClusterResolver.domain] + domains]
     return (own + lines.filter { $0.first == "options" }).map { $0.joined(separator: " ") + "\n" }.joined()
   }
 
-  /// The cluster's domain stays first. Its resolver stays the only server, and forwards to the task's own.
+  /// Applies a service's DNS settings. On the cluster network, the cluster's domain and resolver keep their place.
   static func text(_ usual: String, with options: ContainerOptions) -> String {
     if options.dns.isEmpty, options.dnsSearch.isEmpty, options.dnsOptions.isEmpty { return usual }
     let lines = words(in: usual)
@@ -46,7 +45,7 @@ package enum ResolverConfiguration {
     return (servers + others).filter { $0.count > 1 }.map { $0.joined(separator: " ") + "\n" }.joined()
   }
 
-  /// By line.
+  /// Splits text into lines, and each line into words.
   static func words(in text: String) -> [[String]] {
     text.split(whereSeparator: \.isNewline).map { $0.split(whereSeparator: \.isWhitespace).map(String.init) }
   }

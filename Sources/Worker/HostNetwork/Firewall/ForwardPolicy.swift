@@ -1,13 +1,13 @@
 /// Lets containers' packets through where iptables drops forwarded packets by default: by its policy (Docker, ufw), or
 /// by a last rule (the images of Oracle Cloud).
 ///
-/// An accept in Warren's own table cannot undo a drop in another, so these rules go into that chain. They stand behind
-/// the administrator's rules, which count first. They admit all that leaves a container, and towards it only answers
-/// and connections to published ports.
+/// An accept in Warren's own table cannot undo a drop in another, so these rules go into that chain. They follow the
+/// administrator's rules, which take precedence. They admit all packets from a container, but only replies and
+/// connections to published ports towards it.
 struct ForwardPolicy: Sendable {
-  /// Marks the rules.
+  /// The name in the comment that marks Warren's rules.
   let bridge: String
-  /// In iptables' notation.
+  /// The interfaces to admit, in iptables' notation.
   private let interfaces: [String]
 
   init(_ links: LinkNames) {
@@ -30,8 +30,8 @@ struct ForwardPolicy: Sendable {
     return tables.commands(adding: rules, to: "FORWARD")
   }
 
-  /// An administrator who accepts certain sources, or some packets of Warren's links, means a final rule to reject the
-  /// rest. Opening it would admit every client. The rules of libvirt say nothing of that.
+  /// Whether the administrator accepts only certain sources, or some packets of Warren's links, and relies on the final
+  /// rule to reject the rest. Warren's rules would then admit every client. libvirt's rules do not count.
   private func isAllowList(_ tables: IPTables) -> Bool {
     tables.reachableRules(from: "FORWARD").contains { rule in
       guard rule.hasSuffix("-j ACCEPT"), !rule.contains("--comment \"warren ") else { return false }

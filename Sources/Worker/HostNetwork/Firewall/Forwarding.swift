@@ -1,16 +1,15 @@
 import ClusterModel
 import Foundation
 
-/// Has the kernel pass packets on, without which containers reach nothing, and keeps the machine from becoming a router
-/// by that.
+/// Turns on IP forwarding, which containers need, without making the machine a router.
 ///
-/// The kernel's switch is one for all interfaces. Where it is on already, somebody wants that, and nothing is added.
-/// Where Warren has to turn it on, packets between the machine's own interfaces go on being dropped: those it had at
-/// that moment, and hardware that comes later. Bridges of containers and virtual machines (Docker, libvirt) and tunnels
-/// that are made later are left alone, since whoever makes them counts on forwarding. Docker sets the policy of
-/// iptables' FORWARD chain for the same reason, which is for the whole machine.
+/// The kernel has one switch for all interfaces. If it is already on, that is taken as intended and nothing is added.
+/// If Warren turns it on, packets between the machine's own interfaces are still dropped: those that existed at that
+/// moment, and hardware added later. Bridges of containers and virtual machines (Docker, libvirt) and later tunnels are
+/// left alone, since their owners rely on forwarding. For the same reason Docker sets the policy of iptables' FORWARD
+/// chain, which affects the whole machine.
 struct Forwarding: Sendable {
-  /// Lasts as long as the machine is up, like the switch.
+  /// The file that lists the uplinks at the time Warren turned forwarding on. Like the switch, it ends with a reboot.
   var record = "/run/warren/forwarding"
   var setting = "/proc/sys/net/ipv4/ip_forward"
   var interfaces = "/sys/class/net"
@@ -29,8 +28,8 @@ struct Forwarding: Sendable {
     if !isOn { try write("1", to: setting) }
   }
 
-  /// - Parameter bridges: those of the interfaces that are bridges; what stays on one is not routed, though it may be
-  ///   seen here (br_netfilter).
+  /// - Parameter bridges: the uplinks that are bridges. Traffic within one bridge is not routed, although br_netfilter
+  ///   may show it to this chain.
   static func script(uplinks: [String], bridges: Set<String> = []) -> String {
     let rules = uplinks.compactMap { name -> String? in
       let others = uplinks.filter { $0 != name || !bridges.contains(name) }.map { "\"\($0)\"" }
@@ -62,8 +61,7 @@ struct Forwarding: Sendable {
     } catch { throw WarrenError(.failedPrecondition, "Cannot write \(path); run as root", cause: error) }
   }
 
-  /// Ways out of the machine. Bridges without hardware are of containers or virtual machines, with all that is attached
-  /// to them.
+  /// The interfaces that lead out of the machine. A bridge without hardware serves containers or virtual machines.
   private func uplinks() -> [String] {
     names().filter {
       $0 != "lo" && !own.owns($0) && !exists("\($0)/master")

@@ -19,7 +19,7 @@ struct IPTables {
     ["iptables"] + (KernelFile.text("/proc/net/ip_tables_names").isEmpty ? [] : ["iptables-legacy"])
   }
 
-  /// Empty where the program is missing or does not work, since it cannot have set a policy. A timeout is an error.
+  /// Lists a table. Empty if the program is missing or fails, since it then cannot have set a policy. A timeout throws.
   static func current(_ program: String, table: String = "filter") async throws -> IPTables {
     guard SearchPath().find(program) != nil else { return IPTables(listing: "") }
     let listing = try await Tool.run(program, ["-w", "-t", table, "-S"], outputLimit: 1 << 26)
@@ -33,7 +33,7 @@ struct IPTables {
     }
   }
 
-  /// The whole lines of the chain, and of those that it jumps to, directly or not.
+  /// The whole lines of a chain, and of every chain that it jumps to, directly or indirectly.
   func reachableRules(from chain: String) -> [Substring] {
     var chains = [chain]
     var found: [Substring] = []
@@ -57,7 +57,7 @@ struct IPTables {
     words.dropLast().lastIndex { $0 == "-j" || $0 == "-g" }.map { String(words[$0 + 1]) }
   }
 
-  /// Without the leading `-A CHAIN`.
+  /// The rules of a chain, without the leading `-A CHAIN`.
   func rules(of chain: some StringProtocol) -> [Substring] {
     let prefix = "-A \(chain) "
     return lines.filter { $0.hasPrefix(prefix) }.map { $0.dropFirst(prefix.count) }
@@ -68,8 +68,8 @@ struct IPTables {
     return lines.contains("-P \(chain) DROP") ? .dropPolicy : .accepts
   }
 
-  /// A jump counts only if its chain does nothing else, as with ufw's policy "reject". A longer chain is the
-  /// administrator's list of clients, which must not be bypassed.
+  /// Whether a rule drops every packet. A jump counts only if its chain does nothing else, as with ufw's policy
+  /// "reject". A longer chain is the administrator's list of clients, which must not be bypassed.
   private func dropsAll(_ rule: Substring) -> Bool {
     guard let target = Self.unconditionalTarget(of: rule) else { return false }
     let verdict = rules(of: target).first.flatMap(Self.unconditionalTarget) ?? target
@@ -80,9 +80,9 @@ struct IPTables {
     rule.prefixMatch(of: /(?:-m comment --comment (?:"(?:[^"\\]|\\.)*"|\S+) )?-j (\S+)/)?.1
   }
 
-  /// The commands after which `wanted` stand where the chain's default would take effect: behind the administrator's
-  /// rules, and before a final rule. Empty if the chain accepts by default, or has them there.
-  /// - Parameter wanted: each rule's arguments. They begin with an interface, and have a comment.
+  /// The commands that put `wanted` after the administrator's rules and before a final drop rule. Empty if the chain
+  /// accepts by default, or already has the rules there.
+  /// - Parameter wanted: each rule's arguments, which begin with an interface and include a comment.
   func commands(adding wanted: [[String]], to chain: String) -> [[String]] {
     let present = rules(of: chain)
     switch ending(of: chain) {
@@ -95,7 +95,7 @@ struct IPTables {
     }
   }
 
-  /// One command for each copy: two checks at the same time may have added a rule twice.
+  /// The commands that delete every copy of the rules: two concurrent checks may have added a rule twice.
   func commands(removing unwanted: [[String]], from chain: String) -> [[String]] {
     let present = rules(of: chain)
     return unwanted.flatMap { rule in present.filter(Self.matcher(for: rule)).map { _ in ["-D", chain] + rule } }

@@ -10,7 +10,7 @@ struct Ruleset {
     var table: String
     var name: String
     var hasDropPolicy: Bool
-    /// Its rules before the first that drops every packet.
+    /// The chain's rules before the first one that drops every packet.
     var reachedRules: [[Object]]
     var endsInDrop: Bool
     /// The rules of each chain that this chain jumps to, directly or not, keyed by the chain's name.
@@ -22,7 +22,7 @@ struct Ruleset {
 
   private let objects: [Object]
 
-  /// Nil when nftables does not answer.
+  /// Lists the ruleset as JSON; nil when nftables does not answer.
   static func json() async -> String? {
     let listing = try? await Tool.run("nft", ["-j", "--terse", "list", "ruleset"], outputLimit: 1 << 26)
     guard let listing, listing.succeeded else { return nil }
@@ -39,7 +39,7 @@ struct Ruleset {
     try await Tool.check(namespace == nil ? "nft" : "nsenter", entry + ["-f", "-"], input: script)
   }
 
-  /// Adding the table first makes the deletion succeed when there is none.
+  /// A script that deletes a table. It adds the table first, so that the deletion succeeds when there is none.
   static func removal(of table: String) -> String { "add table ip \(table)\ndelete table ip \(table)\n" }
 
   init(_ json: String) {
@@ -77,7 +77,7 @@ struct Ruleset {
     return (object["target"] as? String).map { [$0] } ?? object.values.flatMap(targets)
   }
 
-  /// Whether the text occurs as a value, at any depth.
+  /// Whether `name` occurs as a string value, at any depth.
   static func mentions(_ value: Any, _ name: String) -> Bool { texts(in: value).contains(name) }
 
   static func texts(in value: Any) -> [String] {

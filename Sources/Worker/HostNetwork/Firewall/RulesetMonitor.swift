@@ -5,7 +5,7 @@ import Glibc
 /// include/uapi/linux/netfilter/nf_tables.h.
 struct RulesetMonitor {
   enum Event: Equatable {
-    /// Changes of nothing but the elements of sets are left out.
+    /// A transaction changed these tables. Changes to the elements of sets do not count.
     case committed(tables: Set<String>)
     /// Notifications were dropped.
     case overflow
@@ -20,7 +20,7 @@ struct RulesetMonitor {
   private static let elementChanges: Set<Int> = [10 << 8 | 12, 10 << 8 | 14]
   private var tables: Set<String> = []
 
-  /// Nil when the kernel refuses the subscription.
+  /// Subscribes to the notifications; nil when the kernel refuses.
   static func events() -> AsyncStream<Event>? {
     let netlink = socket(AF_NETLINK, Int32(SOCK_RAW.rawValue | SOCK_CLOEXEC.rawValue), netfilter)
     // struct sockaddr_nl: family, padding, port, groups.
@@ -32,7 +32,7 @@ struct RulesetMonitor {
       close(netlink)
       return nil
     }
-    // A range of ports is thousands of notifications. After an overflow, the rest of an own transaction looks foreign.
+    // A port range sends thousands of notifications. After an overflow, Warren's own transaction would look foreign.
     var size: Int32 = 16 << 20
     setsockopt(netlink, SOL_SOCKET, SO_RCVBUFFORCE, &size, 4)
     let (events, sink) = AsyncStream.makeStream(of: Event.self)
@@ -53,7 +53,7 @@ struct RulesetMonitor {
     while poll(&sources, 2, -1) >= 0 || errno == EINTR, sources[1].revents == 0 {
       let count = recv(netlink, &datagram, datagram.count, Int32(MSG_DONTWAIT))
       if count < 0, errno == ENOBUFS {
-        // What is queued is the beginning of a transaction whose end is lost.
+        // Discard the queue, which holds the beginning of a transaction whose end was lost.
         while recv(netlink, &datagram, datagram.count, Int32(MSG_DONTWAIT)) > 0 {}
         monitor = RulesetMonitor()
         sink.yield(.overflow)

@@ -1,21 +1,21 @@
 import Foundation
 
 /// nftables 1.0.2 lists each iptables extension as `"xt": null`, and iptables 1.8.7 keeps even a rule's ports in one.
-/// This takes them from `iptables -S`, and writes them as later versions of both programs would.
+/// This type fills in the details from `iptables -S`, in the form that later versions of both programs print.
 enum UnnamedExtensions {
   private typealias Object = Ruleset.Object
   private static let verdicts: Set = ["accept", "drop", "return", "jump", "goto"]
 
   static func occur(in json: String) -> Bool { json.contains(#""xt": null"#) }
 
-  /// - Parameter filter: the table `filter`. Both programs list a chain's rules in the same order.
+  /// Fills in the unnamed extensions from iptables' table `filter`. Both programs list a chain's rules in one order.
   static func describing(_ json: String, from filter: IPTables) -> String {
     let root = (try? JSONSerialization.jsonObject(with: Data(json.utf8))) as? Object
     var objects = root?["nftables"] as? [Object] ?? []
     let positions = Dictionary(grouping: objects.indices) { filterChain(of: objects[$0]) }
     for case (let chain?, let indices) in positions {
       let lines = filter.rules(of: chain)
-      // The chain has changed meanwhile, or `iptables` shows the legacy backend.
+      // The counts differ if the chain has changed meanwhile, or if `iptables` shows the legacy backend.
       guard lines.count == indices.count else { continue }
       for (index, line) in zip(indices, lines) {
         var rule = objects[index]["rule"] as? Object ?? [:]
@@ -27,7 +27,7 @@ enum UnnamedExtensions {
     return described.map { String(decoding: $0, as: UTF8.self) } ?? json
   }
 
-  /// Nil unless the object is a rule of iptables' table `filter`.
+  /// The name of the object's chain; nil unless the object is a rule of iptables' table `filter`.
   private static func filterChain(of object: Object) -> String? {
     guard let rule = object["rule"] as? Object else { return nil }
     return rule["family"] as? String == "ip" && rule["table"] as? String == "filter" ? rule["chain"] as? String : nil
@@ -36,7 +36,7 @@ enum UnnamedExtensions {
   private static func describing(_ statements: [Object], from line: Substring) -> [Object] {
     let known = statements.filter { !($0["xt"] is NSNull) }
     if known.count == statements.count { return statements }
-    // A comment may contain anything that looks like an option.
+    // Blank out quoted text, because a comment may contain something that looks like an option.
     let words = line.replacing(/"(?:[^"\\]|\\.)*"/, with: "_").split(separator: " ").map(String.init)
     func values(of options: String...) -> [String] {
       zip(words, words.dropFirst()).filter { options.contains($0.0) }.map(\.1)

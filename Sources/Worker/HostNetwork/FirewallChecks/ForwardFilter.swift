@@ -1,18 +1,17 @@
 import Foundation
 
-/// A chain of somebody else's nftables rules that drops the packets of containers: what one table accepts, another may
-/// still drop.
+/// Another program's nftables chain that drops containers' packets. An accept in Warren's table cannot override it.
 package struct ForwardFilter: Sendable, Hashable {
-  /// With the family: `inet firewalld`.
+  /// The table's family and name: `inet firewalld`.
   package var table: String
   package var chain: String
-  /// The interfaces whose packets it drops.
+  /// The interfaces whose packets the chain drops.
   package var interfaces: [String]
 
-  /// iptables' own chain, to which `ForwardPolicy` adds rules.
+  /// Whether this is iptables' FORWARD chain, to which `ForwardPolicy` adds rules.
   package var isOpenedByWarren: Bool { table == "ip filter" && chain == "FORWARD" }
 
-  /// Those that are there now; nil when nftables does not tell.
+  /// The chains that currently drop containers' packets; nil when nftables does not answer.
   package static func find(for network: NetworkConfiguration) async -> [ForwardFilter]? {
     guard let json = await Ruleset.json() else { return nil }
     let hasBridge = FileManager.default.fileExists(atPath: "/sys/class/net/\(network.bridge)")
@@ -22,7 +21,7 @@ package struct ForwardFilter: Sendable, Hashable {
 
   /// The chains that certainly drop the connections of containers, or those of clients to published ports.
   ///
-  /// iptables' chain is not among them as long as there is no bridge: `ForwardPolicy` will open it.
+  /// iptables' chain is left out until the bridge exists, because `ForwardPolicy` will open it then.
   static func parse(
     _ json: String, links: LinkNames, hasBridge: Bool, own: String, uplinks: [String] = ["eth0"]
   ) -> [ForwardFilter] {

@@ -1,11 +1,11 @@
-/// The first packet of a connection that passes the node, as far as another program's rules may tell it from others.
+/// The first packet of a connection that passes the node, for testing against another program's rules.
 ///
 /// Only interfaces and the connection's state are compared. Every other match is assumed to hold, so a chain is said to
 /// drop the packet only if none of its rules could accept it.
 struct ForwardedPacket {
   var input: String
   var output: String
-  /// It is addressed to a published port or a virtual IP.
+  /// Whether the packet is addressed to a published port or a virtual IP.
   var isTranslated: Bool
 
   func isDropped(by chain: Ruleset.Chain) -> Bool {
@@ -33,7 +33,7 @@ struct ForwardedPacket {
     }
   }
 
-  /// Nil for a match that this does not compare, or one against a named set.
+  /// Whether a match holds for this packet. Nil for a kind of match that is not modelled, or one against a named set.
   private func holds(_ match: Ruleset.Object) -> Bool? {
     let values = Ruleset.texts(in: match["right"] as Any)
     if values.contains(where: { $0.hasPrefix("@") }) { return nil }
@@ -47,7 +47,7 @@ struct ForwardedPacket {
     }
   }
 
-  /// Also inside a verdict map.
+  /// Whether a rule has an accept verdict, directly or inside a verdict map.
   private static func hasAccept(_ value: Any) -> Bool {
     if let list = value as? [Any] { return list.contains(where: hasAccept) }
     guard let object = value as? Ruleset.Object else { return false }

@@ -3,16 +3,16 @@ import ClusterModel
 /// A rule that drops IPv4 clients of published ports by the interface on which they arrive, or by the node's address.
 /// IPv6 clients pass it, since their connections arrive on the relay's link and for its gateway.
 package struct IPv4OnlyFilter: Sendable, Hashable {
-  /// As `iptables -S` lists it, or its place in nftables.
+  /// The rule as `iptables -S` lists it, or a description of its place in nftables.
   package var rule: String
   /// The rule to add, which does the same to IPv6 clients.
   package var remedy: String
 
-  /// Nil if there is no such rule, or no interface on which IPv6 clients arrive.
+  /// Finds the first such rule. Nil if there is none, or if IPv6 clients cannot arrive on any interface.
   package static func find(for network: NetworkConfiguration) async -> IPv4OnlyFilter? {
     let uplink = HostRoutes.defaultInterface(HostRoutes.table())
     let all = HostAddress.interfaces().filter { $0.name != "lo" && !network.links.owns($0.name) }
-    // Every bridge and tunnel has a link-local address.
+    // A link-local address counts only on the uplink, because every bridge and tunnel has one.
     let reachable = all.filter { $0.ipv4 == nil && ($0.name == uplink || !$0.address.hasPrefix("fe80")) }.map(\.name)
     if reachable.isEmpty { return nil }
     let entrances = Entrances(
@@ -50,7 +50,7 @@ package struct IPv4OnlyFilter: Sendable, Hashable {
       return nil
     }
 
-    /// The tables of iptables are left out: nftables does not show the options of their extensions.
+    /// Searches native nftables chains only, because nftables does not show the options of iptables' extensions.
     func filter(in ruleset: Ruleset) -> IPv4OnlyFilter? {
       for chain in ["prerouting", "forward"].flatMap(ruleset.chains) where chain.name != chain.name.uppercased() {
         let rules = chain.reachedRules + chain.calledRules

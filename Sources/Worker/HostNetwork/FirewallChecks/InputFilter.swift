@@ -1,18 +1,18 @@
 /// A firewall chain that drops connections to ports of this machine.
 package struct InputFilter: Sendable, Hashable {
-  /// With the family: `inet firewalld`.
+  /// The table's family and name: `inet firewalld`.
   package var table: String
   package var chain: String
   package var isUFW: Bool
   package var closedPorts: [Int]
 
-  /// Nil when nftables does not answer.
+  /// The chains that close any of the ports; nil when nftables does not answer.
   package static func find(closing ports: [Int], transport: String = "tcp") async -> [InputFilter]? {
     await Ruleset.json().map { parse($0, ports: ports, transport: transport) }
   }
 
-  /// Chains that drop by default, and reach no rule that admits the port. Any source or link counts: where the
-  /// other nodes are is not known here.
+  /// Finds the chains that drop by default and reach no rule that admits a port. A rule for any source or link counts
+  /// as admitting, because the other nodes' addresses are not known here.
   static func parse(_ json: String, ports: [Int], transport: String = "tcp") -> [InputFilter] {
     Ruleset(json).chains(hook: "input").filter { $0.hasDropPolicy || $0.endsInDrop }.compactMap { chain in
       let rules = chain.reachedRules + chain.calledRules
@@ -48,7 +48,7 @@ package struct InputFilter: Sendable, Hashable {
     return accepts && (namesPort || namesPeer) || namesPort && rule.contains { $0.keys.contains("jump") }
   }
 
-  /// A named set is assumed to have the port.
+  /// Whether a match's value includes the port. A named set is assumed to include it.
   private static func contains(_ value: Any, _ port: Int) -> Bool {
     if let number = value as? Int { return number == port }
     guard let object = value as? Ruleset.Object else { return value is String }

@@ -1,6 +1,6 @@
 /// A firewall chain of this machine that drops the mesh's probes, which are ICMP echo requests inside the tunnel.
 package struct ProbeFilter: Sendable, Hashable {
-  /// With the family: `ip filter`.
+  /// The table's family and name: `ip filter`.
   package var table: String
   package var chain: String
 
@@ -17,7 +17,7 @@ package struct ProbeFilter: Sendable, Hashable {
       guard let text = value as? String else { return false }
       return admitted.contains(text) || text.hasSuffix("*") && device.hasPrefix(String(text.dropLast()))
     }
-    // Such as the rule of `PeerPort`, which names the device too.
+    // A TCP rule admits no probes, even if it names the device, as the rule of `PeerPort` does.
     func isForTCP(_ rule: [Ruleset.Object]) -> Bool {
       rule.contains { statement in
         let left = (statement["match"] as? Ruleset.Object)?["left"] as? Ruleset.Object

@@ -5,7 +5,7 @@ import Foundation
 /// A keepalived that outlives the daemon. It has its own files, so the machine's keepalived service is not affected.
 package struct Keepalived: VRRPHost {
   private static let pollInterval = Duration.milliseconds(20)
-  /// Removes the address after keepalived was killed, even if no daemon runs.
+  /// A shell wrapper that removes the floating address when keepalived ends, even if it is killed and no daemon runs.
   private static let wrapper = #"ip=$1 label=$2 log=$3; shift 3; "$@" 2>"$log"; "$ip" -4 address flush label "$label""#
 
   private let directory: String
@@ -72,16 +72,16 @@ package struct Keepalived: VRRPHost {
     try await lan.resolve(ip, clock: clock)
   }
 
-  /// Outside the directory, which the user of keepalived's scripts cannot enter.
+  /// The file that marks the node as fit. It is outside `directory`, which keepalived's script user cannot enter.
   private var fitMark: String { "\(directory).fit" }
   private var configurationFile: String { "\(directory)/keepalived.conf" }
   private var instanceFile: String { "\(directory)/instance.json" }
-  /// The package's prerm script reads it too.
+  /// The pid file of keepalived's parent process, which the package's prerm script also reads.
   private var parentFile: String { "\(directory)/keepalived.pid" }
   private var childFile: String { "\(directory)/vrrp.pid" }
   private var processes: [Int32] { [parentFile, childFile].compactMap(process) }
 
-  /// Nil when the process has ended, even if its pid was reused.
+  /// The pid in a pid file; nil when that keepalived process has ended, even if its pid was reused.
   private func process(in file: String) -> Int32? {
     guard let pid = Int32(KernelFile.text(file).trimmed), pid > 1 else { return nil }
     return KernelFile.text("/proc/\(pid)/cmdline").contains(configurationFile) ? pid : nil

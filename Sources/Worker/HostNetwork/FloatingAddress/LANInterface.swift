@@ -14,7 +14,7 @@ package struct LANInterface: Equatable, Sendable {
 
   static func all(beside links: LinkNames) -> [Self] {
     HostAddress.interfaces().compactMap { entry in
-      // An alias such as eth0:1 is not a link.
+      // Reduce an alias such as eth0:1 to its link's name.
       let name = String(entry.name.prefix { $0 != ":" })
       guard let ipv4 = entry.ipv4, !links.owns(name) else { return nil }
       // ARPHRD_ETHER, which Wi-Fi, bridges, bonds and VLANs have too.
@@ -23,8 +23,8 @@ package struct LANInterface: Equatable, Sendable {
     }
   }
 
-  /// Makes the kernel send ARP requests. A host answers those even if its firewall drops everything else.
-  /// - Returns: the MAC address that answers.
+  /// Returns the MAC address that answers ARP for `ip`, if any. A host answers ARP even if its firewall drops
+  /// everything else.
   func resolve(_ ip: IPv4Address, clock: any Clock<Duration>) async throws -> String? {
     try await Tool.check("ip", ["neigh", "flush", "to", "\(ip)", "dev", name])
     // Only a permanent entry survives the flush, and it must not be replaced.
@@ -53,7 +53,7 @@ package struct LANInterface: Equatable, Sendable {
 }
 
 extension [LANInterface] {
-  /// The one with the most specific subnet that contains the address.
+  /// The interface with the most specific subnet that contains the address.
   package func reaching(_ ip: IPv4Address) -> LANInterface? {
     filter { $0.subnet.contains(ip) }.min { $0.subnet.count < $1.subnet.count }
   }

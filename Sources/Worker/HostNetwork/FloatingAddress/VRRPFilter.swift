@@ -2,12 +2,13 @@ import ClusterModel
 
 /// A firewall chain of this machine that drops VRRP, which is IP protocol 112.
 package struct VRRPFilter: Sendable, Hashable {
-  /// With the family: `ip filter`.
+  /// The table's family and name: `ip filter`.
   package var table: String
   package var chain: String
   package var isUFW: Bool
 
-  /// - Parameter instance: without one, rules for certain interfaces or addresses are ignored.
+  /// Finds the first chain that drops VRRP. Without an `instance`, rules for certain interfaces or addresses are
+  /// ignored.
   package static func find(for instance: VRRPInstance?) async -> Self? {
     await Ruleset.json().flatMap { parse($0, instance: instance) }
   }
@@ -25,14 +26,14 @@ package struct VRRPFilter: Sendable, Hashable {
     return Self(table: "\(chain.family) \(chain.table)", chain: chain.name, isUFW: chain.isUFW)
   }
 
-  /// Nil for a rule without a final verdict.
+  /// Whether a rule drops or accepts; nil for a rule without a final verdict.
   private static func drops(_ rule: [Ruleset.Object]) -> Bool? {
     let words = Set(rule.flatMap(\.keys) + extensions(of: rule))
     if words.contains("accept") { return false }
     return words.isDisjoint(with: ["drop", "reject", "REJECT"]) ? nil : true
   }
 
-  /// The names of its iptables extensions, whose options nftables does not show.
+  /// The names of a rule's iptables extensions, whose options nftables does not show.
   private static func extensions(of rule: [Ruleset.Object]) -> [String] {
     rule.compactMap { ($0["xt"] as? Ruleset.Object)?["name"] as? String }
   }

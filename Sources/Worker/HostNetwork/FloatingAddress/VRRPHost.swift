@@ -3,11 +3,11 @@ package import ClusterModel
 /// The machine's interfaces and its VRRP process. Calls that change the process must not overlap.
 package protocol VRRPHost: Sendable {
   var isInstalled: Bool { get }
-  /// Without the floating address.
+  /// The machine's LAN addresses, not including the floating address.
   var interfaces: [LANInterface] { get }
   /// The floating address, while this machine has it.
   var heldAddress: IPv4Address? { get }
-  /// The settings of the process, while it runs. An earlier daemon may have started it.
+  /// The settings of the running VRRP process, which an earlier daemon may have started; nil if none runs.
   var running: VRRPInstance? { get }
 
   func start(_ instance: VRRPInstance) async throws
@@ -15,7 +15,7 @@ package protocol VRRPHost: Sendable {
   func reload(_ instance: VRRPInstance) throws
   /// Hands the address over, and removes what a killed process has left.
   func stop() async throws
-  /// Raises the priority for `AddressFitness.lifetime`, or ends that.
+  /// Raises this node's VRRP priority for `AddressFitness.lifetime`, or ends the raise if `isFit` is false.
   func mark(isFit: Bool)
   /// The MAC address that answers ARP for the address.
   func resolve(_ ip: IPv4Address, on lan: LANInterface) async throws -> String?

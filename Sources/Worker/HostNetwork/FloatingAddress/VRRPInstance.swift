@@ -8,8 +8,8 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   package let interface: String
   package let source: IPv4Address
   package let peers: [IPv4Address]
-  /// A holder that may have a rival which it does not hear sends no gratuitous ARP, so that clients follow the rival.
-  /// Optional, because earlier releases stored none.
+  /// Suppresses the periodic gratuitous ARP while an unheard rival may hold the address, so that clients follow the
+  /// rival. Optional, because earlier releases did not store it.
   package var isQuiet: Bool?
 
   package init(_ plan: AddressPlan, on lan: LANInterface) {
@@ -19,17 +19,17 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
     peers = plan.peers.filter { $0 != lan.address }
   }
 
-  /// Avoids the low ids that examples use: another keepalived on this machine does see the advertisements.
+  /// The virtual router id. It avoids the low ids of examples, as another keepalived here does see the advertisements.
   var routerID: UInt32 { 128 + ip.rawValue % 127 }
 
-  /// Backups with equal priorities would all take the address at the same moment.
+  /// The base priority, which differs by node: VRRP backups of equal priority would all take the address at once.
   var rank: Int {
     let step = max(1, AddressFitness.highestRank / (peers.count + 1))
     return max(1, AddressFitness.highestRank - step * peers.count { $0 < source })
   }
 
-  /// Needs neither the daemon nor its binary. It has no character that keepalived's parser would expand.
-  /// It accepts what the proxy's readiness check does, so that no update that succeeds takes the address away.
+  /// The proxy's health check in bash, which works without Warren and has no character that keepalived would expand. It
+  /// accepts the same answers as the proxy's readiness check, so that a successful update never takes the address away.
   private static let check =
     "exec 3<>/dev/tcp/127.0.0.1/80 && (echo GET \(IngressProxy.healthPath) HTTP/1.0; echo Host: localhost; echo) >&3"
     + " && grep -q -e ^HTTP/1...2 -e ^HTTP/1...3 <&3"
@@ -37,7 +37,7 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   /// See keepalived.conf(5). The address is a /32, so the kernel does not choose it as the source of a connection.
   /// - Parameter fitMark: a file that the daemon keeps touching while the node is fit.
   func configuration(label: String, fitMark: String) -> String {
-    // Without a peer keepalived would use multicast. What it sends to the address that it holds stays on this machine.
+    // Without a peer, keepalived would use multicast. Advertisements to the held address stay on this machine.
     let targets = peers.isEmpty ? [ip] : peers
     let lifetime = AddressFitness.lifetime.components.seconds
     return """

@@ -1,15 +1,16 @@
 import ClusterModel
 
-/// What it takes to keep connections from hanging after a fault.
+/// The conntrack deletions and tickle ACKs that keep connections from hanging after a fault.
 struct FlowRecovery {
-  /// Each deletion walks the kernel's whole table.
+  /// Limits the deletions, because each one walks the kernel's whole table.
   private static let maximumDeletions = 256
 
   /// Filters for `TrackedFlow.delete`.
   private(set) var deletions: Set<[String]> = []
   private(set) var tickles: [TrackedFlow.Direction] = []
 
-  /// After a node has died. Without its entry, a connection's next packet is refused or reaches another backend.
+  /// Plans for a dead node. Once its entry is deleted, a connection's next packet is refused or reaches another
+  /// backend.
   init(_ flows: [TrackedFlow], lost blocks: [IPv4Subnet]) {
     for flow in flows {
       if blocks.contains(where: { $0.contains(flow.reply.source) }) {
@@ -22,17 +23,16 @@ struct FlowRecovery {
     }
   }
 
-  /// After a node may have rebooted. Connections that it still knows are not affected.
+  /// Plans for a node that may have rebooted. Connections that the node still knows are not affected.
   init(_ flows: [TrackedFlow], suspect blocks: [IPv4Subnet]) {
     self.init(flows, lost: blocks)
     deletions = []
   }
 
-  /// After the rules were missing. A server that sent meanwhile was reset, and its client was not told. A flow that
-  /// began meanwhile stays untranslated for as long as its client retries.
-  /// - Parameters:
-  ///   - subnets: those that containers have their addresses in.
-  ///   - udpPorts: the published ones.
+  /// Plans for a time in which the rules were missing. A server that sent meanwhile was reset, and its client was not
+  /// told. A flow that began meanwhile stays untranslated for as long as its client retries.
+  /// - Parameter subnets: the subnets of containers.
+  /// - Parameter udpPorts: the published UDP ports.
   init(_ flows: [TrackedFlow], afterFlushOf subnets: Set<IPv4Subnet>, udpPorts: Set<UInt16>) {
     let lengths = Set(subnets.map(\.prefixLength))
     func isInside(_ address: IPv4Address) -> Bool {

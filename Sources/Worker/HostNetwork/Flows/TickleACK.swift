@@ -5,12 +5,13 @@ import Sockets
 /// Makes the waiting end of a TCP connection find out whether the connection still exists.
 ///
 /// A reset needs the right sequence number, which the node does not know. But TCP answers a segment outside its window
-/// with an ACK (RFC 9293, 3.10.7.4). A live peer ignores that ACK; otherwise it draws a valid reset.
+/// with an ACK (RFC 9293, 3.10.7.4). A live peer ignores that ACK; a peer that has lost the connection answers with a
+/// valid reset.
 enum TickleACK {
-  /// Connection tracking would take these segments for new connections, and change their ports.
+  /// Exempts tickle ACKs from connection tracking, which would take them for new connections and change their ports.
   static let rule = "tcp flags == ack tcp sequence 0 tcp ackseq 0 notrack"
 
-  /// Sends one to the source of each direction, from its destination.
+  /// Sends a tickle ACK to the source of each direction, in the name of its destination.
   static func send(to directions: [TrackedFlow.Direction]) throws(SystemError) {
     let socket = try Socket(AF_INET, .raw(protocol: Int32(IPPROTO_RAW)))
     socket.set(SO_SNDBUFFORCE, to: Int32(16 << 20))

@@ -10,12 +10,12 @@ struct TrackedFlow {
     var destinationPort: UInt16
   }
 
-  /// As the client sends.
+  /// The addresses and ports of the client's packets.
   var original: Direction
-  /// As the server answers.
+  /// The addresses and ports of the server's packets.
   var reply: Direction
   var isAnswered: Bool
-  /// A TCP connection in which one end may be waiting for data.
+  /// Whether this is a TCP connection in which one end may be waiting for data.
   var isOpen: Bool
 
   var isTranslated: Bool { original.source != reply.destination || original.destination != reply.source }
@@ -29,11 +29,11 @@ struct TrackedFlow {
 
   /// - Parameter filter: options of conntrack(8).
   static func delete(_ filter: [String]) async {
-    // It prints every flow that it deletes.
+    // Drain the output: conntrack prints every flow that it deletes.
     _ = try? await ChildCommand("conntrack", ["-D"] + filter).run(timeout: Tool.timeout) { for try await _ in $0 {} }
   }
 
-  /// - Parameter line: of `conntrack -L`.
+  /// Parses a line of `conntrack -L`; nil unless it is a TCP or UDP flow.
   init?(_ line: Substring) {
     let words = line.split(separator: " ")
     let directions = words.indices.filter { words[$0].hasPrefix("src=") }.compactMap { start -> Direction? in

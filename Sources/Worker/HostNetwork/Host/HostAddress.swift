@@ -4,13 +4,13 @@ import Sockets
 
 /// The IPv4 addresses that programs of this machine can listen on.
 enum HostAddress {
-  /// Asks the kernel as a server does, so that the whole of 127.0.0.0/8 counts, and every address where
-  /// `ip_nonlocal_bind` is set (for one that moves between machines).
+  /// Whether a server could listen on the address. IPv4 is tested by binding, so all of 127.0.0.0/8 counts, and so does
+  /// any address where `ip_nonlocal_bind` is set, as for one that moves between machines.
   static func canListen(on text: String) -> Bool {
     if let wanted = ipv6Bytes(text) { return interfaces().contains { ipv6Bytes($0.address) == wanted } }
     var address = [UInt8](repeating: 0, count: 4)
     guard inet_pton(AF_INET, text, &address) == 1 else { return false }
-    // Without a socket nothing is known against it.
+    // If no socket can be made, assume that the address is usable.
     guard let socket = try? Socket(AF_INET, .stream) else { return true }
     do { try socket.bind(to: RawAddress(IPv4Address(bytes: address))) } catch { return error.code != EADDRNOTAVAIL }
     return true
@@ -28,7 +28,7 @@ enum HostAddress {
 
   struct Interface {
     var name: String
-    /// IPv4 or IPv6.
+    /// The IPv4 or IPv6 address as text.
     var address: String
     var ipv4: LinkAddress?
   }

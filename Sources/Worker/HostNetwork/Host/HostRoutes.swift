@@ -2,14 +2,14 @@ package import ClusterModel
 import Foundation
 import Sockets
 
-/// The ways this machine already has, from `/proc/net/route`.
+/// This machine's IPv4 routes, from `/proc/net/route`.
 package enum HostRoutes {
   struct Route: Equatable {
     var interface: String
     var subnet: IPv4Subnet
     var metric: Int
 
-    /// A route larger than a /8 stands in for a default route, as VPNs install them.
+    /// False for a route larger than a /8, which VPNs install in place of a default route.
     var isSpecific: Bool { subnet.prefixLength >= 8 }
   }
 
@@ -25,11 +25,8 @@ package enum HostRoutes {
     bridgeSubnets.first { !used.contains(where: $0.overlaps) }
   }
 
-  /// Fails when the subnet for the tasks overlaps one the machine uses for something else: traffic would go the wrong
-  /// way.
-  ///
-  /// - Parameter ignoring: bridges that are about to go.
-  /// - Throws: `WarrenError(.failedPrecondition)`.
+  /// Throws `failedPrecondition` if the tasks' subnet overlaps another route of this machine, which would misroute
+  /// traffic. `ignoring` names bridges that are about to be removed.
   package static func check(_ configuration: NetworkConfiguration, ignoring: Set<String> = []) throws {
     try check(configuration, ignoring: ignoring, table: table())
   }
@@ -53,20 +50,20 @@ package enum HostRoutes {
   package static func occupied(beside configuration: NetworkConfiguration) -> [IPv4Subnet] {
     let routes = subnets(besideBridge: configuration.bridge)
     let addresses = HostAddress.interfaces().filter { !configuration.links.owns($0.name) }.compactMap(\.ipv4?.subnet)
-    // What is larger than a /8 stands in for a default route, as VPNs install them.
+    // A subnet larger than a /8 is a VPN's replacement for the default route.
     return Set(routes + addresses + [configuration.subnet]).filter {
       $0.prefixLength >= 8 && $0.network.bytes[0] != 127
     }
     .sorted { ($0.prefixLength, $0.network) < ($1.prefixLength, $1.network) }
   }
 
-  /// What this machine routes over other links than those of the daemon with this bridge.
+  /// The subnets that this machine routes over links that do not belong to the daemon with this bridge.
   package static func subnets(besideBridge bridge: String) -> [IPv4Subnet] {
     let links = LinkNames(bridge: bridge)
     return parse(table()).filter { !links.owns($0.interface) && $0.isSpecific }.map(\.subnet)
   }
 
-  /// The largest packet that leaves this machine whole: that of the link its default route takes. Nil without one.
+  /// The MTU of the default route's link; nil without a default route.
   package static func defaultMTU() -> Int? {
     guard let interface = defaultInterface(table()),
       let text = try? String(contentsOfFile: "/sys/class/net/\(interface)/mtu", encoding: .utf8)
@@ -74,7 +71,7 @@ package enum HostRoutes {
     return Int(text.trimmed)
   }
 
-  /// The address from which this machine reaches that one; nil without a route. Connecting a UDP socket sends nothing.
+  /// This machine's source address towards `target`; nil without a route. Connecting a UDP socket sends nothing.
   package static func sourceAddress(towards target: HostPort) -> String? {
     guard let address = RawAddress(target), let socket = try? Socket(address.family, .datagram),
       (try? socket.connect(to: address)) != nil
@@ -89,7 +86,7 @@ package enum HostRoutes {
   static func table() -> String { KernelFile.text("/proc/net/route") }
 
   static func parse(_ table: String) -> [Route] {
-    // By bytes, because each start of a container reads a table that has a line for each container.
+    // Parse bytes, for speed: every container start reads this table, which has a line for each container.
     table.utf8.split(separator: UInt8(ascii: "\n")).dropFirst().compactMap { line in
       let fields = line.split { $0 <= UInt8(ascii: " ") }.map { String(decoding: $0, as: UTF8.self) }
       guard fields.count > 7, let destination = UInt32(fields[1], radix: 16), let mask = UInt32(fields[7], radix: 16),

@@ -8,8 +8,7 @@ package enum RemoteHosts {
 
   package static func isPrivate(_ host: IPv4Address) -> Bool { privateSubnets.contains { $0.contains(host) } }
 
-  /// DNS servers and the peers of TCP connections that have private addresses: one for each /24.
-  /// - Parameter nameServers: from `--dns`.
+  /// The private addresses of DNS servers and TCP peers, one for each /24. `nameServers` are those from `--dns`.
   package static func find(nameServers: [String]) -> [IPv4Address] {
     let files = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf", "/run/NetworkManager/no-stub-resolv.conf"]
     let named = nameServers.compactMap { IPv4Address($0) } + files.map(KernelFile.text).flatMap(servers(in:))

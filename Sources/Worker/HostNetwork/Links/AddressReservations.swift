@@ -7,8 +7,8 @@ import Sockets
 struct AddressReservations: Sendable {
   let directory: String
 
-  /// The id is empty for a moment while an address is given out, and for good when the power was cut before it was on
-  /// the disk: the file is empty or has NUL bytes then.
+  /// Every reserved address with its container. The id is empty while a reservation is being written, and stays empty
+  /// if a power cut left the file empty or filled with NUL bytes.
   var all: [(address: IPv4Address, id: String)] {
     directoryNames(in: directory).compactMap { name in
       guard let address = IPv4Address(name), let data = FileManager.default.contents(atPath: "\(directory)/\(name)")
@@ -17,7 +17,7 @@ struct AddressReservations: Sendable {
     }
   }
 
-  /// False when another container has the address.
+  /// Reserves an address; returns false when another container has it.
   func reserve(_ address: IPv4Address, for id: String) throws -> Bool {
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
     let descriptor = open("\(directory)/\(address)", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
@@ -30,7 +30,7 @@ struct AddressReservations: Sendable {
     return true
   }
 
-  /// The next free address of the bridge's subnet, in rotation.
+  /// Reserves the next free address of the bridge's subnet, in rotation.
   func reserve(in subnet: IPv4Subnet, for id: String) throws -> IPv4Address {
     let (cursor, count) = ("\(directory)/last_reserved_ip.0", subnet.count - 3)
     let last = (try? String(contentsOfFile: cursor, encoding: .utf8)).flatMap { IPv4Address($0) }

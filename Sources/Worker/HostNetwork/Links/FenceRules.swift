@@ -6,7 +6,7 @@ import Glibc
 /// A timer is started before the lease is asked for, and chosen after the grant. However long the daemon or `nft` is
 /// held up at any point, the fence closes no later than the lease ends.
 package enum FenceRules: Hashable, Sendable {
-  /// Does not affect traffic.
+  /// Starts a numbered kernel timer, which does not affect traffic until `open` names it.
   case startTimer(UInt32, Duration)
   /// Lets traffic pass while that timer runs.
   case open(timer: UInt32)
@@ -21,14 +21,14 @@ package enum FenceRules: Hashable, Sendable {
     switch self {
     case .startTimer(let timer, let length):
       return base + "add element \(Self.table) timers { \(timer) timeout \(Int(length / .milliseconds(1)))ms }\n"
-    // nft looks up no constants, so the expression makes one.
+    // nft cannot look up a constant in a set, so `mark & 0 | timer` turns the constant into an expression.
     case .open(let timer): return base + Self.chains(accepting: ["meta mark & 0 | \(timer) @timers"])
     case .close: return base + Self.chains(accepting: [])
     case .remove: return base + "delete table \(Self.table)\n"
     }
   }
 
-  /// These two hooks also see what a VPN container forwards.
+  /// Filters in prerouting and postrouting, because these hooks also see what a VPN container forwards.
   private static func chains(accepting matches: [String]) -> String {
     let lines = [("prerouting", "iif lo"), ("postrouting", "oif lo")].flatMap { hook, loopback in
       [

@@ -15,7 +15,7 @@ package actor LinkKeeper {
   private let links: TaskLinks
   private let logger: Logger
   private var routes: NodeRoutes?
-  /// By the path of their network namespace.
+  /// The connected containers, by the path of their network namespace.
   private var containers: [String: Container] = [:]
   /// What the last pass could not repair. Each is logged once.
   private var failed: Set<String> = []
@@ -32,7 +32,7 @@ package actor LinkKeeper {
     routes = new
   }
 
-  /// Keeps the link of a container that is connected.
+  /// Registers a connected container, so that `repair` maintains its link.
   package func keep(_ namespace: String, address: IPv4Address, fixed: [IPv4Address]) {
     containers[namespace] = Container(address: address, fixed: fixed)
   }
@@ -47,8 +47,8 @@ package actor LinkKeeper {
 
   func leave() { routes = nil }
 
-  /// Writes nothing while all is in place.
-  /// - Returns: whether it has repaired something.
+  /// Restores missing links, addresses and routes, and writes nothing while all are in place.
+  /// - Returns: whether anything was repaired.
   @discardableResult
   package func repair() -> Bool {
     if routes == nil, containers.isEmpty { return false }

@@ -5,7 +5,7 @@ package struct NamespaceRules {
   private let address: IPv4Address
   private let spec: TaskSpec
 
-  /// - Parameter address: the task's, from the cluster's range.
+  /// - Parameter address: the task's address in the cluster's range.
   package init(address: IPv4Address, spec: TaskSpec) {
     self.address = address
     self.spec = spec
@@ -22,8 +22,8 @@ package struct NamespaceRules {
     _ = try await Tool.run("nsenter", ["--net=\(namespace)", "tee", setting], input: "1")
   }
 
-  /// The node knows the task by its cluster address only, and its programs by the fixed ones. A connection arrives at
-  /// the first of those, unless a socket is bound to another: `socket` looks that up by the packet's destination.
+  /// The chains that translate between the task's cluster address, which the node uses, and its fixed addresses, which
+  /// its programs use. A connection goes to the first fixed address, unless `socket` finds a socket bound to another.
   ///
   /// By their priorities, a VPN container's own port forwarding comes before these rules, and its masquerading after.
   private var translation: String {

@@ -1,12 +1,12 @@
 import ClusterModel
 
-/// The part of the cluster's range that a node takes away from its default gateway.
+/// The parts of the cluster's range that a node routes itself, instead of leaving them to its default gateway.
 package struct NodeRoutes: Equatable, Sendable {
   /// With more services than this, one route covers all virtual IPs.
   static let maximumVirtualIPs = 512
 
   var range: IPv4Subnet
-  /// The node's own.
+  /// This node's own blocks.
   var blocks: [IPv4Subnet]
   /// The blocks and lanes of all nodes.
   var subnets: Set<IPv4Subnet>

@@ -8,11 +8,11 @@ import Sockets
 /// All traffic then passes the same firewall hook, whether it is local or not. Outside that network a link is a port of
 /// the node's bridge. The system calls block.
 struct TaskLinks: Sendable {
-  /// Of the node's end of every routed link; locally administered.
+  /// The MAC address of the node's end of every routed link. It is locally administered.
   private static let gatewayHardwareAddress: [UInt8] = [0x02, 0x77, 0, 0, 0, 1]
-  /// Above that of the route over the mesh.
+  /// The metric of the fallback routes, which is higher than that of the routes over the mesh.
   private static let fallbackMetric: UInt32 = 4000
-  /// The node sizes its packets by this route, before it knows that the backend is behind the tunnel.
+  /// The MTU of routes to virtual IPs. It is low, as the node sizes packets before it knows if the backend is remote.
   private static let virtualIPMTU = 1280
 
   let configuration: NetworkConfiguration
@@ -24,19 +24,19 @@ struct TaskLinks: Sendable {
     try addVeth(name, to: namespace, hardwareAddress: Self.gatewayHardwareAddress, bridge: nil, node)
     // The container must not reach the node past the IPv4 rules, or advertise routes to it.
     try? KernelFile.set("net/ipv6/conf/\(name)/disable_ipv6", to: "1")
-    // For ports that are published on 127.0.0.1. The rules' guard chain keeps the container itself off that address.
+    // Needed for ports published on 127.0.0.1. The guard chain keeps the container itself off that address.
     try KernelFile.set("net/ipv4/conf/\(name)/route_localnet", to: "1")
     try addRoute(to: address, node)
     let container = try RoutingSocket(in: namespace)
     let link = try container.bringUp("eth0")
-    // Programs and the kernel take the first for the container's own.
+    // Fixed addresses come first: programs and the kernel take the first address for the container's own.
     for address in fixed + [address] { try container.add(LinkAddress(address: address), to: link) }
     try container.addPermanentNeighbour(gateway, hardwareAddress: Self.gatewayHardwareAddress, link: link)
     try container.add(Self.defaultRoute(link, via: gateway))
   }
 
-  /// Linux sets "don't fragment" by default, and would learn each tunnel's MTU by losing a datagram. With this route
-  /// the node fragments it instead. TCP needs neither: its segment size is clamped.
+  /// Adds a route that lets the node fragment a container's datagrams. By default Linux sets "don't fragment", and
+  /// loses a datagram to learn each tunnel's MTU. TCP is not affected, because its segment size is clamped.
   func allowFragments(from address: IPv4Address, to range: IPv4Subnet, in namespace: String) throws {
     let container = try RoutingSocket(in: namespace)
     let gateway = IPv4Subnet(address: address, prefixLength: 24).gateway
@@ -46,7 +46,8 @@ struct TaskLinks: Sendable {
     try container.add(.init(destination: range, link: link, gateway: gateway, mtu: mtu, locksMTU: true))
   }
 
-  /// Leaves the container's side alone if the link still exists: a VPN container has routes of its own.
+  /// Restores a routed link. If it still exists, the container's side is left alone: a VPN container has its own
+  /// routes.
   /// - Returns: whether the link is new.
   func repairRouted(_ address: IPv4Address, fixed: [IPv4Address], in namespace: String) throws -> Bool {
     let node = try RoutingSocket()
@@ -66,7 +67,7 @@ struct TaskLinks: Sendable {
   func repairBridged(_ address: IPv4Address, in namespace: String) throws -> Bool {
     let node = try RoutingSocket()
     let bridge = try bridge(node)
-    // The CNI plugin named the node's end at random.
+    // Find the node's end through its peer, because the CNI plugin named it at random.
     guard let port = try RoutingSocket(in: namespace).link(named: "eth0").flatMap({ node.link(at: $0.peer) }) else {
       try addBridged(address, to: namespace)
       return true
@@ -90,21 +91,21 @@ struct TaskLinks: Sendable {
   }
 
   private func enable(port name: String, _ node: RoutingSocket) throws {
-    // So that a container reaches its own published port.
+    // Hairpin mode lets a container reach its own published port.
     try? "1".write(toFile: "/sys/class/net/\(name)/brport/hairpin_mode", atomically: false, encoding: .utf8)
     _ = try node.bringUp(name)
   }
 
-  /// - Parameter namespace: nil when it is gone.
+  /// Deletes a container's link. `namespace` is nil when the namespace is gone.
   func remove(_ address: IPv4Address?, from namespace: String?) throws {
-    // The CNI plugin named the node's end at random.
+    // Delete from inside too, because the CNI plugin named the node's end at random.
     if let namespace { try RoutingSocket(in: namespace).deleteLink("eth0") }
     guard let address else { return }
     for name in [names.task(address), names.bridgePort(address)] { try RoutingSocket().deleteLink(name) }
   }
 
-  /// Gives the node its addresses in the cluster network, and routes that are there without a mesh, too: the node needs
-  /// one to reach a virtual IP, and packets for a task must never take the default route.
+  /// Gives the node its addresses in the cluster network, and routes that exist even without a mesh: the node needs one
+  /// to reach a virtual IP, and packets for a task must never take the default route.
   /// - Returns: whether a route was missing.
   @discardableResult
   func join(_ routes: NodeRoutes) throws -> Bool {
@@ -126,7 +127,7 @@ struct TaskLinks: Sendable {
 
   /// Makes the bridge if it is not there. It holds the node's addresses, also when no container is on it.
   private func bridge(_ node: RoutingSocket) throws -> Int32 {
-    // Without an address of its own, a bridge changes it whenever its ports change.
+    // Without a fixed MAC address, a bridge changes its address whenever its ports change.
     let hardwareAddress = [0x06, 0x77] + configuration.subnet.gateway.bytes
     do { try node.addLink(names.bridge, kind: "bridge", hardwareAddress: hardwareAddress) } catch {
       guard error.code == EEXIST else { throw error }
@@ -142,9 +143,9 @@ struct TaskLinks: Sendable {
     let descriptor = open(namespace, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { throw SystemError() }
     defer { close(descriptor) }
-    // The kernel removes the link of a namespace that is gone some time later.
+    // An old link of this name may linger, because the kernel cleans up a deleted namespace with a delay.
     try node.deleteLink(name)
-    // Packets larger than the node's link takes are lost where ICMP is filtered.
+    // Use the uplink's MTU: larger packets are lost where ICMP is filtered.
     try node.addVeth(
       name, hardwareAddress: hardwareAddress, mtu: HostRoutes.defaultMTU() ?? 1500, namespace: descriptor,
       bridge: bridge)

@@ -10,9 +10,9 @@ package actor Mesh {
   package struct Settings: Sendable {
     package var device: String
     package var privateKey: [UInt8]
-    /// From `--mesh-port`; nil takes 51820, or the next free one.
+    /// The port from `--mesh-port`; nil takes 51820, or the next free one.
     package var port: UInt16?
-    /// The node runs no containers.
+    /// Whether the node only relays, and runs no containers.
     package var isRelayOnly = false
     /// Where the endpoints that worked last are kept.
     package var endpointsFile: String
@@ -23,7 +23,7 @@ package actor Mesh {
     }
   }
 
-  /// What the rest of the node needs to know.
+  /// The state of the mesh, for the rest of the node.
   package struct Report: Equatable, Sendable {
     package var health: [NodeID: PeerHealth] = [:]
     package var paths: [NodeID: MeshPeerStatus.Path] = [:]
@@ -66,8 +66,8 @@ package actor Mesh {
   private var echoing: Task<Void, any Error>?
   /// Ports that tasks have given back. They stay in `reservedPorts`.
   private var returnedPorts: Set<UInt16> = []
-  /// The port that a new device has left to a task. It still has to be yielded, since firewalls admit only its second
-  /// port.
+  /// The mesh port that a new device skipped because a task publishes it. The port must still be yielded formally,
+  /// because firewalls admit only its second port.
   package private(set) var displacedPort: UInt16?
 
   private var now: Duration { .now - start }
@@ -78,7 +78,7 @@ package actor Mesh {
     savedEndpoints = MeshSurroundings.loadEndpoints(from: settings.endpointsFile)
   }
 
-  /// Until it is cancelled.
+  /// Handles ticks and probes until the task is cancelled.
   package func run() async {
     for await event in events.stream {
       switch event {
@@ -125,7 +125,7 @@ package actor Mesh {
     events.continuation.yield(.tick)
   }
 
-  /// Tells the peers what serves here, and which of their tasks this node's rules lead to.
+  /// Tells the peers which local tasks serve, and which of their tasks this node's rules lead to.
   package func announce(serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>], tasks: PeerTasks?) {
     let now = now
     announced = (serving, inUse)
@@ -133,13 +133,13 @@ package actor Mesh {
     perform(paths?.announce(serving: serving, inUse: inUse, tasks: tasks, now: now) ?? [])
   }
 
-  /// Returns when no peer leads new connections to a local task any more. A peer whose daemon is restarting still does.
+  /// Waits until no peer sends new connections to a local task. A peer whose daemon is restarting still does.
   package func drain(_ address: IPv4Address, isPatient: Bool) async throws {
     let end = now + (isPatient ? MeshPaths.restartGrace : .seconds(1))
     for round in 1... {
       let now = now
       guard now < end, link != nil, let users = paths?.users(of: address, now: now), !users.isEmpty else { return }
-      // A probe may be lost.
+      // Ask again periodically, because a probe may be lost.
       if round.isMultiple(of: 10) {
         for user in users { perform(paths?.probe(user, wantsStatus: true, now: now) ?? []) }
       }
@@ -147,8 +147,8 @@ package actor Mesh {
     }
   }
 
-  /// Waits a moment for the peers to say what serves there, when the device has outlived an earlier daemon: its rules
-  /// may be newer than its journal.
+  /// After adopting an earlier daemon's device, waits up to a second for the peers to report which tasks serve: that
+  /// daemon's rules may be newer than its journal.
   package func settle() async throws {
     let end = now + .seconds(1)
     while now < end, report.problem == nil, link?.wasAdopted != false, paths?.isSettled == false {
@@ -156,7 +156,7 @@ package actor Mesh {
     }
   }
 
-  /// - Throws: why there is no mesh.
+  /// The status of each peer. Throws `failedPrecondition` with the reason if the mesh is not working.
   package func peers() throws(WarrenError) -> [MeshPeerStatus] {
     if let problem = report.problem { throw WarrenError(.failedPrecondition, problem) }
     guard let paths else { return [] }
@@ -167,13 +167,13 @@ package actor Mesh {
     }
   }
 
-  /// Moves to the second port if the first is yielded, else back. Sessions with peers stay.
+  /// Moves the device to the second port if the first is yielded, and otherwise to the first. Sessions survive.
   /// - Throws: `failedPrecondition` when another program has the port.
   package func move(_ own: OwnPort) throws {
     let port = own.isYielded ? own.secondPort : own.port
     echo = nil
     if let device = link?.device, try device.read().port != port {
-      // A device that fails to bind has lost its old port too.
+      // Check the port first, because a device that fails to bind loses its old port too.
       try HostPorts.check([own.isYielded ? own.secondListener : own.firstListener])
       try device.setIdentity(privateKey: settings.privateKey, port: port)
       let now = now
@@ -186,7 +186,7 @@ package actor Mesh {
     signal.continuation.yield()
   }
 
-  /// Answers `reaches` of other nodes on this port, for as long as a survey takes.
+  /// Answers other nodes' `reaches` checks on this port for 15 seconds, which covers a survey.
   /// - Returns: false when another program has the port.
   package func answerProbes(on port: UInt16) -> Bool {
     // A node outside the mesh is not probed, and another daemon on its host may need the port.
@@ -204,11 +204,11 @@ package actor Mesh {
     return echo != nil
   }
 
-  /// False when this node would lose its way to the peer if that moved to this port.
+  /// Whether this node would still reach the peer if the peer moved to this port.
   package func reaches(_ peer: NodeID, on port: UInt16) async -> Bool {
     let hosts = paths?.dialedHosts(of: peer) ?? []
     if hosts.isEmpty { return true }
-    // A peer that has moved meanwhile answers no more, and has had its check.
+    // A peer that has already moved to the port no longer echoes, but was checked before it moved.
     return await UDPEcho.answers(at: hosts.map { HostPort(host: $0, port: Int(port)) })
       || paths?.plan.peers[peer]?.port == port
   }
@@ -243,7 +243,7 @@ package actor Mesh {
     let opened = try await MeshLink.open(settings, reserved: reserved)
     displacedPort = settings.port == nil && !opened.wasAdopted && reserved.contains(preferred) ? preferred : nil
     guard paths != nil else { return try RoutingSocket().deleteLink(settings.device) }
-    // The mesh may have been moved meanwhile.
+    // The mesh's port may have changed while the device was being opened.
     if let port = settings.port, try opened.device.read().port != port {
       try opened.device.setIdentity(privateKey: settings.privateKey, port: port)
     }
@@ -280,14 +280,14 @@ package actor Mesh {
     guard let paths else { return }
     let mtus = plan.peers.values.flatMap { peer in peer.blocks.map { ($0, paths.mtu(to: peer.id)) } }
     try link?.setMTUs(Dictionary(mtus) { $1 }, plan)
-    // Only what the view does not say, so that an idle node writes nothing.
+    // Save only endpoints that the cluster's view lacks, so that an idle node writes nothing.
     let learned = paths.surroundings.remembered.filter { plan.peers[$0.key]?.hosts.contains($0.value.host) == false }
     if exchange(&savedEndpoints, with: learned) != learned {
       try? MeshSurroundings.save(learned, to: settings.endpointsFile)
     }
   }
 
-  /// Reads this machine's addresses, and resolves the managers' names while they are unknown or lead nowhere.
+  /// Reads this machine's addresses, and resolves the managers' names if they are unresolved or a peer is unreachable.
   private func lookAround(_ plan: MeshPlan) {
     nextLookup = now + .seconds(10)
     paths?.surroundings.readInterfaces(outside: plan.range)
@@ -338,7 +338,7 @@ package actor Mesh {
     (new.health, new.paths) = (paths?.health ?? [:], [:])
     new.droppingProbes = paths?.peersDroppingProbes(now: now) ?? []
     if let paths {
-      // Not while a direct path is being tried.
+      // Keep the reported paths while a direct path is being tried.
       new.paths =
         paths.wakeUp != nil ? report.paths : paths.plan.peers.mapValues { paths.status(of: $0.id, now: now).path }
       if report.problem != nil, link == nil { new.health = new.health.mapValues { _ in PeerHealth(isSilent: true) } }

@@ -4,18 +4,18 @@ import Sockets
 
 /// A node's WireGuard device with its addresses and routes. Calls block.
 struct MeshLink {
-  /// What WireGuard adds to a packet over IPv6, which either family then carries.
+  /// The bytes that WireGuard adds to a packet over IPv6. Allowing for them covers IPv4 too.
   private static let overhead = 80
   /// Keeps a NAT's mapping open while the daemon is stopped and sends no probes.
   private static let keepaliveSeconds: UInt16 = 25
 
   let device: any WireGuardDevice
   let mtu: Int
-  /// The device was there already, with its sessions.
+  /// Whether the device already existed, with its sessions.
   let wasAdopted: Bool
   private let settings: Mesh.Settings
   private let index: Int32
-  /// Of each peer's blocks, as the kernel has them.
+  /// The MTU of the route to each peer's blocks, as last written to the kernel.
   private var routeMTUs: [IPv4Subnet: Int] = [:]
 
   /// Adopts the device, or makes it.
@@ -54,10 +54,10 @@ struct MeshLink {
     mtu = min(HostRoutes.defaultMTU() ?? 1500, 1500) - Self.overhead
     try? KernelFile.set("net/ipv6/conf/\(settings.device)/disable_ipv6", to: "1")
     index = try RoutingSocket().bringUp(settings.device, mtu: mtu)
-    // After the link is up: only then does a port that is taken fail.
+    // Set the port after the link is up, because only then does a port that is taken cause an error.
     try device.setIdentity(privateKey: settings.privateKey, port: port)
-    // A worker needs it for mesh ports on 127.0.0.1. A relay forwards from this device without making the machine a
-    // router.
+    // A worker needs `route_localnet` for mesh ports on 127.0.0.1. A relay enables forwarding for this device only, so
+    // that the machine does not become a router.
     try KernelFile.set(
       "net/ipv4/conf/\(settings.device)/\(settings.isRelayOnly ? "forwarding" : "route_localnet")", to: "1")
   }
@@ -85,7 +85,7 @@ struct MeshLink {
   }
 
   func move(_ peer: MeshPeer, to endpoint: HostPort, _ plan: MeshPlan) throws {
-    // Lanes must go with the same change. They come back with `configure`.
+    // If the new path cannot carry lanes, remove them in the same change. `configure` adds them back when it can.
     let allowed = plan.carriesLanes(to: peer, at: endpoint) ? nil : plan.allowedIPs(of: peer, at: endpoint)
     try device.apply([WireGuardChange(publicKey: peer.publicKey, endpoint: endpoint, allowedIPs: allowed)])
   }
@@ -103,10 +103,10 @@ struct MeshLink {
     try setRoutes(plan)
   }
 
-  /// Only for what the cluster has handed out: the rest of its range may be in use behind the default gateway.
+  /// Routes only the subnets that the cluster has handed out: the rest of its range may be in use behind the gateway.
   private func setRoutes(_ plan: MeshPlan) throws {
     let subnets = plan.range.subnets(of: [plan.own] + plan.peers.values).subtracting(plan.own.blocks)
-    // The kernel's route for a lane address wins. Where a manager and a worker share a machine, the worker's do.
+    // The kernel's route for a lane address wins. If a manager and a worker share a machine, the worker's routes win.
     let metric: UInt32 = settings.isRelayOnly ? 5000 : 1
     let laneAddresses = plan.laneAddresses.map(\.address)
     let routes = subnets.map { subnet in

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The paths to all peers, and what probes say. Pure: `Mesh` performs its actions.
+/// The paths to all peers, and what their probes reported. Pure: `Mesh` performs its actions.
 struct MeshPaths {
   enum Action: Equatable {
     case move(NodeID, HostPort)
@@ -11,7 +11,7 @@ struct MeshPaths {
   private struct Peer {
     var path = PeerPath()
     var wantedSince: Duration?
-    /// Its last probe.
+    /// The last probe from the peer, and when it arrived.
     var status: (probe: MeshProbe, at: Duration)?
   }
 
@@ -19,10 +19,10 @@ struct MeshPaths {
   private static let overhead = 60
   /// Every IPv6 path carries 1,280 bytes, of which the tunnel takes 80.
   private static let safeMTU = 1200
-  /// Fits `safeMTU` when it is wrapped. WireGuard pads to multiples of 16.
+  /// The largest MTU that fits `safeMTU` inside a second tunnel. WireGuard pads to multiples of 16.
   private static let safeRelayedMTU = (safeMTU - overhead) / 16 * 16
   private static let probesPerSecond = 50
-  /// For so long after its last probe, a peer's daemon may only be restarting.
+  /// How long after a peer's last probe its daemon is assumed to be only restarting.
   static let restartGrace = Duration.seconds(15)
 
   private(set) var plan: MeshPlan
@@ -32,7 +32,7 @@ struct MeshPaths {
   private var serving: Set<IPv4Address> = []
   private var inUse: [NodeID: Set<IPv4Address>] = [:]
   private var tasks: PeerTasks?
-  /// Where relays see this node.
+  /// This node's endpoint as the relays see it.
   private var observed: HostPort?
 
   init(plan: MeshPlan) {
@@ -60,20 +60,20 @@ struct MeshPaths {
     for (id, peer) in new.peers.sorted(on: \.key) {
       guard let before = old.peers[id]?.port, before != peer.port else { continue }
       if surroundings.remembered[id]?.port == Int(before) { surroundings.remembered[id]?.port = Int(peer.port) }
-      // Any other port is a NAT's, or the peer's packets have moved the endpoint already.
+      // Move only an endpoint on the old port. Any other port is a NAT's, or WireGuard has already followed the peer.
       guard let endpoint = peers[id]?.path.endpoint, endpoint.port == before else { continue }
       actions.append(.move(id, HostPort(host: endpoint.host, port: Int(peer.port))))
     }
     return actions
   }
 
-  /// After this node has changed its port. WireGuard follows a peer to where its packets come from.
+  /// Probes all connected peers after this node has changed its port, so that their WireGuard learns the new one.
   mutating func greetPeers(now: Duration) -> [Action] {
     peers.filter(\.value.path.isConnected).keys.sorted().flatMap { probe($0, now: now) }
   }
 
-  /// Where this node relies on reaching the peer. Empty for a worker that is behind NAT, relayed or not in use: that
-  /// needs no open port.
+  /// The hosts at which this node relies on reaching the peer. Empty for a worker that is behind NAT, relayed or not in
+  /// use, since such a worker needs no open port.
   func dialedHosts(of id: NodeID) -> [String] {
     guard let peer = plan.peers[id], let path = peers[id]?.path, !plan.isRelayed(path.endpoint) else { return [] }
     let isRelay = peer.relayLane != nil
@@ -86,7 +86,7 @@ struct MeshPaths {
   /// Forgets all paths, because the device is new.
   mutating func reset() { for id in peers.keys { peers[id]?.path = PeerPath() } }
 
-  /// Tells the peers at once that are concerned.
+  /// Records this node's state, and probes at once the peers that the change concerns.
   mutating func announce(
     serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>], tasks: PeerTasks? = nil, now: Duration
   ) -> [Action] {
@@ -104,7 +104,7 @@ struct MeshPaths {
       guard var peer = peers[id], let description = plan.peers[id] else { continue }
       let isWanted = isWanted(id, now: now)
       let isNew = isWanted && peer.wantedSince == nil
-      // What it said while it was not wanted has not been kept up to date.
+      // Discard a status from before the peer was wanted, because it has not been kept up to date.
       if isNew, peer.status?.probe.isInterested != true { peer.status = nil }
       peer.wantedSince = isWanted ? peer.wantedSince ?? now : nil
       let idle: Duration? =
@@ -142,7 +142,7 @@ struct MeshPaths {
     }.keys.sorted()
   }
 
-  /// Whether every wanted peer has said what serves there, or is silent.
+  /// Whether every wanted peer has reported its serving tasks, or is silent.
   var isSettled: Bool { plan.wanted.allSatisfy { peers[$0].map { $0.status != nil || $0.path.isSilent } ?? true } }
 
   /// - Parameter wantsStatus: asks the peer for a probe in return.
@@ -176,7 +176,7 @@ struct MeshPaths {
     deviceMTU - (plan.isRelayed(peers[id]?.path.endpoint) ? Self.overhead : 0)
   }
 
-  /// A peer that reaches this node's tasks only through a mesh port is known by its probes.
+  /// Whether the plan wants the peer, or its recent probes show interest, as when it only uses a mesh port here.
   private func isWanted(_ id: NodeID, now: Duration) -> Bool {
     plan.wanted.contains(id) || peers[id]?.status.map { $0.probe.isInterested && now - $0.at < .seconds(60) } ?? false
   }

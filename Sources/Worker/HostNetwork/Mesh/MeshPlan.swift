@@ -7,7 +7,7 @@ package struct MeshPlan: Equatable, Sendable {
   let peers: [NodeID: MeshPeer]
   /// The peers that have tasks which this node may have to reach.
   let wanted: Set<NodeID>
-  /// By their lane.
+  /// The other relays, by their lane.
   let relays: [Int: MeshPeer]
 
   /// Nil when the node needs no mesh: it is outside the cluster network, or alone in it.
@@ -26,8 +26,8 @@ package struct MeshPlan: Equatable, Sendable {
       })
   }
 
-  /// Whether the tunnel to this endpoint may carry other tunnels. One that is relayed itself may only if its lane is
-  /// below the lanes of both its ends. Otherwise two relays could each reach a dead node through the other, and its
+  /// Whether the tunnel to this endpoint may carry other tunnels. A relayed tunnel may do so only if its lane is lower
+  /// than the lanes of both its ends. Otherwise two relays could each reach a dead node through the other, and its
   /// packets would circle for ever, wrapped once more each time.
   func carriesLanes(to peer: MeshPeer, at endpoint: HostPort?) -> Bool {
     guard let lowest = [own.relayLane, peer.relayLane].compactMap(\.self).min(),
@@ -36,7 +36,7 @@ package struct MeshPlan: Equatable, Sendable {
     return host < range.lane(lowest).network
   }
 
-  /// The peer's blocks are among them on every path.
+  /// The subnets that WireGuard routes to the peer: always its blocks, and lanes if the path may carry them.
   func allowedIPs(of peer: MeshPeer, at endpoint: HostPort?) -> Set<IPv4Subnet> {
     var allowed = Set(peer.blocks)
     guard carriesLanes(to: peer, at: endpoint) else { return allowed }
@@ -68,7 +68,7 @@ struct MeshSurroundings: Equatable {
   var subnets: [IPv4Subnet] = []
   /// The addresses of the host names that managers advertise.
   var resolved: [String: [String]] = [:]
-  /// The hosts that this node was told the managers are at. Behind a 1:1 NAT a manager does not know its own.
+  /// The managers' hosts as this node was given them. Behind a 1:1 NAT, a manager does not know its own public address.
   var managerHosts: [String] = []
   /// The direct endpoint of each peer that worked last.
   var remembered: [NodeID: HostPort] = [:]

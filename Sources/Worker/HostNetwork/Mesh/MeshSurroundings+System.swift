@@ -3,13 +3,13 @@ import Foundation
 import Sockets
 
 extension MeshSurroundings {
-  /// Takes in this machine's addresses.
+  /// Reads this machine's addresses and subnets, except those in the cluster's range.
   mutating func readInterfaces(outside range: ClusterRange) {
     let interfaces = HostAddress.interfaces().filter { !($0.ipv4.map { range.subnet.contains($0.address) } ?? false) }
     (addresses, subnets) = (Set(interfaces.map(\.address)), interfaces.compactMap(\.ipv4?.subnet))
   }
 
-  /// getaddrinfo(3), which blocks.
+  /// Resolves a host name with getaddrinfo(3), which blocks.
   static func resolve(_ host: String) -> [String] {
     var hints = addrinfo()
     hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
@@ -24,7 +24,7 @@ extension MeshSurroundings {
     }
   }
 
-  /// Empty when the file is missing or damaged: the endpoints are found again.
+  /// Reads the saved endpoints. A missing or damaged file reads as empty, and the endpoints are discovered again.
   static func loadEndpoints(from path: String) -> [NodeID: HostPort] {
     let stored =
       FileManager.default.contents(atPath: path).flatMap { try? JSONDecoder().decode([String: String].self, from: $0) }
@@ -42,7 +42,7 @@ extension MeshSurroundings {
 }
 
 extension Underlay {
-  /// This machine's, as it is now.
+  /// Describes this machine's current addresses and routes.
   package init(publicKey: [UInt8], port: UInt16, beside configuration: NetworkConfiguration) {
     self.init(publicKey: publicKey, port: port)
     let usable = HostAddress.interfaces().filter { interface in

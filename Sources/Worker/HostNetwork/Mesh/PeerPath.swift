@@ -13,34 +13,34 @@ struct PeerPath {
   }
 
   struct Candidates {
-    /// The best first.
+    /// The direct endpoints, in order of preference.
     var direct: [HostPort] = []
-    /// Where relays see the peer. It works only when both ends send at the same time.
+    /// The peer's endpoint as the relays see it, which works only when both ends send at the same time.
     var observed: HostPort?
     var relayed: [HostPort] = []
-    /// The current endpoint is a relay's.
+    /// Whether the current endpoint leads through a relay.
     var isRelayed = false
   }
 
   enum Action: Equatable {
     case move(HostPort)
-    /// Removes the peer and adds it again. That starts a handshake at once, where WireGuard would wait for 5 s, and
-    /// forgets the peer's last timestamp, after which a peer whose clock went back is heard again.
+    /// Removes the peer and adds it again. That starts a handshake at once instead of after 5 s. It also clears the
+    /// peer's last timestamp, so that a peer whose clock went back is accepted again.
     case restart(HostPort)
     case probe(sequence: UInt16, trial: UInt8? = nil, isFullSize: Bool = false)
   }
 
-  /// Of a probe, after which the peer is silent and another path is tried.
+  /// The shortest wait for a probe's reply, after which the peer counts as silent and another path is tried.
   private static let shortestTimeout = Duration.seconds(3)
-  /// For a peer whose firewall drops probes. WireGuard itself answers any data within 10 s, with a keepalive.
+  /// The timeout for a peer whose firewall drops probes. WireGuard answers any data with a keepalive within 10 s.
   private static let keepaliveTimeout = Duration.seconds(13)
-  /// Of WireGuard's first handshake message.
+  /// The size of WireGuard's first handshake message.
   private static let initiationSize: UInt64 = 148
   static let tickInterval = Duration.milliseconds(500)
   private static let longestTrialPause = Duration.seconds(600)
-  /// A path without traffic for so long is probed less often, which a metered link notices.
+  /// A path without traffic for this long is probed less often, which saves data on a metered link.
   static let quietAfter = Duration.seconds(120)
-  /// Less than `MeshPaths.restartGrace`.
+  /// The interval between probes on a quiet path. It must be less than `MeshPaths.restartGrace`.
   static let quietInterval = Duration.seconds(12)
 
   private struct Trial {
@@ -56,27 +56,27 @@ struct PeerPath {
   private(set) var endpoint: HostPort?
   private(set) var isSilent = false
   private(set) var roundTrip: Duration?
-  /// Full-size probes are lost where small ones are not.
+  /// Whether full-size probes are lost while small ones arrive.
   private(set) var dropsLargePackets = false
 
   private var reading: Reading?
   private var wasHeard = false
-  /// A probe was answered in this WireGuard session. From then on only replies count: other packets also arrive when
-  /// the path is cut in one direction.
+  /// Whether a probe was answered in this WireGuard session. From then on only replies count: other packets also arrive
+  /// when the path is cut in one direction.
   private var answersProbes = false
-  /// Since when the tunnel has worked without any reply.
+  /// The time since which the tunnel has carried data without any probe being answered.
   private var unconfirmedSince: Duration?
   private var lastData = Duration.zero
   private var lastTick: Duration?
   private var unansweredSince: Duration?
-  /// The position among the candidates, and when to go on to the next.
+  /// The search for a working path: the index of the current candidate, and when to try the next.
   private var search: (attempt: Int, until: Duration)?
   private var sequence: UInt16 = 0
   private var lastProbe: Duration?
-  /// The times of recent probes.
+  /// The send times of recent unanswered probes, by sequence number.
   private var outstanding: [UInt16: Duration] = [:]
   private var lastReply = Duration.zero
-  /// Bytes that probes may yet add to the device's count; what goes beyond them is traffic.
+  /// The bytes that probes may still add to the device's count of sent bytes. Anything beyond that is real traffic.
   private var probeBytes = 0
   private var busyUntil = Duration.zero
   private var largeProbe: (sequence: UInt16, at: Duration, losses: Int, isOpen: Bool)?
@@ -88,12 +88,11 @@ struct PeerPath {
   var wakeUp: Duration? { trial?.nextStep }
   var isConnected: Bool { wasHeard && search == nil && !isSilent }
 
-  /// The tunnel works, but a firewall drops the probes or their replies.
+  /// Whether the tunnel works although a firewall drops the probes or their replies.
   func dropsProbes(now: Duration) -> Bool { isConnected && now - (unconfirmedSince ?? now) >= .seconds(5) }
 
-  /// - Parameters:
-  ///   - interval: between probes while there is no traffic; nil when the peer is not wanted.
-  ///   - leads: this end proposes the tries of a direct path.
+  /// - Parameter interval: the time between probes without and with traffic; nil when the peer is not wanted.
+  /// - Parameter leads: whether this end proposes the trials of a direct path.
   mutating func tick(
     _ new: Reading, _ candidates: Candidates, interval: (idle: Duration, busy: Duration)?, leads: Bool, now: Duration
   ) -> [Action] {
@@ -119,7 +118,7 @@ struct PeerPath {
     let isQuiet = !isBusy && now - busyUntil >= Self.quietAfter && !dropsLargePackets
     let idle = isQuiet ? max(interval.idle, Self.quietInterval) : interval.idle
     let large = wasHeard ? checkSize(every: .seconds(isBusy ? 5 : isQuiet ? 600 : 60), now: now) : []
-    // A little early, since ticks are never exactly on time.
+    // Probe a little early, since ticks are never exactly on time.
     let isDue = lastProbe.map { now - $0 >= (isBusy ? interval.busy : idle) - Self.tickInterval / 4 } ?? true
     return large + (isDue || !large.isEmpty ? [probe(now: now)] : [])
   }
@@ -150,7 +149,7 @@ struct PeerPath {
       // The peer may have found a path. A reply confirms it before the search moves on.
       if isSilent, now - (lastProbe ?? .zero) >= Self.tickInterval / 2 { return [probe(now: now)] }
     }
-    // The proposer begins with the reply, within half a round trip of the other end.
+    // The proposer starts its trial on the reply, within half a round trip of the other end.
     return packet.probe.trial.map { beginTrial(Int($0), candidates, now: now) } ?? []
   }
 
@@ -180,7 +179,7 @@ struct PeerPath {
     return min(max(sent, lastData), sent + timeout) + timeout
   }
 
-  /// Replies could not be read while this process did not run.
+  /// Extends the deadlines by any time for which this process did not run, and so could not read replies.
   private mutating func skipOwnPause(now: Duration) {
     let pause = now - (lastTick ?? now) - Self.tickInterval * 2
     lastTick = now
@@ -210,7 +209,7 @@ struct PeerPath {
     return [hasJustFailed ? .move(next) : .restart(next)]
   }
 
-  /// Sends a full-size probe now and then, and three in a row when they are lost.
+  /// Sends a full-size probe at each interval, and up to three in a row when they are lost.
   private mutating func checkSize(every interval: Duration, now: Duration) -> [Action] {
     var losses = 0
     if let large = largeProbe {
@@ -227,7 +226,7 @@ struct PeerPath {
     return [.probe(sequence: sequence, isFullSize: true)]
   }
 
-  /// A try that fails loses packets for a few round trips, so the pauses grow.
+  /// Proposes a trial of a direct path when one is due. A failed trial loses a few packets, so the pauses grow.
   private mutating func proposal(_ candidates: Candidates, now: Duration) -> Action? {
     guard candidates.isRelayed else {
       nextTrial = nil
@@ -242,7 +241,8 @@ struct PeerPath {
     return probe(trial: UInt8(truncatingIfNeeded: trials - 1), now: now)
   }
 
-  /// Both ends switch together. That opens NATs which keep ports, and packets in flight would undo a one-sided switch.
+  /// Starts a trial on both ends at once. That opens port-preserving NATs, and packets in flight cannot undo the
+  /// switch.
   private mutating func beginTrial(_ number: Int, _ candidates: Candidates, now: Duration) -> [Action] {
     let listed = candidates.direct.isEmpty ? nil : candidates.direct[number / 2 % candidates.direct.count]
     guard trial == nil, candidates.isRelayed, let fallback = endpoint,

@@ -7,7 +7,7 @@ package struct RelayRules: Sendable {
 
   package init(device: String) { self.device = device }
 
-  /// Writes nothing while they are in place.
+  /// Installs the rules, unless they are already in place.
   package func install(_ range: ClusterRange) async throws {
     try await ForwardPolicy(relay: device).allow()
     let relaying = "oifname \"\(device)\" ip saddr \(range.lanes) ip daddr \(range.lanes)"

@@ -4,7 +4,7 @@ import Sockets
 
 /// Shows that datagrams reach a port before the mesh moves there. WireGuard itself listens on one port only.
 ///
-/// An answer is as long as its question and is no question itself, so it can neither amplify nor loop.
+/// A reply has the size of its request and is never answered itself, so the echo can neither amplify nor loop.
 struct UDPEcho {
   static let pollInterval = Duration.milliseconds(20)
   private static let question = Array("warren?".utf8)
@@ -12,7 +12,7 @@ struct UDPEcho {
 
   private let socket: Socket
 
-  /// Holds the port, for IPv4 and IPv6, as long as it exists.
+  /// Binds the port for IPv4 and IPv6, until the value is released.
   init(port: UInt16) throws(SystemError) {
     if let both = try? Socket(AF_INET6, .datagram), let any = RawAddress(HostPort(host: "::", port: Int(port))) {
       socket = both

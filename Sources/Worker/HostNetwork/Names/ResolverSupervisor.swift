@@ -7,15 +7,15 @@ import Sockets
 
 /// Starts the node's resolver process and gives it the zone and each container's sockets.
 ///
-/// Both processes hold the sockets, so queries wait in them while either is replaced. A daemon that starts takes them
-/// from the resolver that it finds, and replaces that with one of its own version.
+/// Both processes hold the sockets, so queries wait in them while either is replaced. A starting daemon takes the
+/// sockets from the running resolver, and replaces it with one of its own version.
 package actor ResolverSupervisor {
   package struct Container: Sendable {
     let address: IPv4Address
     let namespace: String
     let servers: [String]
 
-    /// - Parameter servers: its own DNS servers.
+    /// - Parameter servers: the container's own DNS servers.
     package init(address: IPv4Address, namespace: String, servers: [String]) {
       self.address = address
       self.namespace = namespace
@@ -32,7 +32,7 @@ package actor ResolverSupervisor {
   private static let timeoutSeconds = 5
   /// How many queries a container can have open at its own servers. Further ones wait.
   private static let upstreamSockets = 64
-  /// Leads port 53 to the resolver's, without tracking a connection.
+  /// nftables rules that redirect port 53 to the resolver's port without connection tracking.
   private static let redirect =
     "add table ip warren\ndelete table ip warren\ntable ip warren { chain dns { type filter hook output priority -300; "
     + ["udp", "tcp"].map { name in
@@ -49,7 +49,7 @@ package actor ResolverSupervisor {
   private let logger: Logger
   private var range: ClusterRange?
   private var zone: [String: ZoneService] = [:]
-  /// By container.
+  /// The address and sockets of each container, by its id.
   private var clients: [String: Client] = [:]
   private var containers: [String: Container] = [:]
   private var channel: ResolverChannel?
@@ -59,13 +59,13 @@ package actor ResolverSupervisor {
 
   /// - Parameters:
   ///   - program: this program's path.
-  ///   - path: of the unix socket that the resolver listens on.
-  ///   - servers: where other names are asked; none means the node's own.
+  ///   - path: the unix socket that the resolver listens on.
+  ///   - servers: the upstream DNS servers; if empty, the node's own.
   package init(program: String, path: String, servers: [String], logger: Logger) {
     (self.program, self.path, self.servers, self.logger) = (program, path, servers, logger)
   }
 
-  /// Starts the resolver again whenever it ends, until it is cancelled. The resolver goes on then.
+  /// Restarts the resolver whenever it ends, until the task is cancelled. Cancellation leaves the resolver running.
   package func run() async {
     var backoff = ExponentialBackoff(.milliseconds(10)...(.seconds(5)))
     var started = ContinuousClock.now
@@ -120,7 +120,7 @@ package actor ResolverSupervisor {
     try await redirected
   }
 
-  /// Closes the sockets of all other containers. They would keep their network namespaces alive.
+  /// Closes the sockets of the containers that are not kept, which would keep their network namespaces alive.
   package func keep(_ isKept: (String) -> Bool) {
     containers = containers.filter { isKept($0.key) }
     for container in clients.keys where !isKept(container) {
@@ -131,7 +131,7 @@ package actor ResolverSupervisor {
 
   private var configuration: ResolverChannel.Message { .configure(range: range?.description ?? "", servers: servers) }
 
-  /// Does nothing while a resolver of this daemon runs, or no container needs one.
+  /// Starts the resolver, unless this daemon's is already running or no container needs one.
   private func start() async throws {
     if let launch { return try await launch.value }
     guard channel == nil else { return }
@@ -143,7 +143,7 @@ package actor ResolverSupervisor {
 
   private func launchResolver() async throws {
     let predecessor = exchange(&hasTakenOver, with: true) ? nil : takeOver()
-    // It answers until its connection ends.
+    // The old resolver keeps answering until this connection ends.
     defer { predecessor?.socket.shutDown() }
     if clients.isEmpty { return }
     let socket = try await spawn()
@@ -159,7 +159,7 @@ package actor ResolverSupervisor {
       }
       Task { [self] in await self?.lost(channel) }
     }
-    // The zone first: a name that is not known yet would be denied.
+    // Send the zone before the sockets, or the resolver would deny names that it does not know yet.
     send(configuration)
     send(.services(updated: zone, removed: []))
     for id in clients.keys { serve(id) }
@@ -179,7 +179,7 @@ package actor ResolverSupervisor {
     send(.serve(container: id, address: client.address), with: client.sockets)
   }
 
-  /// - Returns: a connection to the new process. It is accepted once that runs, and ends if it does not.
+  /// Starts the resolver process, and returns a connection that it accepts once it runs, or that ends if it fails.
   private func spawn() async throws -> Socket {
     let (listener, connection) = (try Socket(AF_UNIX, .stream), try Socket(AF_UNIX, .stream))
     unlink(path)
@@ -212,7 +212,7 @@ package actor ResolverSupervisor {
   private func send(_ message: ResolverChannel.Message, with sockets: ResolverSockets? = nil) {
     guard let channel else { return }
     do { try channel.send(message, with: sockets) } catch {
-      // One that has only stalled must not go on answering from an old zone.
+      // A resolver that has only stalled must not keep answering from an old zone, so take over from it again.
       hasTakenOver = false
       lost(channel)
     }

@@ -20,7 +20,7 @@ struct RoutingSocket {
     var index: Int32
     var name: String
     var isUp: Bool
-    /// The bridge that it is a port of; 0 for none.
+    /// The index of the bridge that the link is a port of; 0 for none.
     var master: Int32
     /// The index of a veth's other end, in that end's namespace.
     var peer: Int32
@@ -43,16 +43,16 @@ struct RoutingSocket {
     static let (address, name, mtu, master): (UInt16, UInt16, UInt16, UInt16) = (1, 3, 4, 10)
     static let (info, namespace): (UInt16, UInt16) = (18, 28)
     static let otherEnd: UInt16 = 5
-    /// Inside `info`.
+    /// Attributes nested in `info`.
     static let (kind, data): (UInt16, UInt16) = (1, 2)
-    /// Inside a veth's `data`.
+    /// An attribute nested in a veth's `data`.
     static let peer: UInt16 = 1
   }
 
   private enum RouteField {
     static let (destination, link, gateway): (UInt16, UInt16, UInt16) = (1, 4, 5)
     static let (priority, source, metrics): (UInt16, UInt16, UInt16) = (6, 7, 8)
-    /// Inside `metrics`.
+    /// Attributes nested in `metrics`.
     static let mtu: UInt16 = 2
     static let lock: UInt16 = 1
   }
@@ -61,7 +61,6 @@ struct RoutingSocket {
 
   init(in namespace: String? = nil) throws(SystemError) { socket = try NetlinkSocket(.route, in: namespace) }
 
-  /// Nil when there is no such link.
   func index(of name: String) -> Int32? { link(named: name)?.index }
 
   func link(named name: String) -> Link? { link(matching: Self.link(name)) }
@@ -92,7 +91,7 @@ struct RoutingSocket {
     try socket.request(Request.newLink, [.create, .exclusive], Self.link(name) + address + info)
   }
 
-  /// Makes a veth pair whose other end is `eth0` in the namespace that this descriptor is of.
+  /// Makes a veth pair whose other end is `eth0` in the namespace that the descriptor `namespace` refers to.
   func addVeth(
     _ name: String, hardwareAddress: [UInt8], peerHardwareAddress: [UInt8]? = nil, mtu: Int, namespace: Int32,
     bridge: Int32?
@@ -108,7 +107,7 @@ struct RoutingSocket {
     try socket.request(Request.newLink, [.create, .exclusive], fields.flatMap(\.self))
   }
 
-  /// - Returns: its index.
+  /// - Returns: the link's index.
   func bringUp(_ name: String, mtu: Int? = nil) throws(SystemError) -> Int32 {
     let size = mtu.map { Attribute.number(LinkField.mtu, UInt32($0)) } ?? []
     try socket.request(Request.newLink, [], Self.link(name, flags: UInt32(IFF_UP)) + size)
@@ -116,7 +115,7 @@ struct RoutingSocket {
     return index
   }
 
-  /// Fine when it is gone already.
+  /// Deletes a link. A missing link is not an error.
   func deleteLink(_ name: String) throws(SystemError) {
     try request(Request.deleteLink, [], Self.link(name), ignoring: ENODEV)
   }
@@ -139,7 +138,7 @@ struct RoutingSocket {
     try request(Request.deleteAddress, [], Self.encode(address, link), ignoring: EADDRNOTAVAIL)
   }
 
-  /// Replaces a route with the same destination and metric.
+  /// Adds a route, replacing any with the same destination and metric.
   func add(_ route: Route) throws(SystemError) {
     try socket.request(Request.newRoute, [.create, .replace], Self.encode(route))
   }
@@ -174,7 +173,7 @@ struct RoutingSocket {
     var present = try routes()
     let missing = wanted.subtracting(present)
     for route in missing { try add(route) }
-    // Some were replaced, and a request to delete one of those could match its replacement.
+    // List again: `add` replaced some routes, and a request to delete an old one could match its replacement.
     if !missing.isEmpty { present = try routes() }
     for route in present.subtracting(wanted) where route.link == link {
       try request(Request.deleteRoute, [], Self.encode(route), ignoring: ESRCH)

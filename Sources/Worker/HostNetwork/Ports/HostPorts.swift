@@ -3,8 +3,8 @@ import Foundation
 import Glibc
 import Sockets
 
-/// Looks for what stands in the way of the ports that a task wants to publish: other programs of the machine that
-/// listen there, whose connections the rules would silently take, and addresses that are not this machine's.
+/// Finds what prevents a task from publishing its ports: another program that listens on one, whose connections the
+/// rules would silently take, or an address that this machine does not have.
 package enum HostPorts {
   /// - Throws: `WarrenError(.failedPrecondition)` naming the port and, where it can be found, the program that listens
   ///   on it.
@@ -24,7 +24,7 @@ package enum HostPorts {
   }
 
   private static func checkAddress(_ port: PublishedPort) throws {
-    // With the node's own network the program itself finds out about an IPv6 address.
+    // An IPv6 address is checked only if the relay serves it. On the node's own network, the program finds out itself.
     let isChecked = port.hostIP.contains(":") ? port.isIPv6Only && port.servesIPv6 : !port.hostIP.isEmpty
     guard isChecked, !HostAddress.canListen(on: port.hostIP) else { return }
     throw WarrenError(
@@ -39,9 +39,8 @@ package enum HostPorts {
     listening().first { $0.blocks(port) }.map { owner(of: $0.inode) ?? "another program" }
   }
 
-  /// Whether nobody listens there, found out by taking the address for a moment: the kernel needs milliseconds to print
-  /// its TCP sockets. False says nothing. A UDP socket that is taken would look like one that listens to whoever else
-  /// is checking.
+  /// A fast check that binds the TCP port briefly, since listing the kernel's sockets takes milliseconds. False is
+  /// inconclusive. UDP is not tried, because a bound UDP socket would look like a listener to a concurrent check.
   private static func isFree(_ port: PublishedPort) -> Bool {
     if port.servesIPv6 { return false }
     guard port.transport == .tcp, let ip = port.hostIP.isEmpty ? 0 : IPv4Address(port.hostIP)?.rawValue else {
@@ -63,7 +62,7 @@ package enum HostPorts {
     return sockets.allSatisfy { own.contains("socket:[\($0.inode)]") }
   }
 
-  /// Without reservations, which are in no task's way.
+  /// The listening sockets except Warren's reservations, which block no task.
   static func listening() -> [ListeningSocket] { allSockets().filter { !$0.isReservation } }
 
   private static func allSockets() -> [ListeningSocket] {
@@ -72,7 +71,7 @@ package enum HostPorts {
     ]
     return tables.flatMap { name, transport in
       ListeningSocket.parse(KernelFile.text("/proc/net/\(name)"), transport: transport)
-        // Those are the relay's, which follows the reservations.
+        // IPv6 sockets with the reservations' owner belong to the relay, which follows the reservations.
         .filter { !(name.hasSuffix("6") && $0.isReservation) }
     }
   }

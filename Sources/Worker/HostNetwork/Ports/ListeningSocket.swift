@@ -1,15 +1,13 @@
 import ClusterModel
 
-/// The sockets a kernel says are listening, from `/proc/net/{tcp,tcp6,udp,udp6}` (proc_net_tcp in the kernel's
-/// documentation).
+/// A listening socket from `/proc/net/{tcp,tcp6,udp,udp6}` (proc_net_tcp in the kernel's documentation).
 struct ListeningSocket: Hashable {
-  /// Textual IPv4 address; empty for every address (also of an IPv6 socket, which takes IPv4 connections too unless
-  /// told otherwise).
+  /// The address as text; empty for the wildcard of IPv4 or IPv6. An IPv6 wildcard accepts IPv4 too by default.
   var address: String
   var port: UInt16
   var transport: PublishedPort.TransportProtocol
   var inode: UInt64
-  /// Of `PortReservations`, in any daemon.
+  /// Whether the socket belongs to the `PortReservations` of any daemon.
   var isReservation = false
 
   /// - Parameter table: the file's text; lines that are not understood are passed over.

@@ -1,8 +1,8 @@
 /// The TCP port on which daemons reach each other inside the mesh, for standbys and moves.
 package struct PeerPort: Sendable {
-  /// Only root can listen on it, and it is below the ports that NFS clients take.
+  /// The port. It is privileged, so only root can listen on it, and lies below the ports that NFS clients take.
   package static let number: UInt16 = 477
-  /// With this owner and `SO_REUSEPORT` its socket counts as a reservation, so a task can publish the same number.
+  /// The socket's owner. With `SO_REUSEPORT` it makes the socket a reservation, so a task can publish the same port.
   package static let owner: UInt32 = PortReservations.owner
 
   private let rule: [String]
@@ -14,7 +14,7 @@ package struct PeerPort: Sendable {
     ]
   }
 
-  /// Opens it where iptables drops input by default, as with ufw. The administrator's own rules come first.
+  /// Opens the port where iptables drops input by default, as with ufw. The administrator's own rules come first.
   func commands(opening tables: IPTables) -> [[String]] { tables.commands(adding: [rule], to: "INPUT") }
 
   func forbid() async throws { try await IPTables.change { $0.commands(removing: [rule], from: "INPUT") } }

@@ -7,8 +7,8 @@ import Sockets
 /// The sockets are bound to an interface that does not exist, so they receive nothing, and the kernel still refuses
 /// connections while no rule leads the port to a task.
 struct PortReservations {
-  /// Owns the sockets. No account has this id, so `SO_REUSEPORT` shares a port among reservations only: those of two
-  /// daemons, or of two versions of a service with different host addresses.
+  /// The uid that owns the sockets. No account has this id, so `SO_REUSEPORT` shares a port among reservations only:
+  /// those of two daemons, or of two versions of a service with different host addresses.
   static let owner: uid_t = 65535
 
   private var sockets: [PublishedPort: Socket] = [:]
@@ -44,9 +44,9 @@ struct PortReservations {
     var interface = Int32.max
     guard setsockopt(socket.descriptor, SOL_SOCKET, SO_BINDTOIFINDEX, &interface, 4) == 0 else { throw SystemError() }
     socket.set(SO_REUSEPORT, to: Int32(1))
-    // The address may be one that moves between machines.
+    // Bind even if the address is absent now, because it may move between machines.
     socket.set(IP_FREEBIND, level: Int32(IPPROTO_IP), to: Int32(1))
-    // A port that Warren has yielded still has connections. For UDP the option would admit any program.
+    // A port that Warren has yielded may still have connections. With UDP, the option would let any program bind.
     if port.transport == .tcp { socket.set(SO_REUSEADDR, to: Int32(1)) }
     try socket.bind(to: RawAddress(IPv4Address(port.hostIP) ?? IPv4Address(rawValue: 0), port: port.hostPort))
     if port.transport == .tcp { try socket.listen() }

@@ -20,14 +20,13 @@ package struct PublishedTask: Hashable, Sendable {
 /// loopback, or from a container of the same bridge, are masqueraded, because their answers would not come back
 /// otherwise.
 ///
-/// Whoever has a route through the node could reach every port of every container: the forward chain lets in what was
-/// led here by a published port (of this table or another), what answers, and what stays on the bridge. The guard chain
-/// keeps containers off the node's own loopback, which `route_localnet` (needed for publishing on 127.0.0.1) would open
-/// to them (CVE-2020-8558), and drops what claims an address from the wrong side: containers send as themselves only,
-/// and nobody else sends as a container. Syntax: https://wiki.nftables.org/wiki-nftables/index.php/Load_balancing
+/// Any host with a route through the node could otherwise reach every port of every container. So the forward chain
+/// admits only connections to a published port (of this table or another), replies, and traffic within the bridge. The
+/// guard chain keeps containers off the node's own loopback, which `route_localnet` (needed for publishing on
+/// 127.0.0.1) would open to them (CVE-2020-8558), and drops spoofed sources: containers must send from the bridge's
+/// subnet, and no other host may. Syntax: https://wiki.nftables.org/wiki-nftables/index.php/Load_balancing
 package struct PortRules: Sendable {
-  /// Name of the table; everything in it is ours, so each change replaces it as a whole and nothing of an earlier life
-  /// is left.
+  /// The table's name. Warren owns the whole table, so each change replaces it and leaves no stale rules.
   package var table: String
   package var bridge: String
   /// The bridge's IPv4 subnet: `10.88.0.0/16`.
@@ -99,20 +98,20 @@ package struct PortRules: Sendable {
   }
 
   private struct Listener: Hashable {
-    /// The start of its rules; empty for all addresses.
+    /// The match that begins the listener's rules; empty for all addresses.
     var selector: String
     var transport: PublishedPort.TransportProtocol
     var port: UInt16
   }
 
-  /// A port of one IPv6 address is reached through the relay alone, at no address that others could route to.
+  /// The match for a port's address. A port on one IPv6 address is matched only as it arrives from the relay.
   private func selector(of port: PublishedPort) -> String {
     guard port.isIPv6Only else { return ["", "0.0.0.0", "::"].contains(port.hostIP) ? "" : "ip daddr \(port.hostIP) " }
     return HostAddress.isIPv6Loopback(port.hostIP)
       ? "ip daddr \(RelayNetwork.loopbackTarget) " : "iifname \"\(relayLink)\" "
   }
 
-  /// The most specific listening address comes first.
+  /// The rules of the `publish` chain, with those for a specific address first.
   private func publishRules(_ tasks: [PublishedTask]) -> [String] {
     var targets: [Listener: [(address: String, port: UInt16)]] = [:]
     for task in tasks {
@@ -152,8 +151,8 @@ package struct PortRules: Sendable {
         && others == addresses
     }
 
-    /// Two rules for each port. The second is for a packet that is in the rules at the moment when they are replaced:
-    /// it goes on through the old ones, finds their map empty, and its connection would be refused.
+    /// Two rules for each port. The second catches a packet that is passing the rules just as they are replaced: it
+    /// finds the old rule's map empty, and its connection would otherwise be refused.
     var singleRules: [String] {
       zip(hostPorts, containerPorts).flatMap { hostPort, ports in
         let rule = "\(match) \(hostPort) dnat ip to"

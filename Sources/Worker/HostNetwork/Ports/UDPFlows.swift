@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// Makes the kernel forget UDP flows, which it keeps for as long as their client sends, whatever the rules have become:
-/// without this a client that never pauses would send to a container that is gone, or never reach one that came later.
-/// Uses the program `conntrack`; where it is not installed such clients have to pause for half a minute.
+/// Deletes UDP flows from connection tracking. The kernel keeps a flow while its client sends, whatever the rules say,
+/// so a client that never pauses would keep sending to a removed container, or never reach a new one. Needs the program
+/// `conntrack`; without it such clients have to pause for half a minute.
 package enum UDPFlows {
-  /// Flows that were led to a container that is gone, or has left its published ports.
+  /// Deletes the flows that were led to a container that is gone, or has left its published ports.
   package static func forget(to address: String) async { await delete(["--reply-src", address]) }
 
-  /// Flows that a virtual IP or a fixed address led to backends that have left it.
+  /// Deletes the flows that a virtual IP or a fixed address led to backends that have left it.
   static func forget(_ departed: [(virtualIP: IPv4Address, backend: IPv4Address)], of all: IPv4Subnet) async {
     // One call for all virtual IPs moves healthy flows too, but each call walks the kernel's whole table.
     var departed = departed
@@ -23,12 +23,12 @@ package enum UDPFlows {
     for (virtualIP, backend) in departed { await delete(["--orig-dst", "\(virtualIP)", "--reply-src", "\(backend)"]) }
   }
 
-  /// Flows that began before anything was published on their port.
+  /// Deletes the flows that began before anything was published on their port.
   static func forget(onPorts ports: Set<UInt16>) async {
     if ports.count <= 16 {
       for port in ports { await delete(["--orig-port-dst", "\(port)"]) }
     } else {
-      // conntrack takes no range of ports. These are the flows that end at the node itself: they lose no translation.
+      // conntrack takes no range of ports, so delete all flows that end at the node itself. They lose no translation.
       for address in HostAddress.all() { await delete(["--orig-dst", address, "--reply-src", address]) }
     }
   }

@@ -3,24 +3,24 @@ import Sockets
 
 /// What a node tells a peer, as the payload of an ICMP echo request (RFC 792) inside the tunnel.
 ///
-/// The peer's kernel answers it, so a node whose daemon is stopped is not taken for dead, and no firewall needs another
-/// port. The peer's daemon reads a copy.
+/// The peer's kernel answers the request, so a node whose daemon is stopped is not taken for dead, and no firewall
+/// needs another port. The peer's daemon reads a copy.
 struct MeshProbe: Equatable {
-  /// The sender has tasks to reach here, so it wants to hear what serves.
+  /// Whether the sender needs to reach the receiver's tasks, and so wants to hear which of them serve.
   var isInterested = false
   /// Asks for a probe in return, now.
   var wantsStatus = false
-  /// Proposes the try of a direct path with this number.
+  /// The number of the trial of a direct path that the sender proposes.
   var trial: UInt8?
-  /// From a relay: where the receiver's packets come from.
+  /// The receiver's endpoint as the sender sees it. Only a relay sets this.
   var yourEndpoint: HostPort?
-  /// Where relays see the sender.
+  /// The sender's endpoint as the relays see it.
   var myEndpoint: HostPort?
   /// The sender's tasks that take connections.
   var serving: Set<IPv4Address> = []
   /// The receiver's tasks that the sender leads connections to.
   var inUse: Set<IPv4Address> = []
-  /// Nil from 0.2.0, whose probes end here, or go on with zeros.
+  /// The sender's containers. Nil from release 0.2.0, whose probes end before this field or are padded with zeros.
   var tasks: PeerTasks?
 }
 
@@ -32,10 +32,10 @@ struct ProbePacket: Equatable {
   var isReply = false
   var sequence: UInt16
   var probe: MeshProbe
-  /// Of the IP packet. It is padded to this.
+  /// The size to which the IP packet is padded.
   var size = 0
 
-  /// From the ICMP header on.
+  /// The encoded packet, starting at the ICMP header.
   var bytes: [UInt8] {
     let flags: UInt8 = (probe.isInterested ? 1 : 0) | (probe.wantsStatus ? 2 : 0) | (probe.trial == nil ? 0 : 4)
     // The identifier is 1: earlier versions may have masqueraded the flow of 0, which each probe would keep alive.
@@ -66,7 +66,7 @@ struct ProbePacket: Equatable {
     return bytes
   }
 
-  /// RFC 1071.
+  /// The Internet checksum of RFC 1071.
   static func checksum(_ bytes: [UInt8]) -> UInt16 {
     var sum = bytes.enumerated().reduce(0) { $0 + (Int($1.element) << ($1.offset.isMultiple(of: 2) ? 8 : 0)) }
     while sum > 0xffff { sum = sum & 0xffff + sum >> 16 }
@@ -75,7 +75,7 @@ struct ProbePacket: Equatable {
 }
 
 extension ProbePacket {
-  /// Nil for any other ICMP message.
+  /// Parses an ICMP message; nil unless it carries a probe.
   init?(_ message: ArraySlice<UInt8>) {
     var rest = message
     func take(_ count: Int?) -> [UInt8]? {

@@ -2,7 +2,7 @@ package import ClusterModel
 
 /// What a node tells its peers about its containers, so that a peer with an old view can correct it.
 package struct PeerTasks: Hashable, Sendable {
-  /// More would not fit into one probe.
+  /// The most entries of `owners` that fit into one probe.
   private static let maximumOwners = 180
 
   /// The tag of the task that has each address. Empty on a node with too many.
@@ -15,7 +15,7 @@ package struct PeerTasks: Hashable, Sendable {
     owners[endpoint.address].map { $0 != Self.tag(of: endpoint.id) } ?? false
   }
 
-  /// FNV-1a, folded to 16 bits.
+  /// A task's tag: the FNV-1a hash of its id, folded to 16 bits.
   private static func tag(of task: TaskID) -> UInt16 {
     let hash = task.rawValue.stableHash
     return UInt16(truncatingIfNeeded: hash ^ hash >> 16)

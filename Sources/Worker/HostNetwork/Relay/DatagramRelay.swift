@@ -30,7 +30,7 @@ final class DatagramRelay: ChannelInboundHandler {
       if event is IdleStateHandler.IdleStateEvent { context.close(promise: nil) }
     }
 
-    /// The next datagram then starts a new flow, which the kernel leads to a task that serves.
+    /// Closes the flow. The client's next datagram starts a new one, which the kernel leads to a task that serves.
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
   }
 
@@ -60,7 +60,7 @@ final class DatagramRelay: ChannelInboundHandler {
     }
   }
 
-  /// DNS clients use a new port for each query.
+  /// Makes room for new clients, which can be many: DNS clients use a new port for each query.
   private func closeLeastUsedHalf() {
     for (client, flow) in flows.sorted(by: { $0.value.lastUse < $1.value.lastUse }).prefix(flows.count / 2) {
       flows[client] = nil

@@ -40,13 +40,13 @@ package enum PortRelay {
         let route = RelayRoute(port: listener.port, network: network, namespace: namespace)
         channels[listener] = try? bind(listener, to: route, on: loop).wait()
       }
-      // A port that another program has is tried again each time.
+      // Until every port is bound, retry on each round: another program may have had one.
       served = channels.count == wanted.count ? (text, own) : nil
     }
     return 0
   }
 
-  /// A UDP socket for each address, because an answer must come from the address that the client has sent to.
+  /// The listeners of a port. UDP gets one for each address, since a reply must come from the address that was asked.
   private static func listeners(for port: RelayedPort, own: [SocketAddress]) -> [Listener] {
     var addresses = [try? SocketAddress(ipAddress: port.address, port: 0)]
     if port.isUDP, port.address == "::" { addresses = own }

@@ -12,8 +12,8 @@ struct RelayLink: Sendable {
 
   var hasNamespace: Bool { NetworkNamespace.isMounted(at: network.namespacePath) }
 
-  /// Also repairs a link or a route that another program has removed.
-  /// - Parameter servesProxy: only one daemon of a machine can have the route for the proxy's answers.
+  /// Creates the namespace, link and routes, or repairs those that another program has removed.
+  /// - Parameter servesProxy: adds the route for the proxy's answers, which only one daemon of a machine can have.
   func ensure(servesProxy: Bool) async throws {
     let routed = [network.clients] + (servesProxy ? [IPv4Subnet(address: ownAddress, prefixLength: 32)] : [])
     let present = HostRoutes.parse(HostRoutes.table()).filter { $0.interface == name }.map(\.subnet)

@@ -8,7 +8,7 @@ struct RelayRoute: Sendable {
   struct Ends: Sendable {
     var source: SocketAddress
     var target: SocketAddress
-    /// The client is on this node, at `::1`.
+    /// Whether the client is on this node, at `::1`.
     var isLoopback: Bool
   }
 
@@ -41,7 +41,7 @@ struct RelayRoute: Sendable {
   }
 
   /// Starts the thread for `namespace`. Afterwards that thread has no capability, and the caller only the one to bind
-  /// low ports. It must run before the process has other threads, since capabilities belong to threads.
+  /// low ports. Call this before the process has other threads, since capabilities belong to threads.
   /// - Returns: nil if a step fails.
   static func enterNamespace(of network: RelayNetwork) -> (any EventLoop)? {
     let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()

@@ -8,7 +8,7 @@ package struct RelaySupervisor: Sendable {
   private let link: RelayLink
   private let program: String
 
-  /// - Parameter program: needed only to start the process.
+  /// - Parameter program: the path of Warren's binary, needed only to start the process.
   package init(_ network: NetworkConfiguration, program: String = "") {
     file = network.runPath("relay")
     lock = network.runPath("relay.lock")
@@ -16,7 +16,7 @@ package struct RelaySupervisor: Sendable {
     self.program = program
   }
 
-  /// For a daemon that starts, and must listen on TCP ports that the relay has served while the node was a worker.
+  /// Makes the relay close these TCP ports, which it served while the node was a worker and a starting daemon needs.
   package func release(_ numbers: [Int]) throws {
     let ports = listed
     let kept = ports.filter { $0.isUDP || !numbers.contains(Int($0.port)) }
@@ -37,10 +37,10 @@ package struct RelaySupervisor: Sendable {
     chmod(file, 0o644)
   }
 
-  /// Returns when the relay has had the time to close its other ports. With no ports the process ends.
+  /// Makes the relay serve exactly these ports, and waits for it to close any others. With no ports, the relay ends.
   func serve(_ ports: Set<RelayedPort>) async throws {
     guard !ports.isEmpty, FileManager.default.fileExists(atPath: "/proc/net/if_inet6") else { return try await stop() }
-    // A relay that runs may be of an earlier release, or in a namespace that has lost its name.
+    // Replace a running relay that is from an earlier release, or whose namespace has lost its name.
     if RelayNetwork(file: KernelFile.text(file)) == nil || !link.hasNamespace { try await stop() }
     let closesPorts = !ports.isSuperset(of: listed)
     try await link.ensure(servesProxy: ports.contains(where: \.sendsHeader))
@@ -52,7 +52,7 @@ package struct RelaySupervisor: Sendable {
   private func start() async throws {
     guard let descriptor = takeLock() else { return }
     defer { close(descriptor) }
-    // It keeps the lock as its standard input. Once in its namespace it keeps only the right to bind low ports.
+    // The relay holds the lock as its stdin. Once in its namespace, it keeps only the right to bind low ports.
     let owner = PortReservations.owner
     let capabilities = "+net_bind_service,+sys_admin,+dac_read_search"
     let confined = [
@@ -80,7 +80,7 @@ package struct RelaySupervisor: Sendable {
     return false
   }
 
-  /// Nil while the relay runs.
+  /// Takes the relay's lock and returns its descriptor; nil while the relay runs.
   private func takeLock() -> Int32? {
     let descriptor = open(lock, O_RDONLY | O_CREAT | O_CLOEXEC, 0o600)
     if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return descriptor }

@@ -6,7 +6,7 @@ final class StreamRelay: ChannelDuplexHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundIn = ByteBuffer
 
-  /// The two refer to each other until either is removed.
+  /// The handler of the other end. The two refer to each other until either is removed.
   private var other: StreamRelay?
   private var context: ChannelHandlerContext?
   private var hasPendingRead = false
@@ -15,7 +15,7 @@ final class StreamRelay: ChannelDuplexHandler {
   /// With IP_BIND_ADDRESS_NO_PORT of ip(7) a source port is chosen by connect(2), which reuses ports as bind(2) cannot.
   private static let bindsNoPort = ChannelOptions.Types.SocketOption(level: .ip, name: .init(rawValue: 24))
 
-  /// The client is not read before the returned future has succeeded.
+  /// Connects a client to its server. The client is not read until the returned future has succeeded.
   static func connect(_ client: any Channel, _ route: RelayRoute) -> EventLoopFuture<Void> {
     let server = route.connect(for: client.remoteAddress, on: client.eventLoop) { ends in
       ClientBootstrap(group: client.eventLoop).channelOption(.allowRemoteHalfClosure, value: true)
@@ -39,7 +39,7 @@ final class StreamRelay: ChannelDuplexHandler {
     }
   }
 
-  /// Version 1 of https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt
+  /// Sends a PROXY header, in version 1 of https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt
   private static func sendHeader(of client: any Channel, to server: any Channel) {
     guard let from = client.remoteAddress, let to = client.localAddress else { return }
     let header = "PROXY TCP6 \(from.ipAddress ?? "") \(to.ipAddress ?? "") \(from.port ?? 0) \(to.port ?? 0)\r\n"
@@ -53,7 +53,7 @@ final class StreamRelay: ChannelDuplexHandler {
     other = nil
   }
 
-  /// A server may speak first, but the client takes no data before it is active.
+  /// Starts reading the other end only now: a server may speak first, but an inactive client channel takes no data.
   func channelActive(context: ChannelHandlerContext) {
     _ = other?.context?.channel.setOption(.autoRead, value: true)
   }
@@ -82,7 +82,7 @@ final class StreamRelay: ChannelDuplexHandler {
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
-  /// After what has been written to it, which a close would drop.
+  /// Closes the other end after flushing its pending writes, which an immediate close would drop.
   private func closeOther(_ mode: CloseMode) {
     guard let channel = other?.context?.channel else { return }
     channel.writeAndFlush(ByteBuffer()).whenComplete { _ in channel.close(mode: mode, promise: nil) }

@@ -1,15 +1,15 @@
 import ClusterModel
 
-/// The sets and chains of `ClusterRules`: all that is not an element.
+/// The sets and chains of `ClusterRules`, without the sets' elements.
 struct ClusterLayout {
   let range: ClusterRange
-  /// This node's.
+  /// This node's blocks.
   let blocks: [IPv4Subnet]
   /// The combinations of networks that local tasks are in. Each has a chain for each direction.
   let groups: [[String]]
   /// The networks in which a service has a fixed address. Each has a map for each direction.
   let translated: Set<String>
-  /// Sets are numbered, so that no name from a user gets into a rule.
+  /// The number of each network's set. Numbers keep users' names out of the rules.
   private let sets: [String: Int]
 
   init(range: ClusterRange, blocks: [IPv4Subnet], groups: Set<[String]>, translated: Set<String>) {
@@ -21,10 +21,10 @@ struct ClusterLayout {
   /// The set of a network's members; nil when no local task is in it.
   func set(of network: String) -> String? { sets[network].map { "net\($0)" } }
 
-  /// A new connection between tasks is checked after its virtual IP is resolved, and on both nodes: the sender's checks
-  /// the destination, the receiver's the source. What is refused is dropped, so a late membership means a delay only.
-  /// A segment of a forgotten connection is reset instead, because no retry can help it.
-  /// The forward chain runs before other tables', which would drop the packets that it refuses.
+  /// The table's script. A new connection between tasks is checked after its virtual IP is resolved, on both nodes: the
+  /// sender's checks the destination, the receiver's the source. Denied packets are dropped, so a late membership only
+  /// causes a delay. A segment of a forgotten connection is reset instead, because no retry can help it. The forward
+  /// chain runs before those of other tables, which would silently drop the packets that it rejects.
   func table(named name: String, links: LinkNames) -> String {
     let (tasks, mesh) = ("\"\(links.tasks)\"", "\"\(links.mesh)\"")
     let (own, node) = (
@@ -41,10 +41,10 @@ struct ClusterLayout {
     let maps = translations.flatMap { ["\($0)_destinations", "\($0)_sources"] }
     let destinations = translations.map { "ip saddr @\($0) dnat to ip daddr map @\($0)_destinations; " }
     let sources = translations.map { "ip daddr @\($0) snat to ip saddr map @\($0)_sources; " }
-    // The rest of the range may be in use behind the default gateway.
+    // Match the allocated blocks only: the rest of the range may be in use behind the default gateway.
     let inCluster = "& 255.255.255.0 @blocks"
     let outside = "& 255.255.255.0 != @blocks"
-    // Only a connection's first translation counts, so this keeps a published port of that number from taking it.
+    // Only a connection's first translation counts, so this no-op keeps a published port from taking the peer port.
     let peerPort = "iifname \(mesh) ip daddr \(node) tcp dport \(PeerPort.number) dnat to \(node)"
     return """
       table ip \(name) {

@@ -16,13 +16,13 @@ struct ClusterRules {
   private var layout: ClusterLayout?
   private var node: NodeID?
   private var routes: [ServiceID: ServiceRoute] = [:]
-  /// Those of them that have fixed addresses.
+  /// The routes that have fixed addresses.
   private var fixedRoutes: [ServiceID: ServiceRoute] = [:]
   private var fixed = FixedAddresses()
   /// The blocks and lanes of all nodes.
   private(set) var subnets: Set<IPv4Subnet> = []
   private var withdrawn: [Element] = []
-  /// How many routes want each element: tasks with the host's network share their address.
+  /// How many routes want each element. There may be several, as tasks with the host's network share their address.
   private var wanted: [Element: Int] = [:]
   /// The elements that were touched since the last script, and whether the kernel has them.
   private var touched: [Element: Bool] = [:]
@@ -33,10 +33,11 @@ struct ClusterRules {
 
   init(_ configuration: NetworkConfiguration) { (table, links) = (configuration.clusterTable, configuration.links) }
 
-  /// The next script replaces the table.
+  /// Makes the next script replace the whole table.
   mutating func invalidate() { isWritten = false }
 
-  /// - Returns: the backends that have left a virtual IP or a fixed address. A new address was its own backend.
+  /// - Returns: the backends that have left a virtual IP or a fixed address. A new address is listed as its own
+  ///   backend, because earlier flows to it were not translated.
   mutating func apply(_ update: RoutingUpdate) -> [(virtualIP: IPv4Address, backend: IPv4Address)] {
     node = update.node
     let groups = Set(update.routes.values.flatMap { local($0.endpoints).map(\.networks) })
@@ -78,7 +79,7 @@ struct ClusterRules {
     return departed
   }
 
-  /// The transaction that brings the kernel up to date; empty when it is.
+  /// The transaction that brings the kernel up to date; empty when nothing has changed.
   mutating func takeScript() -> (text: String, isElementsOnly: Bool) {
     guard let layout else { return ("", true) }
     let touched = exchange(&touched, with: [:])
@@ -110,7 +111,7 @@ struct ClusterRules {
     }
   }
 
-  /// One for each /24: a plain set is faster to change than a set of intervals.
+  /// The `blocks` elements of a subnet, one for each /24: a plain set is faster to change than a set of intervals.
   private static func elements(covering subnet: IPv4Subnet) -> [Element] {
     stride(from: 0, to: subnet.count, by: 256).map { offset in
       Element(set: "blocks", key: "\(IPv4Subnet(address: subnet[offset], prefixLength: 24).network)")
@@ -181,7 +182,7 @@ struct ClusterRules {
     }.joined()
   }
 
-  /// A table with every kind of rule, for trying out whether this kernel and nftables take them.
+  /// A table with every kind of rule, to test whether this kernel and nftables accept them.
   static func sample(for configuration: NetworkConfiguration) -> String {
     guard let range = ClusterRange.defaults.first else { return "" }
     var rules = ClusterRules(configuration)

@@ -6,14 +6,14 @@ import ClusterModel
 /// the receiver's node puts it back as the source. So it moves with its task, and only the task's networks see it.
 struct FixedAddresses: Equatable {
   struct Key: Hashable {
-    /// The translation holds for the members of this network.
+    /// The network to whose members the translation applies.
     var network: String
     var address: IPv4Address
   }
 
-  /// From a fixed address to the task that has it.
+  /// Maps each fixed address to the address of the task that has it.
   private(set) var destinations: [Key: IPv4Address] = [:]
-  /// From a task to its fixed address.
+  /// Maps each task's address to its fixed address.
   private(set) var sources: [Key: IPv4Address] = [:]
 
   var networks: Set<String> { Set(destinations.keys.map(\.network)) }

@@ -1,17 +1,17 @@
 package import ClusterModel
 
-/// Decides when a silent peer counts as dead, so that its connections are reset. A pause only delays them. Pure.
+/// Decides when a silent peer counts as dead, so that its connections are reset. A short pause only delays them. Pure.
 ///
-/// It counts ticks rather than time, so a pause of this node does not count against a peer.
+/// Ticks are counted rather than time, so a pause of this node does not count against a peer.
 package struct PeerLoss: Sendable {
-  /// 15 to 20 s, with a tick every 5 s.
+  /// The ticks of silence after which a peer is lost: 15 to 20 s, with a tick every 5 s.
   private static let limit = 4
-  /// A rebooted node answers for a task only once that has its link again.
+  /// How many ticks a suspect peer's connections are checked. A rebooted node answers only once a task's link is back.
   private static let checkTicks = 4
 
   private var silentTicks: [NodeID: Int] = [:]
   private var blocks: [NodeID: [IPv4Subnet]] = [:]
-  /// The peers that had containers when they last said so.
+  /// The peers whose last probe listed containers.
   private var occupied: Set<NodeID> = []
   private var checksLeft: [NodeID: Int] = [:]
   package private(set) var lost: Set<NodeID> = []
@@ -21,7 +21,7 @@ package struct PeerLoss: Sendable {
   /// The blocks of peers that may have rebooted, and so may have forgotten their connections.
   package var suspectBlocks: [IPv4Subnet] { checksLeft.keys.flatMap { blocks[$0] ?? [] } }
 
-  /// - Returns: whether `update` has news.
+  /// - Returns: whether a peer has just reached the limit of silence, so that `update` must be called.
   package mutating func tick() -> Bool {
     silentTicks = silentTicks.mapValues { $0 + 1 }
     checksLeft = checksLeft.compactMapValues { $0 > 0 ? $0 - 1 : nil }
@@ -31,7 +31,7 @@ package struct PeerLoss: Sendable {
   /// - Returns: the blocks of the peers that have just been lost or removed.
   package mutating func update(_ health: [NodeID: PeerHealth], in router: ServiceRouter) -> [IPv4Subnet] {
     let wanted = router.wantedPeers
-    // Such a peer is no longer probed, and the managers have given up its tasks.
+    // A silent peer that is no longer wanted is not probed any more, and the managers have given up its tasks.
     let abandoned = Set(silentTicks.keys).subtracting(wanted)
     let silent = wanted.filter { health[$0]?.isSilent == true }
     // A quick reboot may fall between two probes. It shows as a node without containers.

@@ -3,22 +3,22 @@ package import ClusterModel
 /// What this node has found out about a peer by itself.
 package struct PeerHealth: Hashable, Sendable {
   package var isSilent = false
-  /// The addresses that serve there, as it last said; nil when it has not said.
+  /// The addresses of the peer's serving tasks, from its last probe; nil before the first probe.
   package var serving: Set<IPv4Address>?
   var tasks: PeerTasks?
 }
 
 /// One service as this node routes to it.
 package struct ServiceRoute: Equatable, Sendable {
-  /// Nil when the node is in none of its networks, and knows only its tasks.
+  /// The service's record; nil when the node is in none of the service's networks, and knows only its tasks.
   package var record: ServiceRecord?
-  /// Sorted by address.
+  /// The service's tasks, sorted by address.
   package var endpoints: [TaskEndpoint] = []
-  /// Those that get new connections.
+  /// The tasks that get new connections.
   package var backends: [TaskEndpoint] = []
-  /// The local ones that are in internal networks only.
+  /// The local tasks that are in internal networks only.
   package var confined: Set<TaskID> = []
-  /// In a stack, while no task is ready: those that run.
+  /// The running tasks of a stack's service, which get its connections while no task is ready.
   package var fallback: [TaskEndpoint] = []
   /// The local tasks of a stack that have no container, and the tasks of lost nodes. Connections to them are refused,
   /// so that they do not hang.
@@ -39,7 +39,7 @@ package struct RoutingUpdate: Sendable {
   var subnets: Set<IPv4Subnet> = []
   /// Virtual IPs that have left the view. Connections to them are refused.
   var withdrawn: Set<IPv4Address> = []
-  /// An empty route is a service that is gone.
+  /// The new route of each changed service. An empty route means that the service is gone.
   package var routes: [ServiceID: ServiceRoute]
 }
 
@@ -47,7 +47,7 @@ package struct RoutingUpdate: Sendable {
 /// services that it touches, however many others there are.
 package struct ServiceRouter: Sendable {
   private static let maximumWithdrawn = 128
-  /// Five minutes at the node's interval, which is longer than resolvers and runtimes cache a name.
+  /// How long a withdrawn virtual IP is kept: five minutes of ticks, longer than resolvers and runtimes cache a name.
   static let withdrawnTicks = 60
 
   private let node: NodeID
@@ -60,12 +60,12 @@ package struct ServiceRouter: Sendable {
   private var services: [ServiceID: ServiceRecord] = [:]
   private var byService: [ServiceID: [TaskID: TaskEndpoint]] = [:]
   private var byNode: [NodeID: [TaskID: TaskEndpoint]] = [:]
-  /// This node's own is in here, too.
+  /// The health of each peer, and of this node itself.
   private var health: [NodeID: PeerHealth] = [:]
   private var backends: [ServiceID: [TaskEndpoint]] = [:]
   /// The addresses of the local containers.
   private var attached: Set<IPv4Address> = []
-  /// Tasks that the managers have reported as serving since their node's own list last changed. A probe may be lost.
+  /// Tasks that the managers reported as serving after their node's own list last changed, in case a probe was lost.
   private var newlyServing: Set<TaskID> = []
   private var lost: Set<NodeID> = []
   /// The virtual IPs that left the view last. Clients may have cached them, and must not reach the default gateway.
@@ -80,7 +80,7 @@ package struct ServiceRouter: Sendable {
   /// The addresses of all tasks that this node could lead to, by their node.
   package var known: [NodeID: Set<IPv4Address>] { byNode.mapValues { Set($0.values.map(\.address)) } }
 
-  /// Nil while the node is outside the cluster network.
+  /// The routes that the node needs; nil while it is outside the cluster network.
   package var nodeRoutes: NodeRoutes? {
     guard let range, let own = peers[node] else { return nil }
     let virtualIPs =
@@ -187,7 +187,7 @@ package struct ServiceRouter: Sendable {
     route.confined = Set(
       route.endpoints.filter { $0.node == node && internalNetworks.isSuperset(of: $0.networks) }.map(\.id))
     let reachable = route.endpoints.filter { health[$0.node]?.isSilent != true }
-    // The managers' word counts where no better one leaves a backend: a report of a peer may be late, or a probe lost.
+    // Prefer tasks that their own node confirms, then the managers' view: a peer's report may be late or lost.
     let choices = [
       reachable.filter { (health[$0.node] ?? PeerHealth()).confirms($0) },
       reachable.filter(mayServe),
@@ -207,7 +207,7 @@ package struct ServiceRouter: Sendable {
     return route
   }
 
-  /// Whether the managers' word on a remote task stands.
+  /// Whether a remote task serves according to the managers, and its own node has not contradicted them.
   private func mayServe(_ endpoint: TaskEndpoint) -> Bool {
     guard endpoint.node != node, endpoint.state == .serving, !lost.contains(endpoint.node) else { return false }
     return newlyServing.contains(endpoint.id) || health[endpoint.node]?.denies(endpoint) != true
@@ -250,13 +250,13 @@ package struct ServiceRouter: Sendable {
 }
 
 extension PeerHealth {
-  /// Whether the task serves. Its own node knows that first, and also without managers.
+  /// Whether the task serves, by its node's report if there is one. The node knows first, and without the managers.
   fileprivate func confirms(_ endpoint: TaskEndpoint) -> Bool {
     guard let serving, !endpoint.hasHostNetwork else { return endpoint.state == .serving }
     return endpoint.state != .stopping && serving.contains(endpoint.address)
   }
 
-  /// Whether the task is dead or not ready. One that drains still answers, for peers that do not know its replacement.
+  /// Whether the task is dead or not ready. A draining task still answers peers that do not know its replacement.
   fileprivate func denies(_ endpoint: TaskEndpoint) -> Bool {
     tasks?.draining.contains(endpoint.address) == false && !confirms(endpoint)
   }

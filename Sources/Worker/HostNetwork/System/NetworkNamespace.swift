@@ -7,9 +7,9 @@ import Glibc
 enum NetworkNamespace {
   static let folder = "/run/netns"
 
-  /// Makes one whose loopback is up. The system calls wait for whatever else the kernel does to networks, so they get a
-  /// thread of their own.
-  /// - Throws: `WarrenError(.internalError)` with the system's words.
+  /// Makes a namespace with its loopback up, on a separate thread: the system calls wait for the kernel's other work on
+  /// networks.
+  /// - Throws: `WarrenError(.internalError)` with the system's message.
   static func make(_ name: String) async throws {
     try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
       Thread.detachNewThread {
@@ -21,7 +21,7 @@ enum NetworkNamespace {
     }
   }
 
-  /// A crash between making the file and mounting the namespace on it leaves a plain file.
+  /// Whether a namespace is mounted at `path`. A crash between making the file and mounting leaves a plain file.
   static func isMounted(at path: String) -> Bool {
     func device(_ path: String) -> Int? {
       (try? FileManager.default.attributesOfItem(atPath: path))?[.systemNumber] as? Int
@@ -29,7 +29,7 @@ enum NetworkNamespace {
     return device(path).map { $0 != device(folder) } ?? false
   }
 
-  /// Takes its name away; it is gone when no process is in it any more.
+  /// Removes a namespace's name. The kernel deletes the namespace when its last process ends.
   static func remove(_ name: String) throws {
     let failure = clinux_remove_network_namespace("\(folder)/\(name)")
     guard failure == 0 else { throw error("remove", name, failure, in: nil) }

@@ -3,7 +3,7 @@ import ClusterModel
 
 /// Runs the system's tools, such as `nft`, `ip`, `iptables` and `conntrack`.
 package enum Tool {
-  /// They take milliseconds, or seconds for a large ruleset on a busy node.
+  /// The default timeout. The tools take milliseconds, or seconds for a large ruleset on a busy node.
   package static let timeout = Duration.seconds(60)
 
   package static func run(
@@ -39,7 +39,6 @@ package enum Tool {
 }
 
 extension String {
-  /// Without white space and line feeds at its ends.
   var trimmed: String {
     let kept = drop { $0.isWhitespace }
     return String(kept.reversed().drop { $0.isWhitespace }.reversed())

@@ -13,7 +13,7 @@ struct KernelWireGuard: WireGuardDevice {
   private enum PeerField {
     static let (publicKey, flags, endpoint, keepalive): (UInt16, UInt16, UInt16, UInt16) = (1, 3, 4, 5)
     static let (lastHandshake, received, sent, allowedIPs): (UInt16, UInt16, UInt16, UInt16) = (6, 7, 8, 9)
-    /// Of `flags`.
+    /// Bits of the `flags` attribute.
     static let (remove, replaceAllowedIPs): (UInt32, UInt32) = (1, 2)
   }
 

@@ -2,17 +2,17 @@ import ClusterModel
 
 /// The two implementations of WireGuard: the kernel's, and wireguard-go. Calls block.
 protocol WireGuardDevice: Sendable {
-  /// For people.
+  /// The implementation's name, for logs.
   var implementation: String { get }
   func read() throws -> WireGuardState
-  /// - Parameter port: nil keeps it.
+  /// Sets the private key and the listening port. A nil `port` keeps the current one.
   func setIdentity(privateKey: [UInt8], port: UInt16?) throws
   func apply(_ changes: [WireGuardChange]) throws
 }
 
 struct WireGuardState {
   var port: UInt16 = 0
-  /// By public key.
+  /// The peers by public key.
   var peers: [[UInt8]: WireGuardPeer] = [:]
 }
 

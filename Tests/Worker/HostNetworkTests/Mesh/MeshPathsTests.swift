@@ -11,7 +11,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     mesh.status(first, second)?.path == path && mesh.status(second, first)?.path == path
   }
 
-  @Test(arguments: seeds) func natsThatKeepPortsEndUpDirect(seed: UInt64) throws {
+  @Test(arguments: seeds) func peersBehindPortPreservingNATsConnectDirectly(seed: UInt64) throws {
     var mesh = try MeshSimulation(
       [.open, .site(1, keepsPorts: true), .site(2, keepsPorts: true)], relays: 1, seed: seed)
     #expect(mesh.run(seconds: 5) { $0.status(1, 2)?.path != .unreachable } != nil)
@@ -37,7 +37,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(mesh.run(seconds: 3) { $0.status(2, 1)?.path == .direct } != nil)
   }
 
-  @Test(arguments: seeds) func aDeadPathGoesToARelayThenToTheNextAndBack(seed: UInt64) throws {
+  @Test(arguments: seeds) func aBlockedPathMovesToARelayThenToTheNextAndBack(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open, .open, .open], relays: 2, seed: seed)
     mesh.run(seconds: 10)
     mesh.blocked = [[2, 3]]
@@ -50,7 +50,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(both(mesh, 2, 3, .direct))
   }
 
-  @Test(arguments: seeds) func aDeadNodeIsSilentSoonAndItsPacketsCircleNowhere(seed: UInt64) throws {
+  @Test(arguments: seeds) func aDeadNodeSoonCountsAsSilentAndItsPacketsDoNotLoop(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open, .open, .open], relays: 3, seed: seed)
     mesh.run(seconds: 10)
     mesh.nodes[3].isOn = false
@@ -92,7 +92,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     mesh.blocked = [Set(pair)]
     #expect(mesh.run(seconds: 10) { both($0, pair[0], pair[1], .relayed) } != nil)
     #expect(mesh.run(seconds: 30) { $0.status(pair[0], pair[1])?.path == .unreachable } == nil)
-    // The other two now look for it through each other.
+    // With one manager off, the other two try to reach it through each other, which must not loop.
     mesh.nodes[pair[0]].isOn = false
     mesh.run(seconds: 30)
   }
@@ -109,7 +109,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(mesh.run(seconds: 16) { $0.status(0, 1)?.path == .unreachable } != nil)
   }
 
-  @Test(arguments: seeds) func pausesCostNoPath(seed: UInt64) throws {
+  @Test(arguments: seeds) func aPeersShortPausesDoNotChangeItsPath(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
     mesh.run(seconds: 10)
     for _ in 0..<40 {

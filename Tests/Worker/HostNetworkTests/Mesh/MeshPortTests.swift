@@ -3,7 +3,7 @@ import Testing
 
 @testable import HostNetwork
 
-/// A peer that moves to its second port.
+/// Tests of a peer that moves to its second port.
 struct MeshPortTests {
   private func plan(peerPort: UInt16) throws -> MeshPlan {
     let peers = try [1, 2].map { number in
@@ -23,7 +23,7 @@ struct MeshPortTests {
     return paths
   }
 
-  @Test func aDirectPeerIsProbedAndFollowed() throws {
+  @Test func aDirectPeerIsFollowedToItsNewPort() throws {
     var paths = try connected(at: "192.168.0.2:51820")
     #expect(paths.dialedHosts(of: "n2") == ["192.168.0.2"])
     let actions = paths.replan(try plan(peerPort: 24784))

@@ -9,7 +9,7 @@ import Testing
 struct MeshSimulation {
   enum Place: Equatable {
     case open
-    /// Behind a site's NAT, which lets in only what answers.
+    /// Behind a site's NAT, which admits only replies.
     case site(Int, keepsPorts: Bool)
   }
 
@@ -42,7 +42,7 @@ struct MeshSimulation {
     case initiation(Int), response(Int)
     case data(Int, Payload)
 
-    /// What the device counts: without the IP and UDP headers.
+    /// The size that the device counts, which excludes the IP and UDP headers.
     var countedSize: Int {
       switch self {
       case .initiation: 148
@@ -60,11 +60,11 @@ struct MeshSimulation {
     var paths: MeshPaths?
     var tunnels: [Int: Tunnel] = [:]
     var isOn = true
-    /// Its firewall drops echo requests.
+    /// Whether the node's firewall drops echo requests.
     var dropsProbes = false
-    /// Nothing runs there until then, and packets wait.
+    /// The node is paused until this time, and packets to it wait.
     var pausedUntil: VirtualTime = 0
-    /// The endpoints that its NAT has seen it send to.
+    /// The endpoints that the node's NAT has seen it send to.
     var contacted: Set<HostPort> = []
     var nextTick: VirtualTime = 0
   }
@@ -77,7 +77,7 @@ struct MeshSimulation {
   var nodes: [Node]
   /// Pairs between which the underlay drops everything.
   var blocked: Set<Set<Int>> = []
-  /// The same in one direction: from the first to the second.
+  /// Pairs for which the underlay drops only the packets from the first node to the second.
   var blockedOneWay: Set<[Int]> = []
   var uplinksDown: Set<Int> = []
   var largestPacket = 1500
@@ -88,7 +88,7 @@ struct MeshSimulation {
   private var lastSession = 0
   private let range = ClusterRange.defaults[0]
 
-  /// The first nodes are the relays.
+  /// The first `relays` nodes are the relays.
   init(_ places: [Place], relays: Int, seed: UInt64) throws {
     random = SimulationRandom(seed: seed)
     nodes = try places.enumerated().map { number, place in
@@ -107,7 +107,7 @@ struct MeshSimulation {
 
   func status(_ from: Int, _ to: Int) -> MeshPeerStatus? { nodes[from].paths?.status(of: Self.id(to), now: clock) }
 
-  /// With a new device.
+  /// Starts a node with a new WireGuard device.
   mutating func boot(_ number: Int) throws {
     let peers = Dictionary(uniqueKeysWithValues: nodes.map { ($0.peer.id, $0.peer) })
     let plan = MeshPlan(
