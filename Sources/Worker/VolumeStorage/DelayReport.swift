@@ -1,6 +1,6 @@
-/// Runs `work`, and reports the reason while it takes longer than a second. Quick work reports nothing, because each
-/// report is a write to the cluster's log.
-/// - Parameter progress: gets the reason, and an empty text when the work has succeeded.
+/// Runs `work`, and reports `reason` if it takes longer than a second. Quick work reports nothing, because each report
+/// is a write to the cluster's log.
+/// - Parameter progress: gets the reason, and then an empty text when the work has succeeded.
 package func reportingDelay<Value>(
   _ reason: String, to progress: @escaping @Sendable (String) -> Void, _ work: () async throws -> Value
 ) async throws -> Value {

@@ -11,7 +11,7 @@ func firstNames(_ limit: Int, in path: String) throws(POSIXError) -> [String] {
       if errno == 0 { break }
       throw POSIXError.last
     }
-    // Through the pointer: the last entry of readdir's buffer may be shorter than `dirent`.
+    // Read the name through a pointer, because the last entry of readdir's buffer may be shorter than `dirent`.
     guard let start = entry.pointer(to: \.d_name.0) else { continue }
     let name = String(cString: start)
     if name != ".", name != ".." { names.append(name) }

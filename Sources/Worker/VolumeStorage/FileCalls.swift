@@ -2,14 +2,14 @@ import CLinux
 import Foundation
 import SystemPackage
 
-/// - Throws: `Errno` for the result of a system call that failed.
+/// Returns the result of a system call, or throws `Errno` if the result is negative.
 @discardableResult
 func checked(_ result: Int32) throws -> Int32 {
   if result < 0 { throw Errno(rawValue: errno) }
   return result
 }
 
-/// Nil when there is no such file. A link is not followed.
+/// The `S_IFMT` bits of a file, without following a link; nil when there is no such file.
 func fileType(of path: String) -> mode_t? {
   var file = clinux_file()
   return clinux_lstat(path, &file) ? file.mode & S_IFMT : nil
@@ -30,7 +30,7 @@ extension POSIXError {
 }
 
 extension Decodable {
-  /// From JSON; nil when the file is missing or damaged.
+  /// Decodes a JSON file; nil when the file is missing or damaged.
   static func decoded(fromFile path: String) -> Self? {
     try? JSONDecoder().decode(Self.self, from: Data(contentsOf: URL(filePath: path)))
   }

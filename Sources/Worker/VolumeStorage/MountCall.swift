@@ -1,14 +1,14 @@
 import ClusterModel
 import Foundation
 
-/// The mount(2) for a volume's options. Not mount(8), whose arguments would show a password to every user of the node.
+/// The mount(2) call for a volume's options. mount(8) would show a password in its arguments to every user of the node.
 struct MountCall: Equatable, Sendable {
   var device: String
-  /// Without credentials.
+  /// The device without its credentials, for messages.
   var shownDevice: String
   var type: String
   var flags = 0
-  /// What the file system itself reads.
+  /// The options that are not flags, which the file system itself parses.
   var data: [String] = []
 
   private static let flagNames: [String: (flag: Int, isOn: Bool)] = [
@@ -21,7 +21,7 @@ struct MountCall: Equatable, Sendable {
     "bind": (MS_BIND, true), "rbind": (MS_BIND | MS_REC, true), "_netdev": (0, true), "nofail": (0, true),
   ]
 
-  /// - Parameter resolve: a host's address. The kernel resolves no names.
+  /// - Parameter resolve: returns a host's address, since the kernel resolves no names.
   init(_ options: VolumeOptions, resolve: (String) throws -> String) rethrows {
     (device, type) = (options.device, options.type)
     shownDevice = options.withoutPasswords.device
@@ -34,13 +34,13 @@ struct MountCall: Equatable, Sendable {
       }
     }
     guard options.isShared, !data.contains(where: { $0.hasPrefix("addr=") || $0.hasPrefix("ip=") }) else { return }
-    // `host:/export` or `//host/share`.
+    // Take the server's name from `host:/export` or `//host/share`.
     let place = shownDevice.replacing(/^.*\*\*\*@/, with: "")
     let host = type.hasPrefix("nfs") ? place.prefix { $0 != ":" } : place.drop { $0 == "/" }.prefix { $0 != "/" }
     if !host.isEmpty { data.append("addr=\(try resolve(String(host)))") }
   }
 
-  /// Blocks.
+  /// Mounts the device. Blocks.
   func mount(on path: String, volume: String) throws {
     if data.joined(separator: ",").withCString({ Glibc.mount(device, path, type, UInt(flags), $0) }) == 0 { return }
     let reason = errno == ENODEV ? "this kernel has no \(type) file system" : String(cString: strerror(errno))
@@ -49,7 +49,7 @@ struct MountCall: Equatable, Sendable {
       "cannot mount \(shownDevice) for volume \(volume); \(reason); check its server and options, and dmesg")
   }
 
-  /// Blocks.
+  /// Resolves a host name to its first IP address. Blocks.
   static func address(of host: String) throws -> String {
     var (hints, found) = (addrinfo(), UnsafeMutablePointer<addrinfo>?.none)
     hints.ai_socktype = Int32(SOCK_STREAM.rawValue)

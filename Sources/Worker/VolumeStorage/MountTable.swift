@@ -21,7 +21,7 @@ struct MountTable {
     return MountTable(String(decoding: try file.readToEnd() ?? Data(), as: UTF8.self))
   }
 
-  /// Of the file system that holds the path; nil when the path does not exist. Blocks.
+  /// The mount point of the file system that holds the path; nil when the path does not exist. Blocks.
   func mountPoint(holding path: String) -> String? {
     guard let real = OriginalData.realPath(path) else { return nil }
     return mountPoints.filter(real.isWithin).max { $0.count < $1.count }

@@ -2,7 +2,7 @@ import Foundation
 
 /// Runs a system call that may block for ever, as on a file system whose server is gone, without holding up a thread of
 /// Swift's pool. On cancellation the caller stops waiting.
-/// - Parameter abandoned: called on that thread when the work ends after nobody waits for it any more.
+/// - Parameter abandoned: called on that thread if the work ends after the caller has stopped waiting.
 package func onOwnThread<Value: Sendable>(
   priority: ThreadPriority = .normal, abandoned: @escaping @Sendable () -> Void = {},
   _ work: @escaping @Sendable () throws -> Value

@@ -3,7 +3,7 @@ import Foundation
 
 /// Remembers the paths that held data on this node, so that no task starts on an empty directory in their place.
 package struct PathGuard: Sendable {
-  /// Each takes a thread.
+  /// Limits a survey, because each path takes a thread.
   private static let mostSurveyedPaths = 1024
   private static let mostMeasuredEntries = 2000
   private static let mostHashedBytes = 1 << 20
@@ -14,13 +14,13 @@ package struct PathGuard: Sendable {
   private let surveys = TimedCalls(timeout: surveyTimeout)
   private let measurements = TimedCalls(timeout: .seconds(1))
 
-  /// - Parameter timeout: for a file system that does not answer; nil for the default.
+  /// - Parameter timeout: how long to wait for a file system that does not answer; nil for the default.
   package init(directories: VolumeDirectories, timeout: Duration? = nil) {
     notes = PathNotes(directories: directories)
     calls = TimedCalls(timeout: timeout ?? VolumeMounter.mountTimeout)
   }
 
-  /// Does nothing for a binding without a path on the node, and for a path that has not been used yet.
+  /// Checks that a binding's host path still has its data. A path that has not been used yet always passes.
   /// - Throws: `dataLoss` when the path had data and is missing, or is empty because its file system is not mounted.
   package func check(_ binding: VolumeBinding, of task: ClusterTask) async throws {
     guard let path = binding.hostPath else { return }
@@ -67,8 +67,8 @@ package struct PathGuard: Sendable {
 
   package func hasNote(of binding: VolumeBinding) -> Bool { notes.contains(binding.dataID) }
 
-  /// The paths that this node has mounted, and the state of the given ones.
-  /// The device of a volume is listed only with a key, which tells it from a path.
+  /// The paths that this node has mounted, and the state of the given ones. The device of a volume is listed only if
+  /// its note has a key, which distinguishes it from a path.
   package func survey(_ paths: [String]) async -> NodeData {
     let all = notes.all()
     var data = NodeData()
@@ -83,7 +83,7 @@ package struct PathGuard: Sendable {
       data.paths[path] = found.state
       data.usage[path] = found.usage
     }
-    // After the paths were opened, which mounts those of an automounter.
+    // Read the mount table after the paths were opened, since opening them triggers an automounter.
     guard let mounted = try? MountTable.current().mountPoints else { return data }
     for (path, state) in data.paths where state == .empty {
       if let point = lastMountPoints[path.normalisedPath], !mounted.contains(point) { data.paths[path] = .missing }
@@ -106,7 +106,7 @@ package struct PathGuard: Sendable {
     }
   }
 
-  /// Blocks. Every deploy asks, so it reads only the first entries of a large tree.
+  /// Measures a path. Every deploy asks, so only the first entries of a large tree are read. Blocks.
   private static func usage(of path: String) -> NodeData.PathUsage {
     var usage = NodeData.PathUsage()
     var entries = [path]
@@ -129,7 +129,7 @@ package struct PathGuard: Sendable {
     return usage
   }
 
-  /// Blocks. A container may have replaced the file with a pipe or a larger one since its size was read.
+  /// Hashes a small file with a bounded read, since a container may have replaced it with a pipe or a larger file.
   private static func contentHash(of path: String) -> UInt32? {
     let descriptor = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
     guard descriptor >= 0 else { return nil }
@@ -137,10 +137,10 @@ package struct PathGuard: Sendable {
     return try? (file.read(upToCount: mostHashedBytes) ?? Data()).stableHash
   }
 
-  /// Blocks.
+  /// Whether a path is missing, empty or has content. Blocks.
   private static func state(of path: String) throws -> NodeData.PathState {
     do {
-      // mkfs makes lost+found.
+      // A new file system counts as empty, although mkfs makes lost+found.
       return try firstNames(2, in: path).allSatisfy { $0 == "lost+found" } ? .empty : .hasContent
     } catch {
       if error.code == .ENOENT { return .missing }

@@ -5,7 +5,7 @@ import Synchronization
 /// The files `ID.path`, a `StoredRecord` for each path that the node has mounted. All calls block.
 struct PathNotes: Sendable {
   private static let suffix = ".path"
-  /// Several tasks may mount one path at once.
+  /// Serialises updates, because several tasks may mount one path at once.
   private static let updates = Mutex(())
 
   let directories: VolumeDirectories
@@ -14,11 +14,11 @@ struct PathNotes: Sendable {
     directories.notesRoot + String(try directories.path(id).dropFirst(directories.root.count)) + Self.suffix
   }
 
-  /// Also when the note is damaged.
+  /// Whether the note exists, even if it is damaged.
   func contains(_ id: String) -> Bool { (try? file(id)).map { access($0, F_OK) == 0 } ?? false }
   func read(_ id: String) -> StoredRecord? { (try? file(id)).flatMap(StoredRecord.read) }
 
-  /// By the id of their data.
+  /// Every readable note, by the id of its data.
   func all() -> [String: StoredRecord] {
     VolumeDirectories.ids(in: directories.notesRoot, suffix: Self.suffix).reduce(into: [:]) { $0[$1] = read($1) }
   }

@@ -4,7 +4,7 @@ package import ClusterModel
 package enum PipeMasks {
   private static let mostMasks = 100
 
-  /// - Parameter mounts: all that the container has.
+  /// - Parameter mounts: all of the container's mounts.
   /// - Returns: a mount of `/dev/null` for each pipe and socket that the container could reach through `binds`.
   package static func mounts(for binds: [Mount], among mounts: [Mount]) async throws -> [Mount] {
     var masks: [Mount] = []

@@ -8,10 +8,10 @@ enum Program {
   private static let pieceBytes = 512 << 10
 
   /// - Parameters:
-  ///   - what: for the error: `copy volume data`.
+  ///   - what: completes "cannot …" in the error: `copy volume data`.
   ///   - tolerated: an exit status besides 0 that is no failure.
   ///   - package: what to install when the program is missing.
-  ///   - failure: makes the error from the program's own words.
+  ///   - failure: makes the error from the program's own message.
   static func run(
     _ name: String, _ arguments: [String], to what: String, tolerating tolerated: Int32 = 0,
     package: String = "GNU tar and coreutils", failure: ((String) -> WarrenError)? = nil,
@@ -45,7 +45,7 @@ enum Program {
     try await run("rm", ["--recursive", "--force", "--one-file-system", path], to: "delete \(path)")
   }
 
-  /// In large pieces, because each becomes a message.
+  /// Forwards output in large pieces, because each piece becomes a message.
   private static func forward(_ stream: ChildCommand.Output, to output: ArchiveWriter) async throws {
     var piece: [UInt8] = []
     for try await buffer in stream {
@@ -57,7 +57,7 @@ enum Program {
     if !piece.isEmpty { try await output(piece) }
   }
 
-  /// tar and rsync may print a line for each file.
+  /// The first three lines of a program's errors. tar and rsync may print a line for each file.
   static func firstLines(of errors: String) -> String {
     errors.prefix(2048).split(separator: "\n").prefix(3).joined(separator: "; ")
   }

@@ -1,6 +1,6 @@
 import Foundation
 
-/// Blocks until the new contents are on the disk. After a failure or a crash the file is the old one or the new one.
+/// Replaces a file durably and atomically: after a failure or a crash it has the old or the new contents. Blocks.
 func replaceFile(_ path: String, with contents: Data) throws {
   let temporary = "\(path).new"
   defer { unlink(temporary) }

@@ -3,7 +3,7 @@ import Foundation
 
 /// The JSON file in which a node keeps what it knows of a volume or a path.
 ///
-/// It only describes data. Whether the data exists never depends on it, so a damaged file counts as absent.
+/// The record only describes data, and never decides whether the data exists, so a damaged file counts as absent.
 struct StoredRecord: Codable, Equatable, Sendable {
   struct Owner: Codable, Equatable, Sendable {
     var serviceID: String
@@ -31,7 +31,7 @@ struct StoredRecord: Codable, Equatable, Sendable {
     var subpath: String
   }
 
-  /// Raised only when a key changes its meaning. Readers ignore keys that they do not know.
+  /// The format's version, raised only when a key changes its meaning. Readers ignore keys that they do not know.
   private static let currentVersion = 1
 
   private(set) var version = currentVersion
@@ -43,9 +43,9 @@ struct StoredRecord: Codable, Equatable, Sendable {
   /// Nanoseconds since 1970.
   var usedAt: Int64?
   var deletedAt: Int64?
-  /// Of the file system that held `path` at its last use.
+  /// The mount point of the file system that held `path` at its last use.
   var mountPoint: String?
-  /// `path` is the device of a volume with `o=bind`.
+  /// Whether `path` is the device of a volume with `o=bind`.
   var isDevice: Bool?
   /// The keys under which tasks have mounted the data.
   var keys: [Note]?
@@ -66,7 +66,7 @@ struct StoredRecord: Codable, Equatable, Sendable {
     return record?.version == currentVersion ? record : nil
   }
 
-  /// Blocks until it is on the disk.
+  /// Writes the record, and blocks until it is on the disk.
   func write(to file: String) throws {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

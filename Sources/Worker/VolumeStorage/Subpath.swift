@@ -12,7 +12,7 @@ struct Subpath: Sendable {
   let path: String
   /// The volume's directory.
   let root: String
-  /// For errors, such as `volume data`.
+  /// What the path belongs to, as errors name it: `volume data`.
   private let owner: String
 
   init(path: String, root: String, volume: String) {
@@ -21,7 +21,7 @@ struct Subpath: Sendable {
     owner = "volume \(volume)"
   }
 
-  /// For a path of the node whose links have been resolved.
+  /// Refers to a path of the node whose links have been resolved.
   init(resolved path: String) {
     self.path = path
     root = "/"
@@ -35,8 +35,8 @@ struct Subpath: Sendable {
     try body(descriptor)
   }
 
-  /// - Parameter point: is created, in a directory that only root can enter.
-  /// - Parameter creates: missing directories are made.
+  /// Bind-mounts the path on `point`, which is created in a directory that only root can enter.
+  /// - Parameter creates: whether to make the path's missing directories.
   func mount(on point: String, creates: Bool) throws {
     if creates { try makeDirectories() }
     let descriptor = try open(try resolve(Self.names(in: path.utf8)))
@@ -44,14 +44,13 @@ struct Subpath: Sendable {
     try mount(descriptor, on: point)
   }
 
-  /// The names that lead from the root to the same place with no link.
+  /// Resolves the links in `names`, relative to the root. Throws if the path is missing or ends outside the root.
   func resolve(_ names: [[UInt8]]) throws -> [[UInt8]] {
     guard let top = realNames([]), let target = realNames(names), target.starts(with: top) else { throw refusal }
     return Array(target.dropFirst(top.count))
   }
 
-  /// - Returns: an O_PATH descriptor.
-  /// - Throws: if one of the names has become a link.
+  /// Opens `names` one by one, and returns an O_PATH descriptor. Throws if one of them has become a link.
   func open(_ names: [[UInt8]]) throws -> Int32 {
     let flags = Inode.pathOnly | O_NOFOLLOW | O_CLOEXEC
     var descriptor = openat(AT_FDCWD, "\(root)/.", flags)

@@ -6,8 +6,8 @@ import Synchronization
 extension Tar {
   private static let magicBytes = 4
 
-  /// The directory must be new. Then nothing is written outside it: tar refuses names with `..`, makes absolute ones
-  /// relative, and makes links that could lead out only at the very end.
+  /// Unpacks into a directory, which must be new. Then nothing is written outside it: tar refuses names with `..`,
+  /// makes absolute ones relative, and makes links that could lead out only at the very end.
   /// https://www.gnu.org/software/tar/manual/html_node/Integrity.html
   /// - Throws: `invalidArgument` unless the archive is whole.
   static func extract(_ archive: @escaping ArchiveSource, into directory: String) async throws -> TarScanner.Summary {
@@ -51,7 +51,7 @@ extension Tar {
     return isZstd ? "zstd" : nil
   }
 
-  /// Not left to tar, because the scanner needs the uncompressed stream.
+  /// Decompresses outside tar, because the scanner needs the uncompressed stream.
   private static func decompressed(
     _ archive: @escaping ArchiveSource, by program: String, for use: ArchiveUse
   ) -> ArchiveSource {
@@ -72,7 +72,7 @@ extension Tar {
         try scanner.withLock { try $0.scan(piece) }
         try await write(piece)
       }
-      // Before tar reports the same in its own words.
+      // Report a truncated archive here, before tar does so with its own message.
       _ = try scanner.withLock { try $0.finish() }
     }
     let arguments = [

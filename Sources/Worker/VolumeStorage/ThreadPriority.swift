@@ -5,9 +5,9 @@ import Synchronization
 /// How much processor and disk time blocking work gets when others want them too.
 package enum ThreadPriority: Sendable {
   case normal
-  /// That of rsync and restic. The work still proceeds on a busy node.
+  /// The priority of rsync and restic. The work still proceeds on a busy node.
   case background
-  /// Only for work that nothing waits for.
+  /// The lowest priority, only for work that nothing waits for.
   case idle
 
   /// Blocks until the work has ended.

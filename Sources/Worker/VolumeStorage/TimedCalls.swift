@@ -3,7 +3,7 @@ import ClusterModel
 /// Runs system calls that may hang, each on a thread of its own and with a time limit.
 actor TimedCalls {
   private let timeout: Duration
-  /// Keys with a system call that has timed out and not returned. Another would only hang as well.
+  /// The keys whose system call has timed out and not yet returned. Another call with such a key would hang too.
   private var hanging: Set<String> = []
 
   init(timeout: Duration) { self.timeout = timeout }
@@ -23,7 +23,7 @@ actor TimedCalls {
       return try await withDeadline(timeout) { try await onOwnThread(abandoned: late, work) }
     } catch is DeadlineExceeded {
       hanging.insert(key)
-      // It may have returned just now, and a name must not stay blocked for that.
+      // Unblock the key later in any case: the call may have returned just before the key was inserted.
       Task {
         try? await Task.sleep(for: timeout * 10)
         returned(key)

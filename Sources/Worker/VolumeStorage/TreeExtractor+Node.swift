@@ -2,7 +2,7 @@ package import ClusterModel
 package import FileCopy
 
 extension TreeExtractor {
-  /// Takes the formats that a volume's import takes, and returns when the files are on disk.
+  /// Extracts an archive in any format that a volume's import accepts, and returns when the files are on disk.
   package static func extractDurably(
     _ archive: @escaping ArchiveSource, to destination: CopyDestination, in root: FileRoot, ownership: Ownership
   ) async throws {

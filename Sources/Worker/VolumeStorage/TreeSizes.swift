@@ -3,8 +3,8 @@ package import ClusterModel
 import Glibc
 import Synchronization
 
-/// Measures many trees within one time limit. It reads them in turns, so that a huge tree hides no other, and it
-/// reports how far it came. `du` does neither.
+/// Measures many trees within one time limit. Unlike `du`, it reads the trees in turns, so that a huge one does not
+/// starve the others, and it reports partial results.
 package enum TreeSizes {
   /// A tree, and the item that gets its size.
   package struct Tree: Sendable {
@@ -63,7 +63,7 @@ package enum TreeSizes {
       let inode: UInt64
     }
 
-    /// Bounds the memory. Further files with several links count once for each link.
+    /// The most hard-linked files to remember, which bounds the memory. Further ones count once for each link.
     private static let mostLinked = 500_000
 
     private(set) var item: DiskItem

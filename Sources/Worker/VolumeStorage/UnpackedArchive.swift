@@ -12,7 +12,7 @@ struct UnpackedArchive {
   /// - Parameters:
   ///   - count: as for tar's `--strip-components`, which counts `./` as a component.
   ///   - replaced: the directory that this one replaces.
-  /// - Returns: remarks for people.
+  /// - Returns: remarks for the user.
   func arrange(stripping count: Int, replacing replaced: String?) throws -> [String] {
     let dots = summary.hasDotPrefix ? 1 : 0
     let levels = max(count - dots, 0)
@@ -23,7 +23,7 @@ struct UnpackedArchive {
     if !hasTop { try copyOwnerAndMode(from: replaced) }
     guard let name = names.first else { return ["the archive holds no files, so the volume is empty"] }
     guard names.count == 1, name != "lost+found", Self.isDirectory("\(directory)/\(name)") else { return [] }
-    // An export of this volume.
+    // The replaced volume has the same directory, so this is probably an export of it and needs no remark.
     if hasTop, let replaced, Self.isDirectory("\(replaced)/\(name)") { return [] }
     let chain = try enclosingDirectories()
     if chain.isEmpty { return [] }
@@ -46,7 +46,7 @@ struct UnpackedArchive {
     return chain
   }
 
-  /// By renames: tar's own option drops files without a word, merges directories, and forgets the new top's owner.
+  /// Strips one level by renaming. tar's option silently drops files, merges directories, and loses the top's owner.
   private func stripTop(_ count: Int) throws {
     let names = try firstNames(2, in: directory).sorted()
     guard let name = names.first else { throw Self.nothingLeft(count) }
@@ -70,7 +70,7 @@ struct UnpackedArchive {
     }
   }
 
-  /// False for a link, which could lead out of the volume.
+  /// Whether the path is a real directory. A link does not count, because it could lead out of the volume.
   private static func isDirectory(_ path: String) -> Bool { fileType(of: path) == S_IFDIR }
 
   private static func nothingLeft(_ count: Int) -> WarrenError {

@@ -2,7 +2,7 @@ import ClusterModel
 import Glibc
 
 extension VolumeDirectories {
-  /// A path may be on a network file system whose server is gone.
+  /// Time-limited lookups, because a path may be on a network file system whose server is gone.
   private static let pathLookups = TimedCalls(timeout: .seconds(1))
 
   /// The volumes, their copies and the trash, to be measured.
@@ -35,7 +35,7 @@ extension VolumeDirectories {
     }
   }
 
-  /// Nil for a path that does not exist.
+  /// The number of the device that holds a path; nil if the path does not exist.
   package static func device(of path: String) -> UInt64? {
     var status = stat()
     return stat(path, &status) == 0 ? UInt64(status.st_dev) : nil

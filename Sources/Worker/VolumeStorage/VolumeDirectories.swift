@@ -17,9 +17,9 @@ import Foundation
 /// `ID/` appears and disappears by one rename. 0.2.0 ignores the names that it does not know.
 package struct VolumeDirectories: Sendable {
   let root: String
-  /// Of `PathNotes`.
+  /// The directory of `PathNotes`.
   let notesRoot: String
-  /// Left by a crash. Listed once, before anything new is begun.
+  /// The unfinished directories that a crash left. They are listed once, before any new work begins.
   private let leftovers: [String]
 
   /// - Parameter notesRoot: nil for `root`. A node keeps the notes apart, because they have to tell it that a data disk
@@ -51,7 +51,7 @@ package struct VolumeDirectories: Sendable {
     let ids = (only.map { [$0] } ?? Self.names(in: root)).filter(exists).sorted()
     let copies = ids.map { id in
       var copy = Self.describe(id, at: "\(root)/\(id)")
-      // A crash can leave it in the record of a directory that is not in the trash.
+      // A crash can leave `deletedAt` set for a directory that is not in the trash.
       copy.deletedAt = nil
       return copy
     }
@@ -70,19 +70,18 @@ package struct VolumeDirectories: Sendable {
     return StoredRecord(name: name.clipped(toBytes: 256))
   }
 
-  /// A failure is ignored: on a full disk, tasks must still start and volumes must still go to the trash.
+  /// Changes a volume's record. Failure is ignored: on a full disk, tasks must still start and volumes be deleted.
   func update(_ id: String, _ change: (inout StoredRecord) -> Void) async {
     guard let path = try? path(id) else { return }
     var record = Self.record(id, at: path)
     change(&record)
     let file = "\(path)/record.json"
     guard record != StoredRecord.read(file) else { return }
-    // In a task of its own, so that a cancelled update cannot overlap the next.
+    // A separate task, so that a cancelled update cannot overlap the next.
     await Task { [record] in try? await onOwnThread { try record.write(to: file) } }.value
   }
 
-  /// Adds the sizes, unless that takes too long.
-  /// - Parameter suffix: of the directories' names.
+  /// Returns the copies with their sizes, unless measuring takes too long. `suffix` ends their directories' names.
   func measure(_ copies: [VolumeCopy], suffix: String = "") async -> [VolumeCopy] {
     if copies.isEmpty { return [] }
     let paths = copies.map { "\(root)/\($0.dataID)\(suffix)/data" }
@@ -103,7 +102,7 @@ package struct VolumeDirectories: Sendable {
     }
   }
 
-  /// Durable when it returns.
+  /// Creates a volume's directory atomically and durably. `fill` gets the path of its `data`.
   func make(_ id: String, name: String, fill: (String) async throws -> Void = { _ in }) async throws {
     let partial = "\(root)/\(VolumeID.random()).partial"
     let final = try path(id)
@@ -118,7 +117,7 @@ package struct VolumeDirectories: Sendable {
       guard rename(partial, final) == 0 else { throw POSIXError.last }
       try await Self.sync([root, "\(root)/.."])
     } catch {
-      // Also when it was cancelled.
+      // A separate task, so that the cleanup also runs after a cancellation.
       await Task { try? await Program.removeTree(partial) }.value
       if error is WarrenError || error is CancellationError { throw error }
       let isFull = (error as? CocoaError)?.code == .fileWriteOutOfSpace || (error as? POSIXError)?.code == .ENOSPC
@@ -134,7 +133,7 @@ package struct VolumeDirectories: Sendable {
     try await Tar.archive(try existing(id), mayChange: mayChange, to: write)
   }
 
-  /// - Returns: remarks about the archive, for people.
+  /// - Returns: remarks about the archive, for the user.
   @discardableResult
   package func `import`(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String] {
     let replaced = try request.replaces.map { exists($0) ? try data($0) : "\(try trash.path($0))/data" }
@@ -155,7 +154,7 @@ package struct VolumeDirectories: Sendable {
 
   package func checksum(_ id: String) async throws -> String { try await Tar.checksum(of: try existing(id)) }
 
-  /// Also from the trash, and the note of a path.
+  /// Deletes a volume's data, whether it is live or in the trash, and the notes of a path with that id.
   package func delete(_ id: String) async throws {
     let path = try path(id)
     unlink("\(path).filling")
@@ -166,7 +165,7 @@ package struct VolumeDirectories: Sendable {
     try await discard(try trash.path(id))
   }
 
-  /// - Returns: false when it was not there.
+  /// Renames a directory aside and deletes it. Returns false if it did not exist.
   @discardableResult
   func discard(_ path: String) async throws -> Bool {
     let aside = "\(root)/\(VolumeID.random()).deleted"

@@ -1,7 +1,7 @@
 package import ClusterModel
 import Foundation
 
-/// Makes a task's volumes ready for its container. It needs only the task, so it works with no manager in reach.
+/// Makes a task's volumes ready for its container. Only the task is needed, so this works with no manager in reach.
 package actor VolumeMounter {
   /// Runs its argument with the path of a directory of the image, or with nil if the image has none there.
   package typealias ImageDirectory =
@@ -10,19 +10,19 @@ package actor VolumeMounter {
   static let mountTimeout = Duration.seconds(30)
 
   package nonisolated let directories: VolumeDirectories
-  /// For mount points. Not in the data directory, where `rm -r` would reach into a file server.
+  /// The directory for mount points. It is outside the data directory, where `rm -r` would reach into a file server.
   private let runDirectory: String
   private let calls: TimedCalls
-  /// The volumes that are being prepared, each with those who wait for their turn.
+  /// The volumes that are being prepared, each with the callers that wait for their turn.
   private var busy: [String: [AsyncStream<Never>.Continuation]] = [:]
 
   package init(directories: VolumeDirectories, runDirectory: String, timeout: Duration? = nil) {
     self.directories = directories
     self.runDirectory = runDirectory
     calls = TimedCalls(timeout: timeout ?? Self.mountTimeout)
-    // Of a daemon that was killed while it created a container.
+    // Unmount what a daemon left if it was killed while it created a container.
     for name in VolumeDirectories.names(in: runDirectory) where name.contains(".") {
-      // Its server may be gone.
+      // A separate thread, because unmounting hangs if the server is gone.
       Thread.detachNewThread { Self.detach("\(runDirectory)/\(name)") }
     }
   }
@@ -40,7 +40,7 @@ package actor VolumeMounter {
       for binding in bindings {
         let path = try path(of: binding)
         if !binding.options.isEmpty, binding.options.type != "tmpfs" { temporary.append(path) }
-        // The dot marks it as a leftover for the next daemon.
+        // The dot marks the mount point as temporary, so that the next daemon removes it after a crash.
         let subpathPoint = "\(runDirectory)/\(binding.dataID).\(VolumeID.random())"
         if task.spec.container.mount(at: binding.target)?.subpath.isEmpty == false { temporary.append(subpathPoint) }
         let reason = "\(binding.options.isEmpty ? "preparing" : "waiting for the server of") volume \(binding.name)"
@@ -54,7 +54,7 @@ package actor VolumeMounter {
     } catch {
       outcome = .failure(error)
     }
-    // The container keeps them mounted for as long as it exists.
+    // Unmount the temporary points. The container has its own mounts for as long as it exists.
     for path in temporary { await Self.detachWithoutBlocking(path) }
     return try outcome.get()
   }
@@ -75,7 +75,7 @@ package actor VolumeMounter {
     let outcome: Swift.Result<Result, any Error>
     do {
       for source in Set(sources) {
-        // The dot marks it as a leftover for the next daemon.
+        // The dot marks the mount point as temporary, so that the next daemon removes it after a crash.
         let point = "\(runDirectory)/path.\(VolumeID.random())"
         if try await pin(source, on: point, written: written) { points[source] = point }
       }
@@ -87,7 +87,7 @@ package actor VolumeMounter {
     return try outcome.get()
   }
 
-  /// - Returns: false if no container can change where the source leads.
+  /// Mounts the source on `point`, unless no container can change where the source leads. Returns whether it did.
   private func pin(_ source: String, on point: String, written: [String]) async throws -> Bool {
     try await calls.run(source, "the file system of \(source)", abandoned: { Self.detach(point) }) { [writable] in
       let found = try writable.resolve(source, to: "mount", alsoWritable: written)
@@ -107,7 +107,7 @@ package actor VolumeMounter {
     Self.detach("\(runDirectory)/\(id)")
   }
 
-  /// For `type=bind,create`.
+  /// Creates the missing source of a mount with `type=bind,create`.
   package func makeDirectory(_ path: String) async throws {
     try await calls.run(path, "the file system of \(path)") { [writable] in
       guard access(path, F_OK) != 0 else { return }
@@ -119,12 +119,12 @@ package actor VolumeMounter {
         throw WarrenError(
           .failedPrecondition, "cannot make \(path) on this node; \(error.localizedDescription); create it by hand")
       }
-      // Else a power cut could undo it but keep its note, and the path would count as lost.
+      // Sync, or a power cut could lose the directory but keep its note, and the path would count as lost.
       try? VolumeDirectories.syncBlocking([path, "\(path)/.."])
     }
   }
 
-  /// A tmpfs stays mounted, so that tasks share it.
+  /// The node's path of a volume. A tmpfs has a fixed mount point and stays mounted, so that tasks share it.
   private nonisolated func path(of binding: VolumeBinding) throws -> String {
     let data = try directories.data(binding.dataID)
     if binding.options.isEmpty { return data }
@@ -136,7 +136,7 @@ package actor VolumeMounter {
   {
     let id = binding.dataID
     while busy[id] != nil {
-      // A stream, because cancellation ends it: a task must be able to stop while another's mount hangs.
+      // Wait on a stream, which cancellation ends: a task must be able to stop while another's mount hangs.
       let (turn, waiter) = AsyncStream<Never>.makeStream()
       busy[id]?.append(waiter)
       for await _ in turn {}
@@ -222,15 +222,14 @@ package actor VolumeMounter {
         if hasFiles { try await VolumeDirectories.syncFileSystem(of: path) }
       }
     }
-    // Before any container writes, or a later start would copy over what it wrote.
+    // Remove the marker before any container writes, or a later start would copy over what it wrote.
     if unlink(marker) == 0 { try await VolumeDirectories.sync([directories.root]) }
   }
 
-  /// Reads only the first entries.
   private static func isEmpty(_ path: String) -> Bool {
     guard let directory = opendir(path) else { return false }
     defer { closedir(directory) }
-    // "." and "..".
+    // An empty directory has two entries, "." and "..".
     return (0..<3).contains { _ in readdir(directory) == nil }
   }
 
@@ -239,17 +238,17 @@ package actor VolumeMounter {
     return device(path).map { $0 != device("\(path)/..") } ?? false
   }
 
-  /// Unmounting may contact the server. If that does not answer, the thread goes on alone.
+  /// Unmounts on another thread, and waits a second at most: unmounting may contact a server that does not answer.
   private static func detachWithoutBlocking(_ path: String) async {
-    // In a task of its own, so that it also happens after a cancellation.
+    // A separate task, so that the unmount also happens after a cancellation.
     await Task { _ = try? await withDeadline(.seconds(1)) { try await onOwnThread { detach(path) } } }.value
   }
 
   private static func detach(_ path: String) {
-    // Else mounts below an `rbind` would be unmounted at their source, too.
+    // Make the mount private first, or mounts below an `rbind` would be unmounted at their source too.
     _ = Glibc.mount(nil, path, nil, UInt(MS_PRIVATE | MS_REC), nil)
     umount2(path, Int32(MNT_DETACH))
-    // That of a subpath may be a file.
+    // Not rmdir, because the mount point of a subpath may be a file.
     remove(path)
   }
 }

@@ -29,7 +29,7 @@ package struct VolumeTrash: Sendable {
     guard contains(id), let path = try? path(id) else { return nil }
     var entry = Entry(VolumeDirectories.describe(id, at: path), age: Self.age(at: path) ?? .zero)
     if entry.volume.deletedAt == nil {
-      // Its record is damaged, or the disk was full. The directory last changed when its age was written.
+      // The record is damaged, or the disk was full. Estimate the time from when the age was last written.
       let changed = (try? FileManager.default.attributesOfItem(atPath: path))?[.modificationDate] as? Date
       entry.volume.deletedAt = Timestamp(seconds: Int64((changed ?? .now).timeIntervalSince1970)) + (.zero - entry.age)
     }
@@ -41,7 +41,7 @@ package struct VolumeTrash: Sendable {
     return withSizes ? await directories.measure(copies, suffix: Self.suffix) : copies
   }
 
-  /// Durable when it returns. It also works on a full disk, but then the old record stays.
+  /// Durably moves a volume to the trash. This works on a full disk too, but then the old record stays.
   package func add(_ volume: VolumeCopy) async throws {
     let id = volume.dataID
     let live = try directories.path(id)
@@ -49,7 +49,7 @@ package struct VolumeTrash: Sendable {
       var record = StoredRecord(volume)
       record.noteUse(at: VolumeDirectories.describe(id, at: live).usedAt)
       await directories.update(id) { [record] in $0 = record }
-      // Of an earlier stay in the trash.
+      // Remove the age of an earlier stay in the trash.
       unlink("\(live)/age")
       utimes(live, nil)
       try move(live, to: try path(id))
@@ -60,7 +60,7 @@ package struct VolumeTrash: Sendable {
     try await VolumeDirectories.sync([root])
   }
 
-  /// Durable when it returns.
+  /// Durably moves a volume out of the trash.
   package func restore(_ id: String) async throws {
     if !directories.exists(id) { try move(try path(id), to: try directories.path(id)) }
     guard directories.exists(id) else {
@@ -70,7 +70,7 @@ package struct VolumeTrash: Sendable {
     await directories.update(id) { $0.deletedAt = nil }
   }
 
-  /// Deletes it for good, unless it has been restored. The space is free when this returns.
+  /// Deletes a volume from the trash for good, unless it has been restored. The space is free when this returns.
   package func purge(_ id: String) async throws {
     guard try await directories.discard(try path(id)) else { return }
     unlink("\(try directories.path(id)).filling")
@@ -101,7 +101,7 @@ package struct VolumeTrash: Sendable {
     return text.flatMap { UInt32($0.filter { !$0.isNewline }) }.map { .seconds($0) }
   }
 
-  /// A missing source is no error: a concurrent call may have moved it.
+  /// Renames a directory. A missing source is no error, because a concurrent call may have moved it.
   private func move(_ source: String, to target: String) throws {
     if rename(source, target) == 0 || errno == ENOENT { return }
     let reason = String(cString: strerror(errno))

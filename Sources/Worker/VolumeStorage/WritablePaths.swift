@@ -9,18 +9,18 @@ import SystemPackage
 /// container. So the list is a file, and a link in one of its directories is followed only if it stays inside.
 struct WritablePaths: Sendable {
   private struct Stored: Codable, Equatable {
-    /// Without links, the oldest first.
+    /// The writable directories with their links resolved, the oldest first.
     var directories: [String] = []
-    /// By a mount's source that goes through links: where it led while no container could have made those. It may go on
-    /// leading there after a directory around it has become writable.
+    /// For each mount source that goes through links, where it led before a container could have made those links. That
+    /// target stays allowed after a directory around the link has become writable.
     var targets: [String: String] = [:]
   }
 
-  /// Of each kind. Only an administrator can add an entry.
+  /// The limit of `directories`, and of `targets`. Only an administrator can add an entry.
   private static let mostEntries = 4096
   /// As in path_resolution(7).
   private static let mostLinks = 40
-  /// A container that writes to one of these is root on the node anyway, and the system's own links lead out of them.
+  /// Directories that are never listed: the system's links lead out of them, and a writer there is root anyway.
   private static let systemDirectories = [
     "/", "/bin", "/etc", "/home", "/lib", "/root", "/run", "/sbin", "/usr", "/var",
   ]
@@ -32,7 +32,7 @@ struct WritablePaths: Sendable {
   private var file: String { "\(directories.notesRoot)/writable-paths.json" }
   private var stored: Stored { Stored.decoded(fromFile: file) ?? Stored() }
 
-  /// Does nothing for a file, or for a path that does not exist.
+  /// Records a directory as writable. Does nothing for a file, or for a path that does not exist.
   func add(_ source: String) throws {
     let path = try resolve(source, to: "mount").path
     let isKernels = Self.kernelTrees.contains(where: path.isWithin) && !path.isWithin("/dev/shm")
@@ -63,7 +63,7 @@ struct WritablePaths: Sendable {
   /// Follows the links of a path, as far as it exists.
   /// - Parameters:
   ///   - verb: for the error, such as `mount`.
-  ///   - others: further directories in which a link may be a container's, without links.
+  ///   - others: further writable directories, with their links resolved.
   /// - Returns: the path without links, and whether a container could change where the given one leads.
   /// - Throws: `failedPrecondition` if a link leads out of a writable directory.
   func resolve(

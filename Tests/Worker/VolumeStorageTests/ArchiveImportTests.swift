@@ -60,7 +60,7 @@ struct ArchiveImportTests {
   }
 
   @Test(arguments: ["--format=gnu", "--format=posix", "--format=posix --sparse-version=0.0"])
-  func longNamesAndSparseFilesAreFollowed(format: String) async throws {
+  func longNamesAndSparseFilesAreImported(format: String) async throws {
     try await node.shell(
       """
       cd in/site; long=$(printf %0150d 0); echo z >$long; ln -s $long link; ln $long hard; echo x >BZh
@@ -70,7 +70,7 @@ struct ArchiveImportTests {
     #expect(try await node.shell("diff -r in/site volumes/a/data && echo same") == "same\n")
   }
 
-  @Test(arguments: ["cat", "gzip", "zstd"]) func piecesMayHaveAnySize(filter: String) async throws {
+  @Test(arguments: ["cat", "gzip", "zstd"]) func anArchiveIsImportedInPiecesOfAnySize(filter: String) async throws {
     try await node.shell("tar -C in/site -c -b1 --format=posix f | \(filter) >archive")
     let bytes = try Data(contentsOf: URL(filePath: "\(node.base)/archive"))
     try await node.directories.import(VolumeImport(VolumeCopy(dataID: "a", name: "data"))) { write in
@@ -81,7 +81,7 @@ struct ArchiveImportTests {
     #expect(try await node.shell("cat volumes/a/data/f") == "x\n")
   }
 
-  @Test func everyCutBeforeTheEndMarkerIsNoticed() async throws {
+  @Test func anArchiveCutAnywhereBeforeItsEndMarkerIsRefused() async throws {
     try await node.shell("tar -c -b1 --format=posix in >archive")
     let bytes = Array(try Data(contentsOf: URL(filePath: "\(node.base)/archive")))
     var scanner = TarScanner()
@@ -98,7 +98,7 @@ struct ArchiveImportTests {
   }
 
   @Test(arguments: [("-C in site", 1), ("-C in ./site", 2), ("-C in .", 2), ("in", 2), ("./in/site", 3)])
-  func theRemarkOnOneTopDirectoryHasTheNumberToStrip(members: String, count: Int) async throws {
+  func anArchiveWithOneTopDirectoryGetsARemarkOnHowMuchToStrip(members: String, count: Int) async throws {
     #expect(try await load("tar -c \(members)").first?.hasSuffix("--strip-components \(count)") == true)
     try await node.directories.delete("a")
     #expect(try await load("tar -c \(members)", strip: count) == [])
@@ -110,7 +110,7 @@ struct ArchiveImportTests {
     ("tar -C in/site -c f css", #""f", which --strip-components 1 would drop"#), ("tar -c empty", "nothing left"),
     ("tar -c empty in", "would merge"), ("ln -s $PWD/in link; tar -c link", "would drop"),
   ])
-  func strippingLosesNoFile(command: String, words: String) async throws {
+  func stripComponentsIsRefusedIfItWouldLoseOrMergeFiles(command: String, words: String) async throws {
     let error = await #expect(throws: WarrenError.self) { try await load(command, strip: 1) }
     #expect(error?.message.contains(words) == true, "\(error?.message ?? "")")
     #expect(try await node.shell("ls volumes; ls in") == "site\n")
@@ -119,14 +119,14 @@ struct ArchiveImportTests {
   @Test(arguments: [
     ("-C in/site f", 0, "70:71 2700"), ("-C in site/f", 1, "70:71 2700"), ("-C in/site .", 0, "33:34 750"),
   ])
-  func theTopKeepsItsOwnerUnlessTheArchiveHasOne(members: String, strip: Int, top: String) async throws {
+  func anImportKeepsTheVolumesOwnerUnlessTheArchiveHasATopEntry(members: String, strip: Int, top: String) async throws {
     try await node.directories.make("old", name: "data")
     try await node.shell("chown 70:71 volumes/old/data; chmod 2700 volumes/old/data")
     try await load("tar -c \(members)", strip: strip, replaces: "old")
     #expect(try await node.shell("stat -c '%u:%g %a' volumes/a/data") == "\(top)\n")
   }
 
-  @Test(arguments: ["cat", "zstd"]) func aFullDiskPointsToTheTrash(filter: String) async throws {
+  @Test(arguments: ["cat", "zstd"]) func anImportOnAFullDiskSuggestsEmptyingTheTrash(filter: String) async throws {
     try await node.useSmallDisk()
     try await node.directories.make("old", name: "logs")
     try await node.shell("head -c 600K /dev/urandom >volumes/old/data/f; head -c 4M /dev/urandom >in/big")

@@ -64,7 +64,7 @@ import Testing
     "true", "for at in 0 4194303 9000000; do printf ab | dd of=f bs=1 seek=$at conv=notrunc; done",
     "truncate -s 8500000 f", "head -c 20000 /dev/urandom >>f", "dd if=/dev/zero of=f bs=1M seek=7 count=3",
   ])
-  func sendsOnlyTheBlocksThatDiffer(_ change: String) async throws {
+  func aBlockTransferSendsOnlyTheBlocksThatDiffer(_ change: String) async throws {
     try await scratch.shell("cd source; \(change)")
     try await transfer(to: try await preparedTree())
     try await scratch.shell("cmp source/f incoming/data/f")
@@ -81,7 +81,7 @@ import Testing
     #expect(error?.message.hasPrefix("zstd failed") == true)
   }
 
-  @Test(.timeLimit(.minutes(2))) func zstdThatEndsWhileItsInputWaitsIsNamed() async throws {
+  @Test(.timeLimit(.minutes(2))) func zstdExitingBeforeItsInputEndsIsReported() async throws {
     let error = await #expect(throws: WarrenError.self) {
       try await BlockTransfer.runZstd("--no-such-option") { _ in
         _ = try await receiver.receive(atMost: 1)
@@ -92,13 +92,13 @@ import Testing
     #expect(error?.message.hasPrefix("zstd failed") == true)
   }
 
-  @Test func holesStayHoles() async throws {
+  @Test func aBlockTransferPreservesHoles() async throws {
     try await scratch.shell("truncate -s 16M source/f; echo end >>source/f; fallocate -p -l 1M source/f")
     try await transfer(to: try await preparedTree())
     try await scratch.shell("cmp source/f incoming/data/f; test $(stat -c %b incoming/data/f) -lt 18000")
   }
 
-  @Test func growthThatDoesNotFitIsLeftToRsync() async throws {
+  @Test func aFileWhoseGrowthDoesNotFitIsLeftToRsync() async throws {
     try await scratch.shell("mkdir volumes; mount -t tmpfs -o size=12m tmpfs volumes; cp -a source volumes/data")
     #expect(try await preparedTree(in: "volumes").wantsBlocks)
     try await scratch.shell("head -c 4M /dev/urandom >>source/f")
@@ -123,7 +123,7 @@ import Testing
   }
 
   @Test(arguments: [(0, 9_000_001, true), (0, -2, true), (1, 0, true), (0, 0, false)])
-  func aMalformedOrUnfinishedStreamFails(file: Int, offset: Int, isFinished: Bool) async throws {
+  func aMalformedOrUnfinishedBlockStreamFails(file: Int, offset: Int, isFinished: Bool) async throws {
     let tree = try await preparedTree()
     let block = [UInt8](repeating: 7, count: BlockTransfer.blockBytes)
     let record = BlockTransfer.RecordHeader(file: file, offset: offset).bytes + block

@@ -20,8 +20,8 @@ import Testing
     try await store.locate("v", name: "v", hostPath: "\(scratch.base)/\(path)")
   }
 
-  /// Lets the files settle first, so that their stamps are relied on.
-  /// - Returns: whether it needed a freeze.
+  /// Makes a copy after letting the files settle, so that their stamps are trusted.
+  /// - Returns: whether the copy needed a freeze.
   @discardableResult private func copy(_ path: String = "source") async throws -> Bool {
     try await scratch.shell("sleep 0.1")
     let froze = Mutex(false)
@@ -33,7 +33,7 @@ import Testing
     return froze.withLock { $0 }
   }
 
-  /// As for files that never settle.
+  /// Makes a copy in which no file counts as settled.
   private func copyBusy(freeze: CopyStore.Freeze) async throws {
     let busy = CopyStore(directories: scratch.directories, settleTime: .seconds(3600))
     try await busy.withCopy(of: ["v": try await locate()], freeze: freeze) { _ in }
@@ -50,7 +50,7 @@ import Testing
     #expect(copied == original, sourceLocation: sourceLocation)
   }
 
-  @Test func keepsEveryKindOfFileAndAttribute() async throws {
+  @Test func aCopyKeepsEveryKindOfFileAndAttribute() async throws {
     try await scratch.shell(
       """
       cd source; mkdir d; echo a >a; ln a d/hard; echo x >"$(printf 'n\\377')"; mkfifo pipe; mknod null c 1 3
@@ -77,7 +77,7 @@ import Testing
       "rm link; mkdir link; touch link/planted", "truncate -s 5000 big", "fallocate -p -o 4096 -l 256K big",
       "chown 5 d/hard; chmod 700 .", "rm -r ./*",
     ], [false, true])
-  func followsAChange(_ change: String, justBeforeTheFreeze: Bool) async throws {
+  func aCopyFollowsEachKindOfChangeToItsOriginal(_ change: String, justBeforeTheFreeze: Bool) async throws {
     try await scratch.shell(
       """
       mkdir outside; cd source; mkdir d; echo a >a; echo b >b; ln a d/hard; ln -s \(scratch.base)/outside link
@@ -98,7 +98,7 @@ import Testing
     #expect(try await scratch.shell("ls outside") == "")
   }
 
-  @Test func dataAtRestNeedsNoFreezeAndNoWrite() async throws {
+  @Test func copyingUnchangedDataNeedsNoFreezeAndNoWrite() async throws {
     try await scratch.shell("mkdir source/d; echo a >source/a; ln source/a source/d/b")
     #expect(try await copy() == false)
     let times = "find volumes/v.copy -mindepth 1 -printf '%p %i %C@\\n'"
@@ -107,7 +107,7 @@ import Testing
     #expect(try await scratch.shell(times) == before)
   }
 
-  @Test func seesWritesToADirtyMappedPage() async throws {
+  @Test func aCopySeesWritesToADirtyMappedPage() async throws {
     try await scratch.shell("truncate -s 4096 source/mapped")
     let file = open("\(scratch.base)/source/mapped", O_RDWR | O_CLOEXEC)
     defer { close(file) }
@@ -120,7 +120,7 @@ import Testing
     }
   }
 
-  @Test func copiesASingleLargeFile() async throws {
+  @Test func aSingleLargeFileIsCopied() async throws {
     for _ in 0..<2 {
       try await scratch.shell("head -c 17000001 /dev/urandom >file")
       try await copy("file")
@@ -144,14 +144,14 @@ import Testing
     try await copy()
     try await scratch.shell("echo b >source/b")
     await #expect(throws: DeadlineExceeded.self) { try await copyBusy { _ in throw DeadlineExceeded() } }
-    // What a power cut may leave of writes that were not on the disk.
+    // Simulate what a power cut may leave of writes that had not reached the disk.
     try await scratch.shell("cd volumes/v.copy/data; echo x >a; : >b")
     try await copy()
     try await expectEqual()
   }
 
   @Test(arguments: [": >index", "truncate -s -3 index", "head -c 88 /dev/urandom >index", "rm -r data"])
-  func damageOnlyCostsTime(_ damage: String) async throws {
+  func aDamagedCopyOrIndexIsRepairedByTheNextCopy(_ damage: String) async throws {
     try await scratch.shell("echo a >source/a")
     try await copy()
     try await scratch.shell("echo b >source/a; cd volumes/v.copy; \(damage)")
@@ -159,7 +159,7 @@ import Testing
     try await expectEqual()
   }
 
-  @Test func lackOfRoomIsFoundBeforehand() async throws {
+  @Test func aCopyThatDoesNotFitIsRefusedBeforeItStarts() async throws {
     try await scratch.useSmallDisk()
     try await scratch.shell("head -c 2M /dev/urandom >source/a")
     let error = await #expect(throws: WarrenError.self) { try await copy() }
@@ -167,7 +167,7 @@ import Testing
     #expect(try await scratch.shell("ls volumes") == "")
   }
 
-  @Test func growthDuringTheCopyGivesTheRoomBack() async throws {
+  @Test func aCopyThatOutgrowsTheDiskIsRemoved() async throws {
     try await scratch.useSmallDisk()
     let error = await #expect(throws: WarrenError.self) {
       try await copyBusy { [scratch] work in
@@ -202,13 +202,13 @@ import Testing
   }
 
   @Test(arguments: [("missing", "may not be mounted"), (".", "own volumes"), ("source", "directories deep")])
-  func refusesWhatCannotBeCopied(_ path: String, _ reason: String) async throws {
+  func aMissingTooDeepOrSelfContainingPathIsNotCopied(_ path: String, _ reason: String) async throws {
     try await scratch.shell("mkdir -p source/\(String(repeating: "d/", count: 210))")
     let error = await #expect(throws: WarrenError.self) { try await copy(path) }
     #expect(error?.message.contains(reason) == true)
   }
 
-  @Test func aDiskInsideThePathMustStayMounted() async throws {
+  @Test func aCopyFailsWhenADiskInsideItsPathIsUnmounted() async throws {
     try await scratch.shell("mkdir source/disk; mount -t tmpfs tmpfs source/disk; echo a >source/disk/a")
     do {
       defer { umount2("\(scratch.base)/source/disk", Int32(MNT_DETACH)) }

@@ -46,7 +46,7 @@ struct FileCopyTests {
     ["src", "to/n", "n/a"], ["src/", "to/n/", "n/a"], ["src", "to/dir", "dir/src/a"], ["src/.", "to/dir", "dir/a"],
     ["src/.", "to/n", "n/a"], ["up/", "to", "up/a"], ["/../up/a", "../to", "a"], ["src/sub/..", "to", "a"],
   ])
-  func followsThePathRulesOfDocker(paths: [String]) async throws {
+  func cpFollowsDockersPathRules(paths: [String]) async throws {
     try await copy(paths[0], to: paths[1])
     #expect(try await words("cd root/to; grep -rl new") == paths[2])
   }
@@ -55,18 +55,18 @@ struct FileCopyTests {
     ["src/a", "to/n/"], ["src/a", "to/n/a"], ["src", "to/file"], ["src/a/", "to"], ["missing", "to"], ["loop/a", "to"],
     ["out/a", "to"], ["../outside/a", "to"], ["src/a", "out"], ["proc/x", "to"], ["src/a", "to/file/"],
   ])
-  func aWrongPathChangesNothing(paths: [String]) async throws {
+  func cpWithAWrongPathChangesNothing(paths: [String]) async throws {
     await #expect(throws: WarrenError.self) { try await copy(paths[0], to: paths[1]) }
     #expect(try await words("ls -A root/to; cat root/to/file outside/*") == "dir file old secret")
   }
 
-  @Test func aLinkIsFollowedOnlyOnRequest() async throws {
+  @Test func cpFollowsALinkOnlyOnRequest() async throws {
     try await copy("link", to: "to")
     try await copy("link", to: "to/dir", follows: true)
     #expect(try await words("readlink root/to/link; cat root/to/dir/link") == "/src/a new")
   }
 
-  @Test func setIDBitsStayOnlyWithAnOwner() async throws {
+  @Test func cpKeepsSetIDBitsOnlyWhenItSetsTheOwner() async throws {
     try await scratch.shell("chown 5:6 root/src/a; chmod 4750 root/src/a")
     try await copy("src/a", to: "to/1")
     try await copy("src/a", to: "to/2", as: .fixed(FileOwner(uid: 7, gid: 8)))
@@ -75,7 +75,7 @@ struct FileCopyTests {
   }
 
   @Test(arguments: ["--format=gnu", "--format=posix", "--gzip"])
-  func agreesWithGNUTar(format: String) async throws {
+  func cpArchivesRoundTripThroughGNUTar(format: String) async throws {
     try await scratch.shell(
       """
       mkdir back; cd root/src; long=$(printf %0200d 1); mkdir $long; seq 100000 >$long/$long; ln $long/$long hard
@@ -96,7 +96,7 @@ struct FileCopyTests {
     #expect(try await words("ls -A root/to; cat root/to/file") == "dir file old")
   }
 
-  @Test func noMemberLeavesTheDestination() async throws {
+  @Test func noArchiveMemberIsWrittenOutsideTheDestination() async throws {
     func member(_ name: String, _ kind: TarMember.Kind = .file, _ link: String = "") -> TarMember {
       TarMember(name: RawPath(name.utf8), kind: kind, link: RawPath(link.utf8))
     }
@@ -118,7 +118,7 @@ struct FileCopyTests {
       try await scratch.shell("mv root/to/dir root/to/moved; ln -s $PWD/outside root/to/dir")
       try await write(TarMember(name: RawPath("dir/a".utf8), kind: .file).header + TarMember.endOfArchive)
     }
-    // Not through `unpack`, whose writes return before the piece is extracted.
+    // Extract directly, because the writes of `unpack` return before the piece is extracted.
     let destination = CopyDestination(path: "/to", sourceName: nil)
     try await TreeExtractor.extract(archive, to: destination, in: root, ownership: .archive)
     #expect(try await words("cat outside/*; ls root/to/moved") == "secret a")

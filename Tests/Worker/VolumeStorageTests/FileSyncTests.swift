@@ -69,7 +69,7 @@ import Testing
     #expect(try await send(["thing": "three"]).conflicts == [] && text("\(data)/thing") == "three")
   }
 
-  @Test func `Nothing is written through a link`() async throws {
+  @Test func `A file sync writes nothing through a link`() async throws {
     try await send(["d/a": "one", "f": "one"])
     try FileManager.default.moveItem(atPath: "\(data)/d", toPath: "\(root)/outside")
     #expect(symlink("\(root)/outside", "\(data)/d") == 0)

@@ -42,7 +42,7 @@ import Testing
     try await scratch.shell("cd srv/db; echo -n $(stat -c %u:%a .; grep . *)")
   }
 
-  @Test(arguments: [false, true]) func theReplacedFilesOfAPathGoToTheTrash(isMountPoint: Bool) async throws {
+  @Test(arguments: [false, true]) func theFilesThatARestoreReplacesGoToTheTrash(isMountPoint: Bool) async throws {
     if isMountPoint { try await scratch.useSmallDisk() }
     try await makePath(isMountPoint: isMountPoint)
     defer { unmount() }
@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: [false, true], 0...6)
-  func aSwitchIsUndoneAfterACrashAtAnyRename(isMountPoint: Bool, renames: Int) async throws {
+  func aRestoresSwitchIsUndoneAfterACrashAtAnyRename(isMountPoint: Bool, renames: Int) async throws {
     try await makePath(isMountPoint: isMountPoint)
     defer { unmount() }
     try await stage()
@@ -77,7 +77,7 @@ import Testing
     await #expect(throws: WarrenError.self) { try await step(.install) }
   }
 
-  @Test func replacedFilesThatDoNotFitTheTrashStay() async throws {
+  @Test func replacedFilesThatDoNotFitTheTrashStayBesideThePath() async throws {
     try await scratch.useSmallDisk()
     try await makePath(isMountPoint: false)
     try await scratch.shell("head -c 900000 /dev/urandom >srv/db/large")
@@ -87,7 +87,7 @@ import Testing
     #expect(try await scratch.shell("ls srv/.warren-restore-\(Self.id)/old/db; ls volumes") == "a\nb\nlarge\n")
   }
 
-  @Test func aPathMayBeAFileBehindALink() async throws {
+  @Test func aFileBehindALinkIsRestoredAtTheLinksTarget() async throws {
     try await scratch.shell("mkdir srv; echo old >real; ln -s ../real srv/db")
     try await stage("echo new >data")
     try await step(.install)
@@ -95,21 +95,22 @@ import Testing
     #expect(try await scratch.shell("test -L srv/db; cat real volumes/\(Self.id).trash/data/real") == "new\nold\n")
   }
 
-  @Test func nothingIsFetchedWhereAContainerWrites() async throws {
+  @Test func aRestoreIsRefusedInADirectoryThatAContainerWritesTo() async throws {
     try await makePath(isMountPoint: false)
     let error = await #expect(throws: WarrenError.self) { try await stage(writers: ["\(scratch.base)/srv": "web"]) }
     #expect(error?.message.contains("service stop web") == true)
   }
 
   @Test(arguments: ["ln -s .. data", "mkfifo data", "echo dump >data", "mkdir other"])
-  func onlyADirectoryBecomesAVolume(script: String) async throws {
+  func onlyASnapshotOfADirectoryIsRestoredAsAVolume(script: String) async throws {
     await #expect(throws: WarrenError.self) {
       try await data.makeVolume(fetch(path: nil)) { try await scratch.shell("cd \($0); \(script)") }
     }
     #expect(try await scratch.shell("ls -A volumes").isEmpty)
   }
 
-  @Test(arguments: ["..", "../data", ""]) func theTopEntryIsAPlainName(top: String) async throws {
+  @Test(arguments: ["..", "../data", ""])
+  func aSnapshotWhoseTopEntryIsNotAPlainNameIsRefused(top: String) async throws {
     await #expect(throws: WarrenError.self) { try await data.makeVolume(fetch(path: nil, top: top)) { _ in } }
   }
 }

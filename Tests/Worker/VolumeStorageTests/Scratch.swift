@@ -25,7 +25,7 @@ final class Scratch: Sendable {
     }
   }
 
-  /// Needs root.
+  /// Puts the volumes on a tmpfs of 1 MiB. Needs root.
   func useSmallDisk() async throws { try await shell("mkdir volumes; mount -t tmpfs -o size=1m tmpfs volumes") }
   func fillDisk() async throws { try await shell("cat /dev/zero >volumes/filler || true") }
 

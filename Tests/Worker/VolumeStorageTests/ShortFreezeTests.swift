@@ -63,18 +63,18 @@ import Testing
     #expect(try await copy(before: change) == 2)
   }
 
-  /// The change may hide an earlier one, which the copy would lack.
+  /// A change after the thaw may hide one from before the freeze, which the copy would lack.
   @Test(arguments: changes + ["mv busy other", "rm -r cold; touch cold"])
   func aSkippedEntryThatChangedAfterTheThawCausesASecondFreeze(_ change: String) async throws {
     #expect(try await copy(after: change) == 2)
   }
 
-  @Test func filesWithSeveralNamesAreNeverSkipped() async throws {
+  @Test func aShortFreezeNeverSkipsHardLinkedFiles() async throws {
     try await scratch.shell("ln source/cold/deep/a source/cold/second; sleep 0.1")
     #expect(try await copy(before: "echo x >cold/second") == 1)
   }
 
-  @Test func aFileThatChangedSinceTheLastCopyIsNotSkipped() async throws {
+  @Test func aShortFreezeDoesNotSkipAFileThatChangedSinceTheLastCopy() async throws {
     _ = try await copy()
     try await scratch.shell("echo x >source/cold/deep/a; sleep 0.1")
     #expect(try await copy(before: "echo y >cold/deep/a") == 1)

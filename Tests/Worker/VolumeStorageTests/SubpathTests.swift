@@ -48,7 +48,7 @@ import Testing
   }
 
   @Test(arguments: ["in", "./in/", "relative", "absolute", "around", "in/up/in"])
-  func linksThatStayInsideAreFollowed(subpath: String) async throws {
+  func subpathLinksThatStayInsideTheVolumeAreFollowed(subpath: String) async throws {
     try await shell("ln -s in relative; ln -s $PWD/in absolute; ln -s ../data/in around; ln -s .. in/up")
     #expect(try await mounting(subpath, "cat $source/file") == "inside\n")
     #expect(try await mounting("\(subpath)/file", "cat $source; stat -c %a \(base)/run") == "inside\n700\n")
@@ -59,7 +59,7 @@ import Testing
   @Test(
     arguments: ["absolute", "relative/file", "absolute/new/deeper", "absolute/\u{301}", "dangling", "loop"],
     [false, true])
-  func linksThatLeadOutAreRefused(subpath: String, creates: Bool) async throws {
+  func subpathLinksThatLeadOutOfTheVolumeAreRefused(subpath: String, creates: Bool) async throws {
     try await shell("ln -s \(base)/outside absolute; ln -s ../../../outside relative; ln -s loop loop")
     try await shell("ln -s \(base)/outside/new dangling")
     let error = await #expect(throws: WarrenError.self) { try await self.mounting(subpath, creates: creates) }
@@ -73,14 +73,15 @@ import Testing
     await #expect(throws: WarrenError.self, "a restart opens it again") { try await self.mounting("in") }
   }
 
-  @Test(arguments: ["in", "in/file"]) func aLinkThatAppearsBeforeItIsOpenedIsRefused(path: String) async throws {
+  @Test(arguments: ["in", "in/file"])
+  func aSubpathThatBecomesALinkBeforeItIsOpenedIsRefused(path: String) async throws {
     let subpath = Subpath(path: path, root: root, volume: "data")
     let names = try subpath.resolve(path.split(separator: "/").map { Array($0.utf8) })
     try await shell("mv in moved; ln -s \(base)/outside in")
     #expect(throws: WarrenError.self) { try subpath.open(names) }
   }
 
-  @Test func aLinkThatAppearsAfterItIsOpenedChangesNothing() async throws {
+  @Test func aSubpathThatBecomesALinkAfterItIsOpenedMountsTheOriginal() async throws {
     let subpath = Subpath(path: "in", root: root, volume: "data")
     let descriptor = try subpath.open([Array("in".utf8)])
     defer { close(descriptor) }

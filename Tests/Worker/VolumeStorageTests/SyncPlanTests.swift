@@ -32,7 +32,7 @@ import Testing
     return lists.filter { !$1.isEmpty }.map { "\($0) \($1.joined(separator: " "))" }.joined(separator: ", ")
   }
 
-  /// The base, the client, the cluster, the plan, and the plan when the client's files win.
+  /// Each row has the base, the client's files, the cluster's, the plan, and the plan when the client's files win.
   @Test(arguments: [
     ["a=1", "a=1", "a=1", "", ""],
     ["a=1", "a=2", "a=1", "write a", "write a"],
@@ -73,12 +73,12 @@ import Testing
     #expect(summary(second) == "write new same, conflict differs missing")
   }
 
-  @Test func `A conflict stays one at the next deploy`() {
+  @Test func `A file conflict is still a conflict at the next deploy`() {
     let first = plan(base: tree("a=1"), "a=2", "a=3")
     #expect(first.base == tree("a=1") && !first.report.changesAnything)
   }
 
-  @Test func `The innermost rule applies, and a skipped path keeps its base`() {
+  @Test func `The innermost sync rule applies, and a skipped path keeps its base`() {
     let base = tree("a/x=1 b/x=1 b/c/x=1 d/x=1")
     let rules: [String: FileSync.Rule] = ["a": .merge, "b": .overwrite, "b/c": .skip]
     let plan = plan(base: base, "a/x=2 b/x=2", "a/x=3 b/x=3 b/c/x=1 d/x=1", rules: rules)

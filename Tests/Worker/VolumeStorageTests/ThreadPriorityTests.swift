@@ -12,7 +12,7 @@ import Testing
     #expect(nice(0) == before)
   }
 
-  @Test func `An error of the work reaches the caller`() async {
+  @Test func `An error on a background thread reaches the caller`() async {
     await #expect(throws: Errno.noSpace) { try await onOwnThread(priority: .background) { throw Errno.noSpace } }
   }
 }

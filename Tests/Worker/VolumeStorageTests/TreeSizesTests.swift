@@ -27,7 +27,7 @@ struct TreeSizesTests {
     #expect(items.map(\.isPartial) == [false, false, false])
   }
 
-  @Test func aTreeIsPartialWhenTheTimeRunsOut() async throws {
+  @Test func aTreesSizeIsPartialWhenTheTimeRunsOut() async throws {
     #expect(await measure(["a"], within: .zero).map(\.isPartial) == [true])
   }
 }

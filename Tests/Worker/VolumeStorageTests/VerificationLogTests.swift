@@ -12,7 +12,7 @@ struct VerificationLogTests {
     return NodeTime(boot: "boot", uptimeNanoseconds: nanoseconds, dateNanoseconds: nanoseconds)
   }
 
-  /// One copy of a terabyte.
+  /// Simulates one copy of a terabyte replica, and returns the slice that it verified.
   @discardableResult
   private mutating func copy(at minute: Int64, every interval: Duration = .seconds(60)) -> Range<Double>? {
     log.beginPassIfDue(now: Self.time(minutes: minute))

@@ -19,7 +19,7 @@ import Testing
     ("device", "ann:pw@nas:/export", "ann:***@nas:/export"),
     ("device", "https://nas/dav?token=abc", "https://nas/dav?token=***"),
   ])
-  func credentialsAreHidden(key: String, value: String, shown: String) {
+  func credentialsInVolumeOptionsAreHidden(key: String, value: String, shown: String) {
     let options = VolumeOptions([key: value])
     #expect(options.withoutPasswords.values == [key: shown])
     #expect(options.withoutPasswords.withoutPasswords.values == [key: shown])
@@ -32,7 +32,7 @@ import Testing
     ("device", "nas:/volume1/@docker"), ("device", ":/@home"), ("device", "[fd00::1]:/a@b"),
     ("device", "admin@.cephfs=/"), ("device", "//nas/a:b@c"), ("device", "/srv/key=1/a:b@c"),
   ])
-  func otherValuesAreShown(key: String, value: String) {
+  func volumeOptionsWithoutCredentialsAreShown(key: String, value: String) {
     #expect(!VolumeOptions([key: value]).hasClearCredentials)
   }
 

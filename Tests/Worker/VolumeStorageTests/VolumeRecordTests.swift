@@ -49,7 +49,7 @@ struct VolumeRecordTests {
     anonymous.owner = owner
     var restarted = TaskStatus()
     restarted.hasMountedVolumes = true
-    // The task has had other volumes only.
+    // The task has mounted other volumes before, but not this one.
     try await node.start(anonymous, status: restarted)
     #expect(await list().map(\.owner) == [owner])
     try await node.shell("rm -r volumes")
@@ -80,7 +80,7 @@ struct VolumeRecordTests {
     #expect(try await node.shell("ls volumes; cat volumes/a/data/f") == "a\nx\n")
   }
 
-  @Test func deletingReachesTheTrashAndPurgingOnlyTheTrash() async throws {
+  @Test func deleteRemovesATrashedVolumeAndPurgeSparesALiveOne() async throws {
     try await node.start(volume())
     try await trash.purge("a")
     try await trash.add(VolumeCopy(volume()))
@@ -101,7 +101,7 @@ struct VolumeRecordTests {
     #expect(trash.entry("a")?.age == .zero)
   }
 
-  @Test func aFullDiskStopsNeitherAStartNorTheTrash() async throws {
+  @Test func aFullDiskPreventsNeitherMountingNorTrashingAVolume() async throws {
     try await node.useSmallDisk()
     try await node.start(volume())
     try await node.fillDisk()

@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: ["tar -C in -c .", "tar -C in -cz .", "tar -C in -c --format=ustar -b1 f"])
-  func archivesAreImported(_ command: String) async throws {
+  func plainAndCompressedTarArchivesAreImported(_ command: String) async throws {
     try await shell("mkdir in; echo x >in/f")
     try await directories.import(request("a"), from: output(of: command))
     #expect(try await shell("cat volumes/a/data/f") == "x\n")
@@ -69,7 +69,7 @@ import Testing
     "tar -C in -cP --transform 's,^f,../../../out/f,' f", "tar -C in -cP --transform 's,^f,link/f,' link f",
     "tar -C in -c f; exit 1",
   ])
-  func aBadArchiveLeavesNothing(_ command: String) async throws {
+  func aBadArchiveLeavesNoFilesBehind(_ command: String) async throws {
     try await shell("mkdir in out; echo x >in/f; echo y >in/g; ln -s $PWD/out in/link")
     await #expect(throws: WarrenError.self) {
       try await self.directories.import(self.request("a"), from: self.output(of: command))
@@ -77,7 +77,7 @@ import Testing
     #expect(try await shell("find out volumes -mindepth 1") == "")
   }
 
-  @Test func anEmptyVolumeIsFilledOnceAndAnInterruptedCopyAgain() async throws {
+  @Test func aVolumeIsFilledFromTheImageOnceUnlessThatWasInterrupted() async throws {
     try await shell("mkdir -m 750 image; echo first >image/f")
     let task = task(ClusterVolume(id: "a", name: "data"))
     try await start(task)
@@ -100,14 +100,14 @@ import Testing
     #expect(!directories.exists("a"))
   }
 
-  @Test func onlyUnfinishedWorkIsCleanedUp() async throws {
+  @Test func cleanupRemovesOnlyPartialAndDeletedVolumeDirectories() async throws {
     try await shell("mkdir -p volumes/a/data volumes/b.partial/data volumes/c.deleted/data")
     try await directories.removeLeftovers()
     await #expect(throws: WarrenError.self) { try await self.directories.delete("../volumes") }
     #expect(try await shell("ls volumes") == "a\n")
   }
 
-  @Test func optionsBecomeAMountCall() {
+  @Test func volumeOptionsBecomeMountFlagsAndData() {
     let call = { (type: String, device: String, options: String) in
       MountCall(VolumeOptions(["type": type, "device": device, "o": options])) { "ip-of-\($0)" }
     }
@@ -117,7 +117,7 @@ import Testing
     #expect(call("none", "/srv", "bind").flags == MS_BIND)
   }
 
-  @Test func passwordsAreHidden() {
+  @Test func passwordsInMountOptionsAreHidden() {
     let options = VolumeOptions(["o": "user=ann%one,password=t,,wo,Pass=three,uid=1"])
     #expect(options.withoutPasswords.values["o"] == "user=ann%***,password=***,Pass=***,uid=1")
   }

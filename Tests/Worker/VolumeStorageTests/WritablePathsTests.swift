@@ -20,7 +20,7 @@ import Testing
     try await Program.text("sh", ["-ec", "cd \(base); \(script)"], to: "run the test's script")
   }
 
-  /// A new one for each call, as after a restart of the daemon.
+  /// Makes a new mounter for each call, as after a restart of the daemon.
   private func mounter() -> VolumeMounter {
     VolumeMounter(
       directories: VolumeDirectories(root: "\(base)/volumes"), runDirectory: "\(base)/run-\(VolumeID.random())")
@@ -35,14 +35,14 @@ import Testing
   }
 
   @Test(arguments: ["app/out", "app/out/.", "app/conf/up/secret", "through", "current/out", "app/loop"])
-  func aLinkThatLeadsOutIsRefused(path: String) async throws {
+  func aLinkThatLeadsOutOfAWritableDirectoryIsRefused(path: String) async throws {
     try await shell("ln -s ../secret app/out; ln -s ../.. app/conf/up; ln -s loop app/loop")
     try await shell("ln -s app/out through; ln -s app current")
     let error = await #expect(throws: WarrenError.self) { try await self.mounting(path) }
     #expect(error?.message.hasPrefix("cannot mount \(base)/\(path); ") == true)
   }
 
-  @Test func linksThatStayInsideAndLinksElsewhereAreFollowed() async throws {
+  @Test func linksThatStayInOrLieOutsideAWritableDirectoryAreFollowed() async throws {
     try await shell("ln -s conf app/in; ln -s secret own; ln -s app current")
     #expect(try await mounting("current/in") == "inside\n")
     #expect(try await mounting("own") == "outside\n")
@@ -70,13 +70,13 @@ import Testing
     await #expect(throws: WarrenError.self) { try await self.mounting("apps/data") }
   }
 
-  @Test func directoriesWithoutARecordOfDataCountToo() async throws {
+  @Test func aWritableDirectoryWithoutADataRecordAlsoConfinesItsLinks() async throws {
     try await shell("ln -s /etc out")
     try await mounter().noteWritable("/tmp")
     await #expect(throws: WarrenError.self) { try await self.mounting("out", ":") }
   }
 
-  @Test func theDeviceOfAVolumeIsTreatedAlike() async throws {
+  @Test func aBindVolumesDeviceMayNotLeaveAWritableDirectoryByALink() async throws {
     func mounting(device: String) async throws -> String {
       var volume = ClusterVolume(id: "a", name: "data")
       volume.options = VolumeOptions(["type": "none", "o": "bind", "device": "\(base)/\(device)"])
@@ -92,7 +92,7 @@ import Testing
     await #expect(throws: WarrenError.self) { try await mounting(device: "app/out") }
   }
 
-  @Test func noDirectoryIsMadeOrCopiedThroughSuchALink() async throws {
+  @Test func noDirectoryIsMadeOrCopiedThroughALinkThatLeadsOut() async throws {
     try await shell("ln -s ../secret app/out")
     await #expect(throws: WarrenError.self) { try await self.mounter().makeDirectory("\(self.base)/app/out/new") }
     #expect(try await shell("ls secret") == "file\n")

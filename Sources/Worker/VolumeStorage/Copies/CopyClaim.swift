@@ -14,7 +14,7 @@ final class CopyClaim: Sendable {
 
   deinit { release() }
 
-  /// Makes it if it is missing. Blocks.
+  /// Opens the directory, and creates it if it is missing. Blocks.
   func openDirectory() throws -> Inode {
     // A node that has only mounted paths has no directory for volumes yet.
     for directory in [FilePath(path).removingLastComponent().string, path] {

@@ -2,10 +2,11 @@ import Foundation
 
 /// For each inode of a kept copy, the version of the original that it equals.
 ///
-/// It only saves work: a file without a matching entry is compared by content. So a missing, damaged or unknown file
-/// reads as empty. The file is the format number, then five 64-bit numbers for each entry, in the machine's byte order.
+/// The index only saves work: a file without a matching entry is compared by content. So a missing, damaged or unknown
+/// file reads as empty. The file is the format number, then five 64-bit numbers for each entry, in the machine's byte
+/// order.
 struct CopyIndex: Sendable {
-  /// Format 1, of Warren 0.3.0, may list files that were read during a write. Ignoring it repairs them.
+  /// The file's format. Format 1, of Warren 0.3.0, may list files that were read during a write, so it is ignored.
   private static let format: UInt64 = 2
   private static let entryWords = 5
 
@@ -28,7 +29,7 @@ struct CopyIndex: Sendable {
     }
   }
 
-  /// - Parameter path: of the copy's `data`.
+  /// The index file of the copy whose `data` is at `path`.
   static func file(ofCopyAt path: String) -> String { "\(path.dropLast(MirrorPass.topName.count))index" }
 
   func write(to file: String) throws {

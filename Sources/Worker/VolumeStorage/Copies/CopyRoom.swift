@@ -2,7 +2,7 @@ import FileCopy
 import Glibc
 import SystemPackage
 
-/// What copies may take of a file system. They leave a reserve, because services write to the same disk.
+/// The bytes and inodes that copies may take on a file system. They leave a reserve for the services on the same disk.
 struct CopyRoom {
   let bytes: Int
   let files: Int
@@ -24,8 +24,8 @@ struct CopyRoom {
     self = try opened.closeAfter { try CopyRoom(on: opened.rawValue) }
   }
 
-  /// A standby's copies stay on the disk, so each leaves as much room again as it takes, up to the limit below which
-  /// `DiskSpace` counts a disk as low.
+  /// The bytes available beside a standby's copy of `size` bytes. Such a copy stays on the disk, so it must leave its
+  /// own size free, up to the limit below which `DiskSpace` counts a disk as low.
   func bytes(besideKeptCopyOf size: Int) -> Int {
     min(bytes, max(freeBytes - min(size, totalBytes / 100 * 15, 10 << 30), 0))
   }

@@ -35,8 +35,8 @@ package final class CopyStore: Sendable {
     trust = StampTrust(settleTime: settleTime)
   }
 
-  /// - Parameter hostPath: nil for a volume's own directory.
-  /// - Throws: `dataLoss` when it is missing.
+  /// Finds a volume's directory, or `hostPath` if there is one.
+  /// - Throws: `dataLoss` when the data is missing.
   package func locate(_ id: String, name: String, hostPath: String?) async throws -> OriginalData {
     try await calls.run(id, "the file system of \(name)") { [directories] in
       try OriginalData(id, name: name, hostPath: hostPath, in: directories)
@@ -58,7 +58,7 @@ package final class CopyStore: Sendable {
       var inside = stat()
       var outside = stat()
       guard let mounted, fstat(mounted.descriptor, &inside) == 0, stat(source, &outside) == 0 else { return false }
-      // Editors replace files, and a deleted directory holds no data.
+      // Only a live directory counts: editors replace files, and a deleted directory holds no data.
       guard inside.st_mode & S_IFMT == S_IFDIR, inside.st_nlink > 0 else { return false }
       return (inside.st_dev, inside.st_ino) != (outside.st_dev, outside.st_ino)
     }
@@ -66,7 +66,7 @@ package final class CopyStore: Sendable {
 
   package func dataPath(of id: String) -> String? { try? directories.data(id) }
 
-  /// Whether the data's file system is read-only or has shut down. It writes nothing. False if that is not known.
+  /// Whether the data's file system is read-only or has shut down. False if unknown. Writes nothing.
   package func isUnwritable(_ id: String, hostPath: String?) async -> Bool {
     guard let path = hostPath ?? dataPath(of: id) else { return false }
     return await isUnwritable(path, ownFile: hostPath == nil ? "\(path)/../name" : nil)
@@ -76,7 +76,7 @@ package final class CopyStore: Sendable {
   func isUnwritable(_ path: String, ownFile: String?) async -> Bool {
     let isUnwritable = try? await lookups.run("writes to \(path)", path) {
       let isRefused = { (result: Int) in result < 0 && (errno == EROFS || errno == EIO) }
-      // After an error, ext4 no longer sets the read-only flag since Linux 6.6. It fails these other calls instead.
+      // Since Linux 6.6, ext4 does not set the read-only flag after an error, but fails these calls instead.
       if isRefused(Int(access(path, W_OK))) || isRefused(getxattr(path, "user.warren", nil, 0)) { return true }
       guard let ownFile else { return false }
       let file = open(ownFile, O_WRONLY | O_CLOEXEC)
@@ -86,9 +86,9 @@ package final class CopyStore: Sendable {
     return isUnwritable == true
   }
 
-  /// Makes the copies show one moment. It calls `freeze` only if the originals keep changing, and at most twice.
+  /// Makes the copies show one moment. Calls `freeze` only if the originals keep changing, and at most twice.
   /// - Parameters:
-  ///   - originals: by the id under which each copy is kept.
+  ///   - originals: keyed by the id under which each copy is kept.
   ///   - isOfStandby: see `CopyRoom.bytes(besideKeptCopyOf:)`.
   ///   - body: gets the path of each copy.
   package func withCopy<Value: Sendable>(
@@ -96,7 +96,7 @@ package final class CopyStore: Sendable {
     _ body: ([String: String]) async throws -> Value
   ) async throws -> Value {
     var claims: [String: CopyClaim] = [:]
-    // In one order, so that two groups cannot wait for each other.
+    // Claim in sorted order, so that two groups cannot deadlock.
     for id in originals.keys.sorted() { claims[id] = try await claim("\(try directories.path(id)).copy") }
     defer { withExtendedLifetime(claims) {} }
     do {
@@ -108,7 +108,7 @@ package final class CopyStore: Sendable {
     return try await body(claims.mapValues { "\($0.path)/\(MirrorPass.topName.text)" })
   }
 
-  /// For each id, the id of a copy that is not in use: its own, or after the wait that of a second copy.
+  /// Maps each id to a copy to use: its own, or a second copy if its own is still in use after the wait.
   package func idleCopyIDs(for ids: Set<String>, waitingAtMost limit: Duration) async throws -> [String: String] {
     var waited = Duration.zero
     while waited < limit, ids.contains(where: { isInUse($0) && !names.contains("\($0)\(Self.secondSuffix).copy") }) {
@@ -118,13 +118,12 @@ package final class CopyStore: Sendable {
     return Dictionary(uniqueKeysWithValues: ids.map { ($0, isInUse($0) ? $0 + Self.secondSuffix : $0) })
   }
 
-  /// Keeps these copies until the disk's reserve is used up. A standby would make them again within a minute.
+  /// Keeps these copies until the disk is down to its reserve, because a standby would remake them within a minute.
   package func pin(_ ids: Set<String>) { pinned.withLock { $0 = ids } }
 
-  /// Copies trees that have no writers. Durable when it returns.
-  /// - Parameters:
-  ///   - originals: by the directory that holds each copy.
-  ///   - patches: by the file of an original.
+  /// Durably copies trees that have no writers.
+  /// - Parameter originals: keyed by the directory that holds each copy.
+  /// - Parameter patches: the known changes, keyed by the original file.
   func mirror(_ originals: [String: OriginalData], patches: [FileStamp.Identity: FilePatch] = [:]) async throws {
     var claims: [CopyClaim] = []
     for path in originals.keys.sorted() { claims.append(try await claim(path)) }
@@ -137,7 +136,7 @@ package final class CopyStore: Sendable {
   }
 
   /// Writes a tar archive from a copy of its own, so that a slow client and a backup never wait for each other.
-  /// - Returns: why no copy could be made. Nothing was written then.
+  /// - Returns: nil, or the reason why no copy could be made, in which case nothing was written.
   package func export(_ original: OriginalData, freeze: Freeze, to write: ArchiveWriter) async throws -> WarrenError? {
     let id = VolumeID.random().rawValue
     var isCopied = false
@@ -146,7 +145,7 @@ package final class CopyStore: Sendable {
         isCopied = true
         for path in paths.values { try await Tar.archive(path, mayChange: false, to: write) }
       }
-      // After a failure the periodic cleanup removes it.
+      // If this removal fails, the periodic cleanup removes the copy.
       try? await removeIdle { $0 != id }
       return nil
     } catch let error as WarrenError where !isCopied { return error }
@@ -168,7 +167,7 @@ package final class CopyStore: Sendable {
     return try outcome.get()
   }
 
-  /// Whether copies take room that will come back, on a disk that can wait for it.
+  /// Whether unpinned copies or dumps will give their space back, and the disk has room to wait for that.
   package var willFreeRoom: Bool { !names.allSatisfy(isPinned) && hasRoom }
 
   /// Removes the dumps and copies that are not in use.
@@ -183,7 +182,7 @@ package final class CopyStore: Sendable {
     }
   }
 
-  /// Removes the copies of this data that are not in use, also pinned ones.
+  /// Removes the copies of this data that are not in use, even pinned ones.
   package func removeIdle(of ids: Set<String>) async throws {
     for id in ids.flatMap({ [$0, $0 + Self.secondSuffix] }) {
       guard let claim = claimIfIdle("\(try directories.path(id)).copy") else { continue }

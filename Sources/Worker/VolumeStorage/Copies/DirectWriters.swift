@@ -3,17 +3,17 @@ import Foundation
 
 /// The files that a process of this node has open for writing with `O_DIRECT`, from proc_pid_fdinfo(5).
 ///
-/// Only these can have an asynchronous write under way that holds no lock, as InnoDB's do. No system call waits for
-/// such a write of another process.
+/// Only such files can have an asynchronous write under way that holds no lock, as with InnoDB. No system call waits
+/// for such a write of another process.
 struct DirectWriters: Sendable {
   /// The ctime comes from a clock that lags by up to one tick.
   private static let clockTick = Duration.milliseconds(30)
 
-  /// Without their devices, because stat(2) on another program's file may hang. A false match only costs a comparison.
+  /// The inodes of the open files. Devices are left out as stat(2) may hang; a false match only costs a comparison.
   private var inodes: Set<UInt64> = []
   private var listedAt = 0
 
-  /// Blocks. A listing is reused for the files whose last write began before it.
+  /// Whether a direct writer has the file open. Blocks, unless the last listing is newer than the file's last write.
   mutating func haveOpen(_ stamp: FileStamp) throws -> Bool {
     if stamp.age(at: listedAt) < Self.clockTick { try list() }
     return inodes.contains(stamp.inode)

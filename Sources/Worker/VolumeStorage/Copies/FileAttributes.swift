@@ -5,7 +5,7 @@ import SystemPackage
 
 /// Copies a file's owner, mode, mtime and extended attributes. All calls block.
 enum FileAttributes {
-  /// Others, such as SELinux labels and btrfs properties, are copied where the copy's file system takes them.
+  /// The extended attributes that must be copied. Others, such as SELinux labels, are copied only where possible.
   private static let requiredPrefixes = ["user.", "trusted.", "security.capability", "system.posix_acl_"]
   /// XATTR_SIZE_MAX and XATTR_LIST_MAX.
   private static let mostBytes = 65536

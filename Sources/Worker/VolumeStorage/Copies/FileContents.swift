@@ -13,14 +13,14 @@ struct FilePatch: Sendable {
 
 /// Gives a file the contents of another: by a reflink, or by writing the blocks that differ. All calls block.
 struct FileContents: Sendable {
-  // The Glibc module lacks it.
+  // The ioctl FICLONE, which the Glibc module lacks.
   private static let ficlone: UInt = 0x4004_9409
 
   /// From this size on, it is worth avoiding a comparison of the whole file.
   static let largeFileBytes = 8 << 20
 
   private static let blockBytes = 4096
-  /// Two of them fit the processor's cache.
+  /// The bytes compared at a time. Two chunks fit the processor's cache.
   private static let chunkBytes = 128 << 10
   private static let segmentBytes = 8 << 20
   private static let mostSegments = 8
@@ -29,7 +29,7 @@ struct FileContents: Sendable {
   private let copy: Inode
   private let cancellation: ThreadCancellation
 
-  /// Both must be regular files.
+  /// `original` and `copy` must be regular files.
   init(of original: Inode, to copy: Inode, cancellation: ThreadCancellation) throws {
     let reading = open(original.path, O_RDONLY | O_CLOEXEC | Inode.noAccessTime)
     self.original = try Inode(reading < 0 && errno == EPERM ? open(original.path, O_RDONLY | O_CLOEXEC) : reading)
@@ -88,7 +88,7 @@ struct FileContents: Sendable {
     }
   }
 
-  /// Blocks that are equal are not written, so holes stay holes.
+  /// Writes only the blocks that differ, so holes stay holes.
   private func write(_ wanted: UnsafeRawPointer, over present: UnsafeRawPointer, count: Int, at offset: Int) throws {
     try CopyRoom(on: copy.descriptor).requireReserve()
     var start = 0
@@ -111,7 +111,7 @@ struct FileContents: Sendable {
     return errno == ENXIO ? .max : offset
   }
 
-  /// A file that has shrunk reads as zeros. Its stamp has changed, so the next pass corrects that.
+  /// Pads with zeros if the file has shrunk. Its stamp has changed then, so the next pass corrects the copy.
   private static func read(_ file: Inode, into buffer: UnsafeMutableRawPointer, count: Int, at offset: Int) throws {
     let done = try file.fill(UnsafeMutableRawBufferPointer(start: buffer, count: count), from: offset)
     memset(buffer + done, 0, count - done)

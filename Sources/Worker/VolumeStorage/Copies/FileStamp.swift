@@ -9,9 +9,9 @@ struct FileStamp: Equatable, Sendable {
     var inode: UInt64
   }
 
-  /// The part that an index keeps. Every change of a file moves its ctime, and no program can set that.
+  /// The part of a stamp that an index keeps. Every change of a file moves its ctime, which no program can set.
   struct Version: Equatable, Sendable {
-    /// Equal to that of no file.
+    /// A version that matches no file.
     static let unknown = Version(identity: Identity(device: 0, inode: 0), size: -1, changed: 0)
 
     var identity: Identity
@@ -33,7 +33,7 @@ struct FileStamp: Equatable, Sendable {
   var type: UInt32 { mode & S_IFMT }
   var inode: UInt64 { version.identity.inode }
 
-  /// - Parameter now: in nanoseconds since 1970, read before the stamp.
+  /// The time since the last change. `now` is in nanoseconds since 1970, and must be read before the stamp.
   func age(at now: Int) -> Duration { .nanoseconds(now &- version.changed) }
 
   init(_ file: Inode) throws {
@@ -42,7 +42,7 @@ struct FileStamp: Equatable, Sendable {
     self.init(status)
   }
 
-  /// Nil when there is no such entry. A link is not followed.
+  /// Stats a directory entry without following a link; nil when there is no such entry.
   init?(_ name: RawPath, in directory: Inode) throws {
     var status = stat()
     if fstatat(directory.descriptor, name.cString, &status, AT_SYMLINK_NOFOLLOW) != 0 {

@@ -10,8 +10,8 @@ struct GroupCopy: Sendable {
 
   var hasDeferred: Bool { members.contains(where: \.hasDeferred) }
 
-  /// - Parameter isOfStandby: it leaves more room.
-  /// - Throws: `resourceExhausted` unless all of them fit.
+  /// - Parameter isOfStandby: requires the extra free space of `CopyRoom.bytes(besideKeptCopyOf:)`.
+  /// - Throws: `resourceExhausted` unless all the copies fit.
   init(_ members: [KeptCopy], isOfStandby: Bool, _ cancellation: ThreadCancellation) throws {
     self.members = members
     guard let first = members.first else { return }

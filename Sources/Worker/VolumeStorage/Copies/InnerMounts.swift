@@ -3,7 +3,7 @@ import Foundation
 
 /// The mount points that were below a path when it was last copied. A backup must not succeed without their files.
 struct InnerMounts {
-  /// Holds their paths, separated by NUL. It is beside the path's note, because a copy may be removed at any time.
+  /// The file with the mount points, separated by NUL. It is beside the path's note, as a copy may be removed any time.
   let file: String
   private let directory: String
 
@@ -12,12 +12,12 @@ struct InnerMounts {
     directory = directories.notesRoot
   }
 
-  /// Notes the present ones. Blocks.
-  /// - Throws: `dataLoss` when one has become an empty directory.
+  /// Records the current mount points. Blocks.
+  /// - Throws: `dataLoss` when an earlier mount point has become an empty directory.
   func check(below path: String) throws {
     let bytes = FileManager.default.contents(atPath: file) ?? Data()
     let noted = bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
-    // Before the table is read, since opening a directory makes an automounter mount it.
+    // Open the directories before reading the mount table, since that makes an automounter mount them.
     let empty = noted.filter { $0.isWithin(path) && (try? firstNames(1, in: $0))?.isEmpty == true }
     let present = try MountTable.current().mountPoints.filter { $0 != path && $0.isWithin(path) }.sorted()
     if let gone = empty.first(where: { !present.contains($0) }) {
@@ -26,7 +26,7 @@ struct InnerMounts {
         "\(gone) was a mount point and is empty; mount its disk, or remove that directory to back up without it")
     }
     guard present != noted else { return }
-    // A full disk must not prevent a backup. The next one tries again.
+    // A full disk must not prevent a backup. The next backup retries the write.
     mkdir(directory, 0o700)
     try? replaceFile(file, with: Data(present.joined(separator: "\0").utf8))
   }

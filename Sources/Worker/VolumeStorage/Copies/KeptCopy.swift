@@ -6,19 +6,19 @@ import SystemPackage
 
 /// The copy of one volume or path: `data` and its `index`, in a directory that only root can enter. All calls block.
 ///
-/// The index is off the disk before the copy changes, and is written after the copy is on the disk. So after a crash
-/// at any step, the index is either true or missing.
+/// The index is durably removed before the copy changes, and written only after the copy is synced. So after a crash at
+/// any step, the index is either true or missing.
 struct KeptCopy: Sendable {
   /// The room that an update takes.
   struct Growth {
     var bytes: Int
     var files: Int
-    /// Of the whole copy, without what it shares with the original.
+    /// The size of the whole copy, without the blocks that it shares with the original.
     var totalBytes: Int
   }
 
   let original: OriginalData
-  /// Held here, so that it lasts as long as a thread that was abandoned still writes.
+  /// The claim on the directory. Holding it here keeps it alive for as long as an abandoned thread still writes.
   let claim: CopyClaim
   private var index: CopyIndex
   private var active = ActiveEntries()
@@ -27,7 +27,7 @@ struct KeptCopy: Sendable {
   private let patches: [FileStamp.Identity: FilePatch]
   private var hasChanged = false
 
-  /// About how many entries a pass over the active ones would leave out.
+  /// Roughly how many entries a pass over only the active entries would skip.
   var inactiveCount: Int { max(index.versions.count - active.count, 0) }
 
   private var indexFile: String { "\(claim.path)/index" }
@@ -52,7 +52,7 @@ struct KeptCopy: Sendable {
     } catch let error as Errno { throw failure(error, at: []) }
   }
 
-  /// - Returns: whether anything was not known to be equal.
+  /// Runs one pass. Returns whether any entry was not already known to be equal.
   mutating func update(_ scope: MirrorPass.Scope, trust: StampTrust, _ cancellation: ThreadCancellation) throws -> Bool
   {
     var position: [RawPath] = []

@@ -3,7 +3,7 @@ import FileCopy
 import Glibc
 import SystemPackage
 
-/// One walk that makes a copy equal to its original. It blocks.
+/// One walk that makes a copy equal to its original. All calls block.
 ///
 /// The original may change meanwhile. Each step names one entry of an open directory and follows no link, so a
 /// container cannot lead the walk out of its data.
@@ -14,7 +14,7 @@ struct MirrorPass {
     case everything
     /// Leaves out the contents of large files that have a copy and are still changing.
     case exceptBusyFiles
-    /// In a directory that has not changed, only the active entries. `SkippedEntryCheck` must follow.
+    /// Visits only the active entries of a directory that has not changed. `SkippedEntryCheck` must follow.
     case activeEntries
   }
 
@@ -35,13 +35,13 @@ struct MirrorPass {
 
   private(set) var index = CopyIndex()
   private(set) var active: ActiveEntries
-  /// Whether it has left out the contents of a file, because of `Scope.exceptBusyFiles`.
+  /// Whether the pass skipped the contents of a file because of `Scope.exceptBusyFiles`.
   private(set) var hasDeferred = false
   /// Known changes of the originals, which save comparing them.
   var patches: [FileStamp.Identity: FilePatch] = [:]
-  /// Entries that were not known to be equal.
+  /// The number of entries that were not known to be equal.
   private(set) var changes = 0
-  /// Of the current entry, below `directory`. After an error it names the entry that failed.
+  /// The path of the current entry, below `directory`. After an error it names the entry that failed.
   private(set) var path: [RawPath] = []
 
   /// - Parameter directory: holds the copy, under `topName`.
@@ -58,7 +58,7 @@ struct MirrorPass {
     self.beforeFirstChange = beforeFirstChange
   }
 
-  /// A restore stages its files beside the data that they replace.
+  /// The names to copy: all except the staging directories that a restore puts beside the data.
   static func copiedNames(in directory: Inode) throws -> Set<RawPath> {
     Set(try directory.names().filter { !StagedPath.isStaging($0) })
   }
@@ -105,9 +105,8 @@ struct MirrorPass {
     try contents.update(only: isDeferred ? [] : nil, inParallel: trust.isUnderFreeze)
   }
 
-  /// - Parameters:
-  ///   - inode: the number of `copy`.
-  ///   - isCurrent: the directory has had the same entries since the previous pass.
+  /// - Parameter inode: the inode number of `copy`.
+  /// - Parameter isCurrent: whether the directory has had the same entries since the previous pass.
   private mutating func mirrorEntries(of original: Inode, in copy: Inode, inode: UInt64, isCurrent: Bool) throws {
     if path.count > Inode.mostDepth { throw Errno.fileNameTooLong }
     let names: Set<RawPath>
@@ -134,7 +133,7 @@ struct MirrorPass {
     }
   }
 
-  /// Opens nothing, because most of a pass is spent here when there are many files.
+  /// Whether a file's copy is current, recording it if so. Opens nothing, because a pass spends most of its time here.
   private mutating func keepsUnchanged(_ stamp: FileStamp, as name: RawPath, in parent: Inode) throws -> Bool {
     guard stamp.type != S_IFDIR else { return false }
     // The names of one inode are visited together or not at all, since the index knows a copy only by its inode.
@@ -160,7 +159,7 @@ struct MirrorPass {
     guard let copy = try parent.entry(name) else { return nil }
     let present = try FileStamp(copy)
     guard present.type == stamp.type, present.deviceNumber == stamp.deviceNumber else { return nil }
-    // A former hard link, whose inode already stands for another file.
+    // Do not reuse a former hard link, whose inode already stands for another file.
     if index.versions[present.inode] != nil { return nil }
     if stamp.type == S_IFLNK, try copy.linkTarget() != original.linkTarget() { return nil }
     return copy

@@ -6,19 +6,18 @@ import SystemPackage
 
 /// A volume's directory, or a directory or file of the user, that was found on this node.
 package struct OriginalData: Sendable {
-  /// For messages.
+  /// The data's name in messages.
   package let name: String
-  /// Without links.
+  /// The data's path, with links resolved.
   package let path: String
-  /// As the user gave it; nil for a directory of Warren's.
+  /// The path as the user gave it; nil for a directory of Warren's.
   package private(set) var hostPath: String?
-  /// Differs when the directory was made anew. Nil for a file, since programs save those by replacing them.
+  /// A value that changes when the directory is recreated. Nil for a file, since programs save files by replacing them.
   package private(set) var identity: String?
 
   package var isDirectory: Bool { identity != nil }
 
-  /// Blocks.
-  /// - Parameter hostPath: nil for a volume's own directory.
+  /// Finds a volume's directory, or `hostPath` if there is one. Blocks.
   init(_ id: String, name: String, hostPath: String?, in directories: VolumeDirectories) throws {
     self.name = name
     self.hostPath = hostPath
@@ -44,28 +43,28 @@ package struct OriginalData: Sendable {
     identity = Self.identity(of: path)
   }
 
-  /// A new directory may get the inode of a deleted one. Device numbers may change with a boot.
+  /// A directory's inode and birth time. The inode alone may be reused, and device numbers may change with a boot.
   private static func identity(of path: String) -> String? {
     var status = stat()
     guard lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR else { return nil }
     return "\(status.st_ino) \(clinux_birth(path))"
   }
 
-  /// A copy or a replica, which no container can reach.
+  /// Describes a copy or a replica, which no container can reach.
   package init(ownPath: String, name: String, identity: String? = nil) {
     self.name = name
     self.identity = identity
     path = Self.realPath(ownPath) ?? ownPath
   }
 
-  /// Blocks. Nil when there is no such file.
+  /// The path with its links resolved; nil when there is no such file. Blocks.
   static func realPath(_ path: String) -> String? {
     guard let real = realpath(path, nil) else { return nil }
     defer { free(real) }
     return String(cString: real)
   }
 
-  /// Blocks. Fails if a part of the path has become a link.
+  /// Opens the data, and fails if a part of its path has become a link. Blocks.
   func open() throws -> Inode {
     var current = try Inode(Glibc.open("/", Inode.pathOnly | O_CLOEXEC))
     for part in path.utf8.split(separator: UInt8(ascii: "/")) {

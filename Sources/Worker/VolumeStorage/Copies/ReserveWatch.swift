@@ -3,16 +3,16 @@ import FileCopy
 
 /// Notices when a disk is down to the reserve that copies leave for the services. See `CopyRoom`.
 package struct ReserveWatch: Sendable {
-  /// About what one writer puts into the page cache.
+  /// Roughly the rate at which one writer fills the page cache.
   private static let bytesPerMillisecond = 2 << 20
   private static let intervals = 2...500
 
   private let directories: [String]
 
-  /// - Parameter directories: one or more on each disk.
+  /// - Parameter directories: at least one directory on each disk to watch.
   package init(directories: [String]) { self.directories = directories }
 
-  /// It looks more often as the room shrinks, so that even a fast writer cannot get far into the reserve.
+  /// Polls more often as the room shrinks, so that even a fast writer cannot get far into the reserve.
   package func waitUntilReached() async throws {
     try await BlockingExecutor.run {
       // A disk that is below its reserve from the start, such as a small /run, is not being filled by the copy.

@@ -10,7 +10,7 @@ struct SkippedEntryCheck {
   private let beforeFreeze: CopyIndex
   private let cancellation: ThreadCancellation
 
-  /// The entries that the freeze visited, and then also the skipped ones that are unchanged.
+  /// The entries that the frozen pass visited. The check adds the skipped entries that are unchanged.
   private(set) var index: CopyIndex
   private(set) var foundChange = false
 
@@ -20,7 +20,7 @@ struct SkippedEntryCheck {
     index = visited
   }
 
-  /// Follows the names of the copy, because those are what the original had during the freeze.
+  /// Walks the copy's names, because those are the names that the original had during the freeze.
   /// - Parameter original: nil if the directory has been removed or replaced since.
   mutating func checkEntries(of copy: Inode, against original: Inode?) throws {
     for name in try copy.names() {

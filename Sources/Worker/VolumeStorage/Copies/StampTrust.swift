@@ -25,7 +25,7 @@ struct StampTrust: Sendable {
   mutating func settle(_ entry: Inode, _ stamp: FileStamp, at now: Int) throws -> Bool {
     defer { withExtendedLifetime(entry) {} }
     guard let settleTime, stamp.age(at: now) >= settleTime else { return false }
-    // Not on tmpfs, where writes through mmap move no timestamp, nor where a client caches attributes.
+    // Trust no stamp on tmpfs, where writes through mmap move no timestamp, or where a client caches attributes.
     guard clinux_has_exact_ctime(entry.descriptor) else { return false }
     guard stamp.type == S_IFREG else { return true }
     if stamp.age(at: now) < Self.longestAsynchronousWrite, try directWriters.haveOpen(stamp) { return false }

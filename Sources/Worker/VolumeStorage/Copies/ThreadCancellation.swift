@@ -4,7 +4,7 @@ import Synchronization
 final class ThreadCancellation: Sendable {
   private let isCancelled = Atomic(false)
 
-  /// On cancellation it throws at once, and the work ends at its next `check`.
+  /// Runs `work` on its own thread. On cancellation this throws at once, and the work ends at its next `check`.
   static func run<Value: Sendable>(
     priority: ThreadPriority = .normal, _ work: @escaping @Sendable (ThreadCancellation) throws -> Value
   ) async throws -> Value {

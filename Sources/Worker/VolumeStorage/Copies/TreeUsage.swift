@@ -2,14 +2,13 @@ import FileCopy
 import Glibc
 import SystemPackage
 
-/// The room that a tree takes. It blocks.
+/// The bytes and inodes that a tree takes. Measuring blocks.
 struct TreeUsage {
   private(set) var bytesByDevice: [UInt64: Int] = [:]
   private(set) var files = 0
   private var linked: Set<FileStamp.Identity> = []
 
-  /// - Parameter forbidden: a directory that must not be part of the tree.
-  /// - Throws: `deadlock` when it is.
+  /// - Throws: `Errno.deadlock` if the tree contains the directory `forbidden`.
   init(of top: Inode?, forbidding forbidden: FileStamp.Identity, _ cancellation: ThreadCancellation) throws {
     if let top { try add(top, depth: 0, forbidden, cancellation) }
   }
@@ -25,7 +24,7 @@ struct TreeUsage {
     if stamp.links > 1, stamp.type != S_IFDIR, !linked.insert(stamp.version.identity).inserted { return }
     bytesByDevice[stamp.version.identity.device, default: 0] &+= stamp.allocatedBytes
     files += 1
-    // The pass reports a tree that is too deep, with its path.
+    // Stop quietly at the depth limit: `MirrorPass` reports a tree that is too deep, with its path.
     guard stamp.type == S_IFDIR, depth < Inode.mostDepth else { return }
     for name in try MirrorPass.copiedNames(in: entry) {
       if let inner = try entry.entry(name) { try add(inner, depth: depth + 1, forbidden, cancellation) }

@@ -5,8 +5,7 @@ import SystemPackage
 /// A scratch volume that shows other data through an overlay, which takes the writes. `ID/upper/` and `ID/work/` are
 /// the overlay's own. https://docs.kernel.org/filesystems/overlayfs.html
 extension VolumeDirectories {
-  /// It lasts until the volume is deleted, or the machine restarts.
-  /// - Parameter original: a directory.
+  /// Mounts an overlay of the directory `original`, which lasts until the volume is deleted or the machine restarts.
   package func makeOverlay(_ clone: DataClone, of original: OriginalData) async throws {
     let id = clone.target.dataID
     let home = try path(id)
@@ -32,7 +31,7 @@ extension VolumeDirectories {
     }
   }
 
-  /// Does nothing for other volumes.
+  /// Unmounts a volume's overlay, if it has one.
   func unmountOverlay(of id: String) throws {
     guard let home = OriginalData.realPath(try path(id)), fileType(of: "\(home)/upper") != nil else { return }
     for point in try MountTable.current().mountPoints where point.isWithin(home) { umount2(point, Int32(MNT_DETACH)) }

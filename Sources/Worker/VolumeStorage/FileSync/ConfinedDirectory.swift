@@ -3,7 +3,7 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// A directory that containers write to while it is used here. No link below it is ever followed. Every call blocks.
+/// Access to a directory that containers may be writing to. No link below it is ever followed. Every call blocks.
 struct ConfinedDirectory {
   let root: String
 
@@ -25,7 +25,7 @@ struct ConfinedDirectory {
     return try body(directory, last)
   }
 
-  /// Nil when it is missing, or something above it is no directory.
+  /// Stats a path; nil when it is missing, or one of its parents is not a directory.
   func status(of path: String) throws -> stat? {
     do { return try inParent(of: path, Self.status) } catch Errno.noSuchFileOrDirectory, Errno.notDirectory,
       Errno.fileNameTooLong
@@ -48,7 +48,7 @@ struct ConfinedDirectory {
     }
   }
 
-  /// Nil when it is no longer a file. Opening a device or a pipe that has taken its place could block, or act.
+  /// Reads a regular file; nil if it no longer is one. Opening a device or pipe could block or have side effects.
   func contents(of path: String, atMost count: Int) throws -> Data? {
     try inParent(of: path) { parent, name in
       let handle = try checked(openat(parent, name, Inode.pathOnly | O_NOFOLLOW | O_CLOEXEC))
@@ -60,8 +60,8 @@ struct ConfinedDirectory {
     }
   }
 
-  /// Fine when there is an entry of that name.
-  /// - Parameter owner: nil for that of the parent.
+  /// Makes a directory, unless an entry of that name exists.
+  /// - Parameter owner: nil gives the directory the owner of its parent.
   static func makeDirectory(_ name: String, in parent: Int32, mode: UInt32, owner: stat? = nil) throws {
     do { try checked(mkdirat(parent, name, 0o700)) } catch Errno.fileExists { return }
     let owner = try owner ?? status(parent, ".")

@@ -13,7 +13,7 @@ struct SyncPlan {
       !isDatabase && [local, cluster].allSatisfy { $0.values.allSatisfy { $0.kind == .directory } }
     }
 
-    /// A checkout may have a database's directory without its files.
+    /// Whether the client has removed the unit. A database's directory without its files, as in a checkout, counts.
     var isRemoved: Bool {
       local.isEmpty || isDatabase && !base.isEmpty && local.values.allSatisfy { $0.kind == .directory }
     }
@@ -24,7 +24,7 @@ struct SyncPlan {
       }
     }
 
-    /// What has to go before the client's version can be written.
+    /// The cluster's paths that must be removed before the client's version can be written.
     var obstacles: [String] {
       cluster.filter { path, file in local[path].map { ($0.kind == .directory) != (file.kind == .directory) } ?? true }
         .map(\.key)
@@ -34,7 +34,7 @@ struct SyncPlan {
   private(set) var report = FileSyncReport()
   /// The base once the plan has been carried out.
   private(set) var base: FileTree
-  /// Children come before their directory.
+  /// The paths to remove, children before their directory.
   private(set) var removals: [String] = []
   /// The cluster's versions that must be saved first. Directories come before their children.
   private(set) var saved: [String] = []
@@ -51,7 +51,7 @@ struct SyncPlan {
       }
       decide(name, unit, overwrites: sync.rule(for: name) == .overwrite)
     }
-    // The entries of removed files would otherwise grow without bound. Without one, a file is the cluster's own.
+    // Drop the entries of removed files, which would grow without bound. Such a file then counts as the cluster's own.
     if base.count > 2 * FileSync.mostFiles || base.nameBytes > FileSync.mostNameBytes {
       base = base.filter { sync.files[$0.key] != nil }
     }
@@ -90,7 +90,7 @@ struct SyncPlan {
     }
     let isClusterChanged = !unit.cluster.hasContents(of: unit.base)
     if unit.isRemoved, unit.cluster.isEmpty || unit.base.values.allSatisfy({ $0.kind == .other }) {
-      // It is gone on both sides, or was never sent.
+      // The unit is gone on both sides, or was never sent.
       for path in unit.base.keys { base[path] = nil }
     } else if overwrites {
       if isClusterChanged, !unit.isPlainDirectory, !unit.cluster.isEmpty {
@@ -105,7 +105,7 @@ struct SyncPlan {
     } else if unit.isRemoved {
       if !unit.isPlainDirectory { report.kept.append(name) }
     } else if unit.isPlainDirectory || !isClusterChanged && (unit.obstacles.isEmpty || !unit.isDatabase) {
-      // A file has become a directory, or the reverse.
+      // There are obstacles if a file has become a directory, or the reverse.
       removals += unit.obstacles
       write(unit)
     } else {
@@ -113,7 +113,7 @@ struct SyncPlan {
     }
   }
 
-  /// Also the unit's unchanged files, because the saved versions share their inodes.
+  /// Plans to write all of the unit's files, even unchanged ones, because the saved versions share their inodes.
   private mutating func write(_ unit: Unit) {
     report.written += unit.local.keys
     if unit.isDatabase, !unit.cluster.isEmpty { report.replacesDatabase = true }
@@ -127,7 +127,8 @@ struct SyncPlan {
 }
 
 extension FileSync {
-  /// A skipped path that the client lists is a mount point. The entry itself follows the rule of its directory.
+  /// The nearest rule that covers a path. A skipped path that the client lists is a mount point, and takes its
+  /// directory's rule.
   func rule(for path: String) -> Rule {
     let isMountPoint = rules[path] == .skip && files[path] != nil
     return path.treePaths.dropLast(isMountPoint ? 1 : 0).reversed().lazy.compactMap { rules[$0] }.first ?? .skip

@@ -8,16 +8,16 @@ import SystemPackage
 ///     ID/sent.json   the base: the client's files as they were last sent
 ///     ID/incoming/   new files, until they are renamed into place
 struct SyncedVolume {
-  /// Of a database's directory, which is compared as a whole.
+  /// The most entries that a scan reads. A database's directory can have many, since it is compared as a whole.
   private static let mostEntries = 100_000
 
-  /// `ID/`.
+  /// The volume's directory, `ID/`.
   let path: String
 
   private var data: ConfinedDirectory { ConfinedDirectory(root: "\(path)/data") }
   private var incoming: String { "\(path)/incoming" }
 
-  /// Nil when there is none, or it is damaged. Every difference is then a conflict, which loses nothing.
+  /// The files as last sent; nil if that record is missing or damaged, which safely makes every difference a conflict.
   var base: FileTree? { FileTree.decoded(fromFile: "\(path)/sent.json") }
 
   func setBase(_ base: FileTree) throws {
@@ -31,7 +31,7 @@ struct SyncedVolume {
     return SyncPlan(sync, base: base, cluster: try scan(sync, base: base ?? [:]))
   }
 
-  /// Only the paths that the plan depends on: a volume may hold far more than was sent.
+  /// Scans only the paths that the plan depends on: a volume may hold far more than was sent.
   private func scan(_ sync: FileSync, base: FileTree) throws -> FileTree {
     let databases = DatabaseFiles.directories(in: sync.files).union(DatabaseFiles.directories(in: base))
     var pending = Array(Set(sync.files.keys).union(base.keys))
@@ -56,7 +56,7 @@ struct SyncedVolume {
     return tree
   }
 
-  /// - Parameter sizes: of the files that it is compared with. One of another size is not read.
+  /// - Parameter sizes: the sizes of the versions to compare with. A file of any other size is not read.
   private func describe(_ path: String, _ status: stat, sizes: [Int64?]) throws -> SyncedFile {
     switch status.st_mode & S_IFMT {
     case S_IFDIR: return SyncedFile(.directory)
@@ -93,7 +93,7 @@ struct SyncedVolume {
 
   func discardStaged() { try? FileManager.default.removeItem(atPath: incoming) }
 
-  /// Hard links take no space, and also keep what a container still writes through an open descriptor.
+  /// Saves files as hard links, which take no space and keep what a container still writes through an open descriptor.
   func save(_ paths: [String], in directory: String) throws {
     let copy = ConfinedDirectory(root: directory)
     for path in paths {
@@ -132,7 +132,7 @@ struct SyncedVolume {
     try setBase(plan.base)
   }
 
-  /// The cluster's mode stays, unless the client has changed whether the file is executable.
+  /// The mode of a written file: that of the file it replaces, unless the client has changed whether it is executable.
   private static func mode(of file: SyncedFile, was old: SyncedFile?, replacing replaced: stat?) -> UInt32 {
     guard let replaced, replaced.st_mode & S_IFMT == S_IFREG else { return file.mode & 0o777 }
     let isChanged = old.map { ($0.mode ^ file.mode) & 0o100 != 0 } ?? false
@@ -143,7 +143,7 @@ struct SyncedVolume {
     guard let status = try data.status(of: path) else { return }
     let flags = status.st_mode & S_IFMT == S_IFDIR ? AT_REMOVEDIR : 0
     do { try data.inParent(of: path) { _ = try checked(unlinkat($0, $1, flags)) } } catch Errno.directoryNotEmpty {
-      // It stays, with the files that the cluster has added.
+      // The directory stays, with the files that the cluster has added.
     }
   }
 }

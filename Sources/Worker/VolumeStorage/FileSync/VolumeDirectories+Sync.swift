@@ -10,7 +10,7 @@ extension VolumeDirectories {
     do {
       if sync.isDryRun { return try await onOwnThread { try volume.plan(sync).report } }
       let bytes = Data(try await sync.receive(contents))
-      // Once files are being replaced, the lock must be held to the end, also when the caller has gone.
+      // Ignore cancellation: once files are being replaced, the lock must be held to the end.
       return try await Task { try await apply(sync, bytes, to: volume) }.value
     } catch let error where !(error is WarrenError || error is CancellationError) {
       let reason = (error as? Errno)?.description ?? error.localizedDescription
@@ -40,7 +40,7 @@ extension VolumeDirectories {
     defer { flock(lock, LOCK_UN) }
     defer { volume.discardStaged() }
     let staged = try await onOwnThread { try volume.stage(sync, contents) }
-    // After the staging, so that a container has little time to change a file unnoticed.
+    // Plan after staging, so that a container has little time to change a file unnoticed.
     let plan = try await onOwnThread { try volume.plan(sync) }
     guard plan.report.written.allSatisfy({ sync.files[$0]?.kind != .file || staged[$0] != nil }),
       sync.isExclusive || !plan.report.replacesDatabase

@@ -21,13 +21,12 @@ struct BlockDigester {
 
 /// A regular file at either end of a `BlockTransfer`. All calls block.
 struct BlockFile: Sendable {
-  /// Fits the processor's cache.
+  /// The bytes read at a time, which fit the processor's cache.
   private static let chunkBytes = 8 * BlockTransfer.blockBytes
 
   private let file: Inode
 
-  /// Follows no link.
-  /// - Parameter path: as in a `ListedFile`.
+  /// Opens a file of `tree` without following links. `path` has the form of `ListedFile.path`.
   init(at path: Data, in tree: Inode, access: FileDescriptor.AccessMode) throws {
     var entries = TreeEntries(tree)
     guard let entry = try entries.entry(at: path), try FileStamp(entry).type == S_IFREG else {

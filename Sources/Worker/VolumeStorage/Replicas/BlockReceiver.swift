@@ -28,8 +28,8 @@ final class BlockReceiver: Sendable {
     self.notes = notes
   }
 
-  /// Updates the files in place. Each that is complete then gets the sender's mtime, so that rsync skips its contents.
-  /// Nothing is written after it has returned or thrown.
+  /// Updates the files in place. Each completed file gets the sender's mtime, so that rsync skips its contents. Nothing
+  /// is written after this returns or throws.
   func run() async throws {
     try await withThrowingDiscardingTaskGroup { group in
       group.addTask {
@@ -77,13 +77,13 @@ final class BlockReceiver: Sendable {
     }
     return try ThreadPriority.background.run {
       var digests: [UInt8] = []
-      // A segment that this disk cannot read gets too few digests, so its other blocks are sent and written again.
+      // A segment that this disk cannot read gets too few digests, so the sender resends the remaining blocks.
       try? file.forEachBlock(in: segment, key: key) { _, _, digest in digests += digest }
       return digests
     }
   }
 
-  /// Where a note has the digests of these bytes, which begin with a block.
+  /// The range of a note's digests that covers these bytes of the file, which must start at a block boundary.
   private static func digestRange(of bytes: Range<Int>) -> Range<Int> {
     let first = bytes.lowerBound / BlockTransfer.blockBytes
     let end = (bytes.upperBound + BlockTransfer.blockBytes - 1) / BlockTransfer.blockBytes

@@ -19,7 +19,7 @@ package protocol FrameChannel: Sendable {
 /// - An empty frame ends each direction.
 package enum BlockTransfer {
   struct Request: Codable, Sendable {
-    /// As in a `ListedFile`.
+    /// The file's path, in the form of `ListedFile.path`.
     let path: Data
     let size: Int
     var key = SymmetricKey(size: .bits256).withUnsafeBytes { Data($0) }
@@ -31,7 +31,7 @@ package enum BlockTransfer {
 
   struct RecordHeader {
     static let byteCount = 16
-    /// In place of an offset: the sender could not read all of this file.
+    /// An offset which means that the sender could not read all of this file.
     static let unreadable = -1
 
     /// The position of the file among the requests.
@@ -41,7 +41,7 @@ package enum BlockTransfer {
     var bytes: [UInt8] { [Int64(file).littleEndian, Int64(offset).littleEndian].withUnsafeBytes { Array($0) } }
   }
 
-  /// A database page.
+  /// The size of a block, which is that of a database page.
   static let blockBytes = 8 << 10
   static let segmentBytes = 4 << 20
   static let recordBytes = RecordHeader.byteCount + blockBytes

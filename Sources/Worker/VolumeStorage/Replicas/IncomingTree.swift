@@ -9,13 +9,13 @@ package struct IncomingTree: Sendable {
 
   private let directory: OriginalData
   private let notes: TransferNotes
-  /// For each inode with hard links, the sender's file that it stays.
+  /// For each local inode with hard links, the sender's link group that keeps the inode.
   private var linkGroups: [UInt64: Int?] = [:]
   /// The settings for both ends, once all files are prepared.
   package private(set) var rsync = Rsync()
   /// The changed files that a `BlockTransfer` updates faster than rsync, each with its present version.
   private var largeFiles: [(listed: ListedFile, base: FileStamp.Version)] = []
-  /// The room that those files will take in addition.
+  /// The additional bytes that `largeFiles` will take.
   private var growthBytes = 0
 
   init(_ directory: OriginalData, notes: TransferNotes = TransferNotes()) {
@@ -73,15 +73,14 @@ package struct IncomingTree: Sendable {
     let presentBytes = present?.version.size ?? 0
     if file.hasHoles, presentBytes < file.size { rsync.makesHoles = true }
     if file.isChanged { rsync.largestFileBytes = max(rsync.largestFileBytes, file.size) }
-    // rsync is as fast for a file that is small or mostly new, and only it knows hard links.
+    // rsync is as fast for a file that is small or mostly new, and only rsync handles hard links.
     let isUpdated = file.isChanged && file.size >= FileContents.largeFileBytes && presentBytes >= file.size / 2
     guard isUpdated, file.linkGroup == nil, let present else { return }
     largeFiles.append((file, present.version))
     growthBytes &+= max((file.allocatedBytes ?? file.size) &- present.allocatedBytes, 0)
   }
 
-  /// Follows no link.
-  /// - Returns: what rsync will find there.
+  /// Prepares one entry without following links, and returns the stamp of the file that rsync will find there.
   private mutating func prepareEntry(of file: ListedFile, below top: Inode) throws -> FileStamp? {
     let names = file.path.split(separator: UInt8(ascii: "/")).map { RawPath($0) }
     guard let name = names.last, !file.path.contains(0), !names.contains(RawPath("..".utf8)) else {

@@ -2,20 +2,20 @@ import Foundation
 
 /// A file that the receiver has to look at before rsync runs. See `IncomingTree`.
 package struct ListedFile: Codable, Sendable {
-  /// Its names joined by slashes, starting with `data`.
+  /// The file's names joined by slashes, starting with `data`.
   var path: Data
-  /// The same for the hard links of one file; nil when it has one name.
+  /// A number that all hard links of one file share; nil when the file has one name.
   var linkGroup: Int?
   var isChanged: Bool
   var size: Int
   var hasHoles: Bool
   var modifiedSeconds: Int
-  // Warren 0.4.0 omits these two.
+  // Optional, because Warren 0.4.0 sends neither `modifiedNanoseconds` nor `allocatedBytes`.
   var modifiedNanoseconds: Int?
   var allocatedBytes: Int?
 
-  /// With this mtime and the same size, rsync takes the receiver's file to have the same contents.
+  /// The sender's mtime. rsync skips the contents of a receiver's file that has this mtime and the same size.
   var modificationTime: timespec { timespec(tv_sec: modifiedSeconds, tv_nsec: modifiedNanoseconds ?? 0) }
-  /// With this mtime, rsync compares the contents.
+  /// An mtime that differs from the sender's, which makes rsync compare the contents.
   var otherTime: timespec { timespec(tv_sec: modifiedSeconds == 1000 ? 2000 : 1000, tv_nsec: 0) }
 }

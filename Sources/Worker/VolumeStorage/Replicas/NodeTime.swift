@@ -9,7 +9,7 @@ package struct NodeTime: Codable, Equatable, Sendable {
 
   var boot: String
   var uptimeNanoseconds: Int64
-  /// Since 1970.
+  /// Nanoseconds since 1970.
   var dateNanoseconds: Int64
 
   package static var now: NodeTime {
@@ -23,7 +23,7 @@ package struct NodeTime: Codable, Equatable, Sendable {
   package var uptime: Duration { .nanoseconds(uptimeNanoseconds) }
   var date: Timestamp { Timestamp(nanosecondsSinceEpoch: dateNanoseconds) }
 
-  /// The larger of the two clocks' answers: the date may have been set back, and a paused VM's uptime stands still.
+  /// The time since `earlier` by the clock that gives more: the date may be set back, and a paused VM's uptime stops.
   func elapsed(since earlier: NodeTime) -> Duration {
     max(date - earlier.date, boot == earlier.boot ? uptime - earlier.uptime : uptime)
   }

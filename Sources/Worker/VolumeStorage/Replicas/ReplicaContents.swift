@@ -2,7 +2,7 @@
 package struct ReplicaContents: Codable, Equatable, Sendable {
   package struct Member: Codable, Equatable, Sendable {
     package var name: String
-    /// What it is called after a promotion if it is one file.
+    /// The member's file name after a promotion, if it is a single file.
     package var baseName: String
     /// Nil for a volume that has had no data yet.
     package var sizeBytes: Int64?
@@ -19,9 +19,9 @@ package struct ReplicaContents: Codable, Equatable, Sendable {
   package var epoch: UInt64
   package var generation: UInt64
   package var isFenced = false
-  /// Of a move.
+  /// Whether the copy is for a move rather than a standby.
   package var isTemporary = false
-  /// By the data id on the primary.
+  /// The volumes and paths in the copy, by their data id on the primary.
   package var members: [String: Member] = [:]
 
   package init(epoch: UInt64, generation: UInt64) {
@@ -31,7 +31,7 @@ package struct ReplicaContents: Codable, Equatable, Sendable {
 
   var idsWithData: Set<String> { Set(members.filter { $0.value.sizeBytes != nil }.keys) }
 
-  /// With only the members that `next` lacks, or has from another directory.
+  /// These contents, reduced to the members that `next` lacks or has from another directory.
   func replaced(by next: ReplicaContents) -> ReplicaContents {
     var rest = self
     rest.members = members.filter { id, old in

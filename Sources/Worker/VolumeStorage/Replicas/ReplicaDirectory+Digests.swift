@@ -8,8 +8,8 @@ extension ReplicaDirectory {
   /// Whether both trees hold the present copy.
   package var hasSpare: Bool { manifest.copy?.trees.count == ReplicaManifest.Tree.allCases.count }
 
-  /// The digests of what has arrived.
-  /// - Parameter includesSpare: an entry that the spare tree does not have alike counts as missing.
+  /// The digests of entries in the incoming tree.
+  /// - Parameter includesSpare: an entry that differs in the spare tree counts as missing.
   package func digests(_ request: DigestRequest, of id: String, includesSpare: Bool) async throws -> [Data] {
     guard type(of: id, in: .incoming) != nil else { return request.paths.map { _ in Data() } }
     let digests = try await request.digests(of: try data(of: id, in: .incoming), toleratesDamage: true)
@@ -21,7 +21,7 @@ extension ReplicaDirectory {
     guard includesSpare, type(of: id, in: .spare) != nil else { return digests }
     let spare = try data(of: id, in: .spare)
     let others = try await request.digests(of: spare, toleratesDamage: true)
-    // So that the spare tree is compared by content when it is next updated.
+    // Drop the spare tree's index, so that its next update compares by content.
     if others != digests { unlink(CopyIndex.file(ofCopyAt: spare.path)) }
     return zip(digests, others).map { $0 == $1 ? $0 : Data() }
   }
@@ -44,7 +44,7 @@ extension ReplicaDirectory {
       throw WarrenError(
         .failedPrecondition, "\(name.quoted) differs between the standby's two trees; check the disk of that node")
     }
-    // Without it the next check only takes longer.
+    // Without this file the next check only takes longer.
     try? await onOwnThread { [equal] in try SentIndex(equal, token: 0).write(to: checkedFile) }
   }
 
@@ -64,7 +64,7 @@ extension ReplicaDirectory {
     return rest
   }
 
-  /// Of entries in `incoming`; nil for one that cannot be read.
+  /// The versions of entries in `incoming`; nil for an entry that cannot be read.
   private func versions(of paths: [Data], in id: String) async throws -> [FileStamp.Version?] {
     let tree = try data(of: id, in: .incoming)
     return try await onOwnThread {

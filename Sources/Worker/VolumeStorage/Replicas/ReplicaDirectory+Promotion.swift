@@ -27,7 +27,7 @@ extension ReplicaDirectory {
     for id in ids.values where access(try directories.path(id), F_OK) == 0 {
       throw WarrenError(.alreadyExists, "the node already has a volume \(id); try again")
     }
-    // A member that was deleted or restored while its node was down has no other copy in reach.
+    // Other members go to the trash: one that was deleted or restored while its node was down has no other copy.
     try await move(to: Self.trashRecords(of: copy.contents, now: now).merging(promotion.volumes) { $1 })
     return copy.replica(at: now)
   }
@@ -44,7 +44,7 @@ extension ReplicaDirectory {
     try await directories.discard(path)
   }
 
-  /// The data of `old` that `contents` does not continue. Its node may have lost it, so it is not just overwritten.
+  /// The members of `old` that `contents` does not continue. They go to the trash, as the primary may have lost them.
   func replaced(
     of old: ReplicaManifest.Copy?, by contents: ReplicaContents, now: NodeTime
   ) -> ReplicaManifest.Replaced? {
@@ -60,7 +60,7 @@ extension ReplicaDirectory {
     guard let replaced = manifest.replaced.take() else { return }
     try await BlockingExecutor.run {
       for (id, target) in replaced.targets {
-        // After a crash it may have reached the trash, and left it again.
+        // After a crash, the member may already have gone to the trash and been removed from there.
         do { try install(id, of: replaced.copy, as: target) } catch Errno.noSuchFileOrDirectory {}
       }
       try VolumeDirectories.syncBlocking([directories.root])
@@ -89,7 +89,7 @@ extension ReplicaDirectory {
     }
   }
 
-  /// In a switchover, the old primary may send one more copy before it learns of the promotion.
+  /// Whether this epoch's copy was promoted. In a switchover, the old primary may send one more copy after that.
   private func hasPromoted(epoch: UInt64) -> Bool {
     guard let done = ReplicaManifest.read(promotedFile), done.copy?.contents.epoch == epoch else { return false }
     return !done.promotedIDs.isEmpty && done.promotedIDs.values.allSatisfy(directories.exists)
@@ -107,7 +107,7 @@ extension ReplicaDirectory {
     try await finishPromotion()
   }
 
-  /// Blocks. Each step can be repeated.
+  /// Moves one member of a copy to its volume directory or the trash. Each step can be repeated. Blocks.
   private func install(_ id: String, of copy: ReplicaManifest.Copy, as target: ReplicaManifest.Target) throws {
     if directories.exists(target.dataID) || directories.trash.contains(target.dataID) { return }
     guard let tree = copy.trees.first else { throw Errno.invalidArgument }

@@ -18,12 +18,12 @@ package struct ReplicaDirectory: Sendable {
   let directories: VolumeDirectories
   let copies: CopyStore
   let room: StandbyRoom
-  /// The caller keeps them from one transfer to the next.
+  /// Notes on large files, which the caller keeps from one transfer to the next.
   package var notes = TransferNotes()
 
   var manifestFile: String { "\(path)/manifest.json" }
 
-  /// Without the trees that have lost a volume's directory.
+  /// The stored manifest, without the trees that have lost a volume's directory.
   var manifest: ReplicaManifest {
     var manifest = ReplicaManifest.read(manifestFile) ?? ReplicaManifest()
     guard var copy = manifest.copy, manifest.targets == nil else { return manifest }
@@ -35,7 +35,7 @@ package struct ReplicaDirectory: Sendable {
     return manifest
   }
 
-  /// Nil without a whole copy.
+  /// The replica's description; nil if it has no whole copy.
   package func replica(at now: NodeTime) -> Replica? { manifest.copy?.replica(at: now) }
 
   /// Gets ready for a transfer.
@@ -55,9 +55,9 @@ package struct ReplicaDirectory: Sendable {
     return manifest.token
   }
 
-  /// - Parameters:
-  ///   - group: the data ids of all members. Other directories are removed.
-  ///   - seeds: by data id, for the members that this node may have had before.
+  /// Prepares one member's incoming directory.
+  /// - Parameter group: the data ids of all members. Other directories are removed.
+  /// - Parameter seeds: earlier data that this node may have, by the member's data id.
   package func incomingTree(
     of id: String, name: String, sizeBytes: Int64, group: Set<String>, seeds: [String: ReplicaSeed]
   ) async throws -> IncomingTree {
@@ -65,7 +65,7 @@ package struct ReplicaDirectory: Sendable {
     manifest.copy?.trees.removeAll { $0 == .incoming }
     if manifest.copy?.trees.isEmpty == true { manifest.copy = nil }
     try await save(manifest)
-    // Where the earlier replica has the data, that is taken over. It fails if the new id has a tree already.
+    // Take over the earlier replica's directory, if any. The rename fails if the new id already has a tree.
     for (id, seed) in seeds {
       rename(try directory(of: seed.dataID, in: .incoming), try directory(of: id, in: .incoming))
     }
@@ -112,10 +112,9 @@ package struct ReplicaDirectory: Sendable {
     }
   }
 
-  /// Ends a transfer. Durable when it returns.
-  /// - Parameters:
-  ///   - contents: nil when the files do not show one moment. The earlier copy then stays the replica.
-  ///   - moment: not later than the moment that they show.
+  /// Ends a transfer durably.
+  /// - Parameter contents: nil when the files do not show one moment. The earlier copy then stays the replica.
+  /// - Parameter moment: a time no later than the moment that the files show.
   package func commit(_ contents: ReplicaContents?, token: UInt64, moment: NodeTime) async throws {
     var manifest = manifest
     let old = manifest.copy
@@ -174,11 +173,11 @@ package struct ReplicaDirectory: Sendable {
     }
   }
 
-  /// A cancelled caller still waits, so that two writes never overlap.
+  /// Writes the manifest durably. A cancelled caller still waits, so that two writes never overlap.
   func save(_ manifest: ReplicaManifest) async throws {
     try await BlockingExecutor.run {
       guard ReplicaManifest.read(manifestFile) != manifest else {
-        // A daemon may have been killed between its rename and its sync.
+        // Sync anyway: a daemon may have been killed between its rename and its sync.
         return try VolumeDirectories.syncBlocking([path])
       }
       try Self.makeDirectory(path)
@@ -196,7 +195,7 @@ package struct ReplicaDirectory: Sendable {
     return "\(path)/\(id).json"
   }
 
-  /// Nil unless it is a directory or a regular file. A link would let a container mount any path of this node.
+  /// A member's file type; nil unless a directory or regular file, as a link would let a container mount any path.
   func type(of id: String, in tree: ReplicaManifest.Tree) -> UInt32? {
     guard let parent = try? Inode(open(try directory(of: id, in: tree), Inode.pathOnly | O_CLOEXEC)),
       let type = try? FileStamp(MirrorPass.topName, in: parent)?.type
@@ -204,7 +203,7 @@ package struct ReplicaDirectory: Sendable {
     return type == S_IFDIR || type == S_IFREG ? type : nil
   }
 
-  /// With its parents, for root alone.
+  /// Makes a directory and its missing parents, accessible only to root.
   static func makeDirectory(_ path: String) throws {
     if access(path, F_OK) == 0 { return }
     try makeDirectory(FilePath(path).removingLastComponent().string)

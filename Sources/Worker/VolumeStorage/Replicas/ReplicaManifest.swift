@@ -4,17 +4,17 @@ import Foundation
 /// The JSON file that says which of a replica's two trees are whole. Replacing it is the only step that commits.
 struct ReplicaManifest: Codable, Equatable, Sendable {
   enum Tree: String, Codable, CaseIterable {
-    /// rsync writes here.
+    /// The tree that rsync writes to.
     case incoming
-    /// A local copy of `incoming`, which stays whole meanwhile.
+    /// A local copy of `incoming`, which stays whole during a transfer.
     case spare
   }
 
   struct Copy: Codable, Equatable, Sendable {
     var contents: ReplicaContents
-    /// Those that hold it.
+    /// The trees that hold the whole copy.
     var trees: [Tree]
-    /// The members that are one file.
+    /// The data ids of the members that are a single file.
     var files: Set<String>
     var confirmedAt: NodeTime
 
@@ -33,7 +33,7 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
 
   struct Target: Codable, Equatable, Sendable {
     var dataID: String
-    /// With `deletedAt` it goes to the trash.
+    /// The new volume's record. If `deletedAt` is set, the volume goes to the trash.
     var record: StoredRecord
   }
 
@@ -50,7 +50,7 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
   var token: UInt64?
   var copy: Copy?
   var replaced: Replaced?
-  /// Set when a promotion has begun. By the data id on the primary.
+  /// Where each member goes, by its data id on the primary. Nil until a promotion has begun.
   var targets: [String: Target]?
 
   /// The new data ids of the targets that do not go to the trash.
@@ -62,7 +62,7 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
     return manifest?.version == currentVersion ? manifest : nil
   }
 
-  /// Blocks until it is on the disk.
+  /// Writes the manifest, and blocks until it is on the disk.
   func write(to file: String) throws { try replaceFile(file, with: JSONEncoder().encode(self)) }
 }
 

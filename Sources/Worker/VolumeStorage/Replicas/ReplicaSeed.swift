@@ -14,9 +14,9 @@ package struct ReplicaSeed: Sendable {
 }
 
 extension ReplicaDirectory {
-  /// Copies the seed, which stays where it is. Without one, or without room, rsync sends everything.
+  /// Copies the seed into `directory`. If the seed is missing or there is no room, rsync later sends everything.
   func fill(_ directory: String, from seed: ReplicaSeed) async throws {
-    // In this order, because a switchover puts the volume into the trash at about this time.
+    // Try the volume before the trash, because a switchover moves it there at about this time.
     let own = [try directories.data(seed.dataID), "\(try directories.trash.path(seed.dataID))/data"]
     for source in own + [seed.hostPath].compactMap(\.self) where fileType(of: source) == S_IFDIR {
       let isCopied = (try? await copies.mirror([directory: OriginalData(ownPath: source, name: source)])) != nil

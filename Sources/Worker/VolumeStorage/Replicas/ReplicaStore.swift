@@ -15,7 +15,7 @@ package final class ReplicaStore: Sendable {
   private let directories: VolumeDirectories
   package let copies: CopyStore
   private let room: StandbyRoom
-  /// The indexes that a full disk did not take. That is when a volume has to move.
+  /// The indexes that could not be saved on a full disk. They matter then, because a full disk is why volumes move.
   private let unsaved = Mutex<[String: SentIndex]>([:])
 
   package init(directories: VolumeDirectories, copies: CopyStore) {
@@ -31,7 +31,7 @@ package final class ReplicaStore: Sendable {
       path: "\(try directories.path(group)).replica", directories: directories, copies: copies, room: room)
   }
 
-  /// Whether a second copy of this much data has to go, so that the services keep their room and `extraBytes` fit.
+  /// Whether a second copy of `size` bytes must be removed, so that the services keep their room and `extraBytes` fit.
   package func isShort(withCopyOf size: Int64, extraBytes: Int64) -> Bool {
     (try? room.bytes(besideCopyOf: size)).map { $0 <= extraBytes } ?? false
   }
@@ -42,7 +42,7 @@ package final class ReplicaStore: Sendable {
     return log.flatMap { $0.subject == subject ? $0 : nil } ?? VerificationLog(subject: subject)
   }
 
-  /// After a failure the next daemon only repeats some work.
+  /// Saves the log, ignoring failure: the next daemon would only repeat some work.
   package func save(_ log: VerificationLog, of group: String) async {
     try? await BlockingExecutor.run {
       try replaceFile(try file(of: group, Self.verified), with: JSONEncoder().encode(log))
@@ -99,7 +99,7 @@ package final class ReplicaStore: Sendable {
     try await directories.trash.add(record)
   }
 
-  /// For the errors of system calls, which the types of this store pass on as they are.
+  /// Converts the raw errors of system calls, which this store's types throw, into errors for the user.
   package func explain(_ error: any Error) -> WarrenError {
     if let error = error as? WarrenError { return error }
     if error is CancellationError { return WarrenError(.unavailable, "the copy was interrupted; try again") }

@@ -4,24 +4,24 @@ import Foundation
 
 /// Runs one end of rsync 3.2 or later on a connected socket. Neither end takes arguments from the other.
 package struct Rsync: Codable, Equatable, Sendable {
-  /// The silence that ends a transfer.
+  /// How long a transfer may be silent before it ends.
   package static let timeoutSeconds = 120
-  /// A database page, and the most that rsync takes.
+  /// The range of block sizes: from a database page to rsync's maximum.
   private static let blockRange = (8 << 10)...(128 << 10)
-  /// Joins the client to descriptor 3, in place of ssh.
+  /// A stand-in for ssh, which connects the rsync client to descriptor 3.
   private static let remoteShell = "sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3'"
   /// What a client of 3.2 tells its server that it supports.
   private static let capabilities = "-e.LsfxCIv"
   private static let partialTransfer: Int32 = 23
   private static let vanishedFiles: Int32 = 24
-  /// Errors of the socket or the stream, and the timeout.
+  /// rsync's exit codes for errors of the socket or the stream, and for its timeout.
   private static let connectionFailures: Set<Int32> = [10, 12, 30]
 
-  /// Off unless new holes are needed, because rsync then rewrites every run of zeros in the files that it updates.
-  /// A run with it must be followed by one without: rsync before 3.3 keeps the old bytes where a file now ends in
-  /// zeros, and exits with 0 (see its NEWS for 3.3.0).
+  /// Passes `--sparse`. Off unless new holes are needed, because rsync then rewrites every run of zeros in the files
+  /// that it updates. A sparse run must be followed by a normal one: rsync before 3.3 keeps the old bytes where a file
+  /// now ends in zeros, and exits with 0 (see its NEWS for 3.3.0).
   package var makesHoles = false
-  /// rsync keeps the checksums of a whole file in memory, so a large file needs large blocks.
+  /// Decides the block size. rsync keeps a whole file's checksums in memory, so a large file needs large blocks.
   var largestFileBytes = 0
 
   package init() {}
@@ -68,7 +68,7 @@ package struct Rsync: Codable, Equatable, Sendable {
     progress: @Sendable (Int64) async throws -> Void
   ) async throws -> Bool {
     try Self.requireProgram()
-    // By name, because the jail has only a part of the search path.
+    // Run rsync by name rather than by path, because the jail has only a part of the search path.
     var command = try await onOwnThread { try RsyncJail.command(side, tree: tree, running: ["rsync"] + arguments) }
     command.input = .descriptor(socket)
     let exit = try await command.runUntilCancelled { output in
@@ -88,7 +88,7 @@ package struct Rsync: Codable, Equatable, Sendable {
     throw Self.failure(status, words: words, name: tree.name)
   }
 
-  /// A report starts with a carriage return, and its first field is the count.
+  /// Parses the byte count of rsync's last progress report, which is the first field after a carriage return.
   private static func doneBytes(in output: [UInt8]) -> Int64? {
     guard let start = output.lastIndex(of: UInt8(ascii: "\r")) else { return nil }
     let fields = String(decoding: output[(start + 1)...], as: UTF8.self).split(separator: " ")

@@ -2,13 +2,13 @@ import Foundation
 
 /// The primary's note of the files that the receiver has, as fingerprints of a `TreeScan`.
 ///
-/// It only saves work: without it every file is compared by content. So a missing, damaged or unknown file reads as
-/// empty. The file is 64-bit numbers in the machine's byte order: the format, two tokens, then the fingerprints.
+/// The index only saves work: without it every file is compared by content. So a missing, damaged or unknown file reads
+/// as empty. The file is 64-bit numbers in the machine's byte order: the format, two tokens, then the fingerprints.
 package struct SentIndex: Equatable, Sendable {
-  /// Format 1, of Warren 0.3.0, may list files that arrived damaged. Ignoring it repairs them.
+  /// The file's format. Format 1, of Warren 0.3.0, may list files that arrived damaged, so it is ignored.
   private static let format: UInt64 = 2
 
-  /// The index holds for a receiver that has one of these. They differ while a transfer is not acknowledged.
+  /// The index is valid for a receiver that has either token. The two differ while a transfer is unacknowledged.
   let tokens: [UInt64]
   let fingerprints: Set<UInt64>
 

@@ -7,7 +7,7 @@ final class StandbyRoom: Sendable {
 
   init(root: String) { self.root = root }
 
-  /// What may be written beside a second copy of this much data.
+  /// The bytes that may still be written while a second copy of `size` bytes is kept.
   func bytes(besideCopyOf size: Int64) throws -> Int64 {
     let isShared = try sharesBlocks.withLock { known in
       let isShared = try known ?? FileContents.supportsReflinks(in: root)

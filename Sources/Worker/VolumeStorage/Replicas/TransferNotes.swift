@@ -14,7 +14,7 @@ package final class TransferNotes: Sendable {
     let size: Int
     /// The file's version before the transfer.
     let base: FileStamp.Version
-    /// The digests of all its blocks, one after the other.
+    /// The digests of all the file's blocks, concatenated.
     var digests: [UInt8]
     var written: [Range<Int>] = []
   }
@@ -26,7 +26,7 @@ package final class TransferNotes: Sendable {
     let digest: Data
   }
 
-  /// The notes take a thousandth of this, and at worst two thousandths more for scattered writes.
+  /// The most bytes of files to keep notes for. Notes take 0.1 % of that, and up to 0.2 % more for scattered writes.
   static let mostFileBytes = 32 << 30
 
   private struct Note {
@@ -35,7 +35,7 @@ package final class TransferNotes: Sendable {
   }
 
   private struct State {
-    /// Of the last transfer. Both are keyed by the file in `incoming`.
+    /// The notes of the last committed transfer. Like `pending`, they are keyed by the file in `incoming`.
     var committed: [FileStamp.Identity: Note] = [:]
     var pending: [FileStamp.Identity: Note] = [:]
   }
@@ -44,7 +44,7 @@ package final class TransferNotes: Sendable {
 
   package init() {}
 
-  /// The size of the files that this transfer may still add.
+  /// The bytes of files for which this transfer may still add notes.
   var room: Int { Self.mostFileBytes - state.withLock { $0.pending.values.map(\.blocks.size).reduce(0, +) } }
 
   var hasPending: Bool { state.withLock { !$0.pending.isEmpty } }

@@ -21,17 +21,17 @@ package struct TreeScan: Sendable {
   package struct Batch: Sendable {
     package let checks: [Check]
     package let request: DigestRequest
-    /// They are as in the last copy, so the replica's spare tree has them too.
+    /// Whether the entries are as in the last copy, so that the replica's spare tree has them too.
     package let isUnchanged: Bool
   }
 
   private static let batchSize = 2000
-  /// Longer than a tick of the kernel's clock. A copy that is older than this has settled.
+  /// The age at which a copy's stamps can be trusted, which is longer than a tick of the kernel's clock.
   package static let copySettleTime = Duration.milliseconds(30)
   private static let settleTime = Duration.seconds(2)
   private static let smallestHoleBytes = 64 << 10
 
-  /// Of the entries whose next change is certain to change them.
+  /// The fingerprints of the entries whose next change is certain to change their fingerprint.
   package private(set) var fingerprints: Set<UInt64> = []
   /// The unchanged files that have hard links, then the changed files.
   package private(set) var files: [ListedFile] = []
@@ -63,7 +63,7 @@ package struct TreeScan: Sendable {
     }
   }
 
-  /// The same scan, for which a receiver does not ask for `Rsync.makesHoles`.
+  /// The scan for a second rsync run, in which the receiver does not ask for `Rsync.makesHoles`.
   /// - Parameter finished: the paths of files that need no second comparison.
   package func withoutHoles(except finished: Set<Data>) -> TreeScan {
     var scan = self
@@ -72,10 +72,9 @@ package struct TreeScan: Sendable {
     return scan
   }
 
-  /// The entries that have changed, and those of the slice.
-  /// - Parameters:
-  ///   - isIdle: nothing waits for the slice.
-  ///   - mayChange: leaves out the entries that will count as changed again anyway.
+  /// The entries to verify: the changed ones and those of the slice.
+  /// - Parameter isIdle: checks the slice's unchanged entries at idle priority.
+  /// - Parameter mayChange: leaves out the entries that will count as changed again anyway.
   package func batches(isIdle: Bool = false, mayChange: Bool = false) -> [Batch] {
     let wanted = checks.filter { !mayChange || fingerprints.contains($0.fingerprint) }
     return Dictionary(grouping: wanted) { [$0.isChanged, $0.isInSlice] }.values.flatMap { alike in

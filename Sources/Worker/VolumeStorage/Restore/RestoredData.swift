@@ -7,7 +7,7 @@ package struct RestoredData: Sendable {
   /// Writes a snapshot's top entry into this directory.
   package typealias Download = (_ directory: String) async throws -> Void
 
-  /// Beside a volume's `data`, it says that the data stands for the one file in it.
+  /// The name of a marker file beside a volume's `data`, which says that the volume stands for the one file in it.
   private static let fileMark = "single-file"
 
   private let directories: VolumeDirectories
@@ -39,7 +39,7 @@ package struct RestoredData: Sendable {
   }
 
   /// Stages the files beside their path. After a failure, `undo` removes them.
-  /// - Parameter writers: by path, a service that writes to it now.
+  /// - Parameter writers: for each path that is being written to, the name of one such service.
   package func stagePath(_ fetch: SnapshotFetch, writers: [String: String], download: Download) async throws {
     let staged = try await blocking(fetch.volume.path) { try prepare(fetch, writers: writers) }
     let top = try await Self.fetch(fetch, in: staged.work, allowsFile: !staged.isMountPoint, download)
@@ -47,7 +47,7 @@ package struct RestoredData: Sendable {
     try await VolumeDirectories.syncFileSystem(of: staged.work)
   }
 
-  /// The `Download` of a directory in the trash. On one file system it makes hard links, which need no time or room.
+  /// The `Download` of a directory in the trash. On one file system this makes hard links, which need no time or room.
   /// - Parameter requireRoom: called with the size before the files are copied to another file system.
   package func takeFromTrash(
     _ fetch: SnapshotFetch, into directory: String, requireRoom: (Int64) throws -> Void
@@ -61,7 +61,7 @@ package struct RestoredData: Sendable {
     }
     let target = "\(directory)/\(fetch.snapshot.top)"
     let arguments = ["--archive", "--no-target-directory", source, target]
-    // Two mounts of one device cannot share links either, so only an attempt tells.
+    // Try a link, because even two mounts of one device cannot share links.
     let probe = "\(directory)/.link"
     if link("\(try directories.trash.path(id))/name", probe) == 0 {
       unlink(probe)
@@ -74,7 +74,7 @@ package struct RestoredData: Sendable {
     guard directories.trash.contains(id) else { throw gone }
   }
 
-  /// The path that these staged files are for.
+  /// The path that the files staged under `id` will replace.
   package func path(of id: String) throws -> String? { try staged(id)?.path }
 
   /// See `RestoreOperations.switchPath`.
@@ -139,7 +139,7 @@ package struct RestoredData: Sendable {
     return nil
   }
 
-  /// - Returns: where the replaced files are; empty if there were none.
+  /// Moves the replaced files to the trash, and returns a message that says where they are; empty if there were none.
   private func trashReplaced(by staged: StagedPath, now: Timestamp) async throws -> String {
     let entry = "\(staged.old)/\(staged.name)"
     let source = !staged.isMountPoint && fileType(of: entry) == S_IFDIR ? entry : staged.old
@@ -164,7 +164,7 @@ package struct RestoredData: Sendable {
   /// Makes the directory a volume's data. From another file system it is copied.
   /// - Returns: false if the copy would leave so little room that the trash is emptied.
   private func move(_ source: String, into volume: VolumeCopy) async throws -> Bool {
-    // Made empty first, because `make` deletes what it does not finish.
+    // Make an empty volume and rename onto it, because a failing `make` would delete the moved files.
     if !directories.exists(volume.dataID) { try await directories.make(volume.dataID, name: volume.name) }
     if rename(source, try directories.data(volume.dataID)) == 0 { return true }
     try await directories.delete(volume.dataID)
@@ -180,7 +180,7 @@ package struct RestoredData: Sendable {
     return true
   }
 
-  /// - Returns: the path of the top entry. A symbolic link there would give a container any directory of the node.
+  /// Downloads a snapshot and returns its top entry, which must not be a link: that could expose any path of the node.
   private static func fetch(
     _ fetch: SnapshotFetch, in parent: String, allowsFile: Bool, _ download: Download
   ) async throws -> String {
@@ -198,7 +198,7 @@ package struct RestoredData: Sendable {
     throw WarrenError(.dataLoss, "\(subject) holds neither a directory nor a file; choose another with --at")
   }
 
-  /// Not cancelled with its caller, so that the next step never overlaps it.
+  /// Runs blocking work to its end even if the caller is cancelled, so that the next step never overlaps it.
   private func blocking<Value: Sendable>(
     _ path: String, _ work: @escaping @Sendable () throws -> Value
   ) async throws -> Value {
@@ -208,7 +208,7 @@ package struct RestoredData: Sendable {
     }
   }
 
-  /// A hard link, which also works on a full disk.
+  /// Creates the `fileMark` as a hard link, which also works on a full disk.
   private static func markAsFile(_ directory: String) throws {
     if link("\(directory)/name", "\(directory)/\(fileMark)") != 0, errno != EEXIST { throw Errno(rawValue: errno) }
   }

@@ -14,17 +14,17 @@ import SystemPackage
 struct StagedPath: Codable, Sendable {
   static let prefix = ".warren-restore-"
 
-  /// Only with a whole id, since a user's file may have the prefix.
+  /// Whether a name is a staging directory's. The id's length is checked too, since a user's file may have the prefix.
   static func isStaging(_ name: RawPath) -> Bool {
     name.count == prefix.utf8.count + VolumeID.randomLength && name.starts(with: prefix.utf8)
   }
 
   let id: String
-  /// Without symbolic links.
+  /// The path to replace, with its links resolved.
   let path: String
-  /// A mount point cannot be renamed, so its entries are replaced.
+  /// Whether the path is a mount point, which cannot be renamed, so that its entries are replaced instead.
   let isMountPoint: Bool
-  /// The replaced files go to the trash even if there are none, so that a rollback can be undone.
+  /// Whether an empty replaced path goes to the trash too, so that a rollback can be undone.
   var keepsEmpty: Bool?
 
   var name: String { FilePath(path).lastComponent?.string ?? "" }
@@ -77,12 +77,12 @@ struct StagedPath: Codable, Sendable {
     try checked(fsync(from))
   }
 
-  /// Those that hold data, as C strings: a name need not be UTF-8.
+  /// A directory's entries except `lost+found` and staging directories, as C strings: a name need not be UTF-8.
   static func entries(of path: String) throws -> [[CChar]] {
     try Inode.names(in: path).filter { $0.text != "lost+found" && !isStaging($0) }.map(\.cString)
   }
 
-  /// The owner, the mode and the extended attributes.
+  /// Copies the owner, the mode and the extended attributes.
   static func copyAttributes(of source: String, to target: String) throws {
     var file = clinux_file()
     guard clinux_lstat(source, &file) else { throw Errno(rawValue: errno) }

@@ -9,8 +9,8 @@ package enum CopyComparison {
 
   /// The next update of the copy corrects the files that differ. Files that have changed since the copy are skipped.
   /// - Parameters:
-  ///   - path: of the copy.
-  ///   - since: only the files that were written to the copy from then on. Nil compares all.
+  ///   - path: the copy's path.
+  ///   - since: compares only the files that were written to the copy from then on; nil compares all.
   /// - Returns: the names of the files that differ.
   package static func differences(
     ofCopyAt path: String, from original: OriginalData, since: Timestamp?

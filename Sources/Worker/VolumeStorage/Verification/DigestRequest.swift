@@ -4,19 +4,19 @@ import FileCopy
 package import Foundation
 import SystemPackage
 
-/// Entries of a tree whose digests two sides compute apart. See docs/design/copies.md.
+/// A list of entries whose digests two sides compute independently, for comparison. See docs/design/copies.md.
 package struct DigestRequest: Codable, Sendable {
-  /// The same on both sides, and new for each request.
+  /// The digests' key, which both sides share. Each request has a new one.
   var key = SymmetricKey(size: .bits256).withUnsafeBytes { Data($0) }
-  /// As in a `ListedFile`.
+  /// The entries' paths, in the form of `ListedFile.path`.
   let paths: [Data]
-  /// Bypasses the page cache, which would hide a wrong disk.
+  /// Whether to bypass the page cache, which would hide wrong data on the disk.
   let readsDisk: Bool
-  /// Nothing waits for it.
+  /// Whether to run at idle priority, because nothing waits for the result.
   let isIdle: Bool
 
   /// - Parameter toleratesDamage: an entry that cannot be read counts as missing.
-  /// - Returns: one for each path; empty for an entry that is missing.
+  /// - Returns: a digest for each path; empty for an entry that is missing.
   package func digests(of tree: OriginalData, toleratesDamage: Bool = false) async throws -> [Data] {
     try await run { digester in
       digester.dropsCache = readsDisk
@@ -34,7 +34,7 @@ package struct DigestRequest: Codable, Sendable {
 
   /// Compares a point-in-time copy with its original, and makes the next pass compare what differs by content.
   /// - Parameters:
-  ///   - digests: of the copy.
+  ///   - digests: the copy's digests.
   ///   - isAtRest: the original has no writers. Otherwise only the entries that have not changed since are compared.
   /// - Returns: the paths that differ, and those that differ only on the original's disk, and not in its page cache.
   package func differences(
@@ -76,7 +76,7 @@ package struct DigestRequest: Codable, Sendable {
 }
 
 extension OriginalData {
-  /// For messages: `rows/base/1`, from the path of an entry.
+  /// The name of an entry in messages, such as `rows/base/1`.
   package func name(of entry: Data) -> String {
     (name + String(decoding: entry.dropFirst(MirrorPass.topName.count), as: UTF8.self)).clipped(toBytes: 300)
   }

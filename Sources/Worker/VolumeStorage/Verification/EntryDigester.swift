@@ -3,7 +3,7 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// Computes the digest of an entry: its type, mode and owner, and its contents, link target or names. It blocks.
+/// Computes the digest of an entry: its type, mode and owner, and its contents, link target or names. Calls block.
 ///
 /// Contents go through Poly1305 (RFC 8439) with a random key. It misses a difference as rarely as a cryptographic hash
 /// does, and is many times faster than SHA-256 on processors without instructions for that.
@@ -18,10 +18,10 @@ final class EntryDigester {
 
   private let key: SymmetricKey
   private let readsDisk: Bool
-  /// So that a repair, which reads through the page cache, sees what the disk has.
+  /// Whether to evict each file from the page cache, so that a repair, which reads through it, sees what the disk has.
   var dropsCache = false
   private let cancellation: ThreadCancellation
-  /// Aligned for direct reads.
+  /// The read buffer, aligned for direct reads.
   private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkBytes, alignment: 4096)
   private let zeros = [UInt8](repeating: 0, count: chunkBytes)
 
@@ -33,10 +33,10 @@ final class EntryDigester {
 
   deinit { buffer.deallocate() }
 
-  /// One that sees what a service would read.
+  /// A digester with the same key that reads through the page cache, and so sees what a service would read.
   var readingCache: EntryDigester { EntryDigester(key: key, readsDisk: false, cancellation: cancellation) }
 
-  /// Times and extended attributes are left out, because file systems differ in what they keep of those.
+  /// The entry's digest, without times and extended attributes, which file systems keep differently.
   func digest(of entry: Inode) throws -> Data {
     try cancellation.check()
     let stamp = try FileStamp(entry)
@@ -80,7 +80,7 @@ final class EntryDigester {
   private func open(_ entry: Inode) throws -> Inode {
     defer { withExtendedLifetime(entry) {} }
     let file = try Inode(Glibc.open(entry.path, O_RDONLY | O_CLOEXEC))
-    // Either may be refused: for the files of others on NFS, and on file systems without direct reads.
+    // Ignore failures: NFS refuses O_NOATIME for other users' files, and some file systems have no direct reads.
     _ = fcntl(file.descriptor, F_SETFL, Inode.noAccessTime)
     if readsDisk { _ = fcntl(file.descriptor, F_SETFL, fcntl(file.descriptor, F_GETFL) | Self.direct) }
     return file

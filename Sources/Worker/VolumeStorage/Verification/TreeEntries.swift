@@ -2,15 +2,15 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// Opens the entries of a tree by their paths, and follows no link. It blocks.
+/// Opens the entries of a tree by their paths, and follows no link. Calls block.
 struct TreeEntries {
   private let top: Inode
-  /// Paths come in the order of a walk, so the next entry is mostly in the same directory.
+  /// The last directory that was opened. Paths come in the order of a walk, so the next entry is usually in it too.
   private var last: (names: ArraySlice<RawPath>, directory: Inode?)?
 
   init(_ top: Inode) { self.top = top }
 
-  /// - Parameter path: as in a `ListedFile`. Another node may have sent it.
+  /// Opens an entry by a path in the form of `ListedFile.path`, which is checked because another node may have sent it.
   mutating func entry(at path: Data) throws -> Inode? {
     let names = path.split(separator: UInt8(ascii: "/")).map { RawPath($0) }.dropFirst()
     guard !path.contains(0), !names.contains(RawPath("..".utf8)) else { throw Errno.invalidArgument }

@@ -11,11 +11,11 @@ package struct VerificationLog: Codable, Equatable, Sendable {
     var isClean = true
   }
 
-  /// A pass takes up to a day, so each file is compared within a week.
+  /// The time between the starts of passes. A pass takes up to a day, so each file is compared within a week.
   private static let period = Duration.seconds(6 * 24 * 3600)
   private static let longestPass = Duration.seconds(24 * 3600)
 
-  /// Names the replica that it is about.
+  /// Identifies the replica that this log is about.
   package let subject: String
   private var pass: Pass?
   private var lastBegan: NodeTime?
@@ -40,22 +40,21 @@ package struct VerificationLog: Codable, Equatable, Sendable {
     lastBegan = now
   }
 
-  /// After a difference the next pass is due sooner, since only that can clear it.
+  /// Begins a pass when one is due. That is sooner after a difference, which only a clean pass can clear.
   package mutating func beginPassIfDue(now: NodeTime) {
     let period = differenceCount == 0 ? Self.period : Self.longestPass
     if pass == nil, lastBegan.map({ now.elapsed(since: $0) >= period }) ?? true { beginPass(now: now) }
   }
 
-  /// - Parameters:
-  ///   - bytes: how much of the data a slice should have.
-  ///   - interval: between two slices.
-  /// - Returns: nil unless a pass is under way.
+  /// The next slice of the pass; nil unless a pass is under way.
+  /// - Parameter bytes: how much of the data a slice should have.
+  /// - Parameter interval: the time between two slices.
   package func slice(ofAbout bytes: Int64, of totalBytes: Int64, every interval: Duration) -> Range<Double>? {
     let width = max(Double(bytes) / Double(max(totalBytes, 1)), interval / Self.longestPass)
     return pass.map { $0.position..<$0.position + width }
   }
 
-  /// After a copy that found this slice equal.
+  /// Advances the pass after a copy has found this slice equal.
   package mutating func noteEqual(_ slice: Range<Double>) {
     guard let current = pass, current.position == slice.lowerBound else { return }
     pass?.position = slice.upperBound
@@ -67,7 +66,7 @@ package struct VerificationLog: Codable, Equatable, Sendable {
     differenceCount = 0
   }
 
-  /// The slice stays the next one, so its repair is proven by the same test.
+  /// Records differences without advancing the pass, so that the same slice is checked again after the repair.
   package mutating func noteDifferences(_ names: [String]) {
     if pass?.isClean != false {
       differences = []
