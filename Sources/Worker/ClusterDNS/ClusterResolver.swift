@@ -12,9 +12,9 @@ package enum ClusterResolver {
   /// The first argument; `main` looks for it before anything else, to keep the process small.
   package static let argument = "names"
   package static let domain = "warren.internal"
-  /// Docker's, which configurations name: 127.0.0.11.
+  /// The resolver's address in each container: 127.0.0.11, as in Docker, because configurations name it.
   package static let address = IPv4Address(rawValue: 0x7f00_000b)
-  /// Port 53 is redirected to it, which leaves that port to the container. It is above the ephemeral ports.
+  /// The resolver's port, above the ephemeral ones. Port 53 is redirected here, so the container can still bind 53.
   package static let port: UInt16 = 61053
 
   private static let nobody: UInt32 = 65534
@@ -27,7 +27,7 @@ package enum ClusterResolver {
       isListening != 0
     else { return nil }
     mallopt(M_ARENA_MAX, 1)
-    // Two sockets for each container.
+    // Raise the limit of open files, because each container takes two sockets.
     var limit = rlimit()
     getrlimit(Int32(RLIMIT_NOFILE.rawValue), &limit)
     limit.rlim_cur = limit.rlim_max
@@ -46,7 +46,7 @@ package enum ClusterResolver {
     server.run()
   }
 
-  /// Does what a daemon says, until its connection ends.
+  /// Handles a daemon's messages until its connection ends.
   private static func follow(_ channel: ResolverChannel, _ server: ResolverServer) {
     var isReplaced = false
     do {

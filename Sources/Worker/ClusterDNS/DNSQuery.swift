@@ -17,28 +17,28 @@ struct DNSQuery {
     static let pointer: UInt16 = 12
     static let options: UInt16 = 41
     static let any: UInt16 = 255
-    /// The types that lead a client to a host: also CNAME, MX, AAAA, SVCB and HTTPS.
+    /// The types that lead a client to a host: A, ANY, CNAME, MX, AAAA, SVCB and HTTPS.
     static let locatingHost: Set<UInt16> = [address, any, 5, 15, 28, 64, 65]
   }
 
-  /// Fits every IPv6 path without fragments: https://www.dnsflagday.net/2020/
+  /// The largest UDP reply, which fits every IPv6 path without fragments: https://www.dnsflagday.net/2020/
   private static let maximumUDPSize: UInt16 = 1232
   private static let headerSize = 12
   private static let timeToLive: UInt8 = 5
 
   /// The message as it arrived.
   let bytes: [UInt8]
-  /// In lower case, without the final dot.
+  /// The queried name, in lower case and without the final dot.
   private(set) var name = ""
   private(set) var type: UInt16 = 0
   private(set) var isInternetClass = false
-  /// Why it cannot be answered; nil when it can.
+  /// The error to reply with; nil for a valid query.
   private(set) var problem: ResponseCode?
   private var questionEnd = headerSize
-  /// What the client takes over UDP; nil without EDNS.
+  /// The UDP size that the client advertises; nil without EDNS.
   private var advertisedSize: UInt16?
 
-  /// Nil for what must get no reply: a fragment of a header, or a response.
+  /// Parses a query. Returns nil for a message that must get no reply: a truncated header, or a response.
   init?(_ bytes: [UInt8]) {
     guard bytes.count >= Self.headerSize, bytes[2] & 0x80 == 0 else { return nil }
     self.bytes = bytes
@@ -52,8 +52,8 @@ struct DNSQuery {
   /// The largest reply that the client takes over UDP.
   var udpLimit: Int { Int(min(max(advertisedSize ?? 0, 512), Self.maximumUDPSize)) }
 
-  /// As many records as fit are included, and the reply is marked as truncated when some do not: musl takes such a
-  /// reply as it is, and fails on an empty one.
+  /// Builds a reply with as many records as fit, marked as truncated if some do not. musl uses a truncated reply as it
+  /// is, and would fail on an empty one.
   func reply(_ code: ResponseCode, records: [Record] = [], limit: Int = 512) -> [UInt8] {
     let options: [UInt8] =
       advertisedSize == nil

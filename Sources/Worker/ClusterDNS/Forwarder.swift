@@ -6,17 +6,17 @@ import Sockets
 /// Asks the node's DNS servers from the node's network, or a container's own from its network. Each query has a random
 /// port.
 struct Forwarder {
-  /// As in Docker.
+  /// How long to wait for a server, as in Docker.
   private static let timeoutSeconds = 4
-  /// After this the next server is asked too. Two silent servers then still leave time for a reply within the 5 s that
-  /// glibc and musl wait.
+  /// How long a server has before the next one is asked too. Two silent servers then still leave time for a reply
+  /// within the 5 s that glibc and musl wait.
   private static let headStartSeconds = 2
   /// SERVFAIL, NOTIMP and REFUSED: another server may do better.
   private static let failures: Set<UInt8> = [2, 4, 5]
 
-  /// From `--dns`; none means the node's own.
+  /// The servers from `--dns` or the container's settings; if empty, the node's own are used.
   var chosen: [String] = []
-  /// Nil for the node's network.
+  /// Sockets in the container's network namespace; nil to ask from the node's network.
   var pools: (udp: SocketPool, tcp: SocketPool)?
 
   /// The first usable response; nil when there is none.
@@ -42,7 +42,7 @@ struct Forwarder {
     return nil
   }
 
-  /// A file that names none means the local machine: resolv.conf(5).
+  /// The name servers in a resolv.conf. If it names none, the local machine is used: resolv.conf(5).
   static func servers(in file: String) -> [String] {
     let servers = file.split(whereSeparator: \.isNewline).compactMap { line -> String? in
       let words = line.split(whereSeparator: \.isWhitespace)

@@ -4,21 +4,21 @@ import FoundationEssentials
 import Glibc
 package import Sockets
 
-/// The sockets on which one container's queries arrive. They are in its network namespace, so they say who asks.
+/// The sockets on which one container's queries arrive. They are in its network namespace, so they identify the client.
 package struct ResolverSockets: Sendable {
   package let udp: Socket
   package let tcp: Socket
 
   init(udp: Socket, tcp: Socket) { (self.udp, self.tcp) = (udp, tcp) }
 
-  /// For queries to the container's own DNS servers.
+  /// Makes unbound sockets for queries to the container's own DNS servers.
   package init(unboundIn namespace: String) throws(SystemError) {
     self.init(udp: try Socket(AF_INET, .datagram, in: namespace), tcp: try Socket(AF_INET, .stream, in: namespace))
   }
 
   package init(in namespace: String) throws(SystemError) {
     try self.init(unboundIn: namespace)
-    // The default drops a burst after about 250 queries.
+    // The default buffer drops a burst after about 250 queries.
     udp.set(SO_RCVBUFFORCE, to: Int32(1 << 20))
     tcp.set(SO_REUSEADDR, to: Int32(1))
     for socket in [udp, tcp] {
@@ -34,18 +34,18 @@ package struct ResolverChannel: Sendable {
   /// A daemon of a later version sends `handOver` to a resolver of this one, and reads `serve` and `handedOver`. So
   /// those three must stay as they are.
   package enum Message: Sendable, Codable {
-    /// - Parameter servers: where other names are asked; none means those of `/etc/resolv.conf`.
+    /// - Parameter servers: the upstream DNS servers; if empty, those of `/etc/resolv.conf`.
     case configure(range: String, servers: [String])
     case services(updated: [String: ZoneService], removed: [String])
-    /// With the container's sockets.
+    /// Starts serving a container. The message carries the container's sockets.
     case serve(container: String, address: IPv4Address)
     case close(container: String)
-    /// Before `serve`, for a container with DNS servers of its own. Each adds two unbound sockets to ask them from.
+    /// Carries two unbound sockets from which to ask a container's own DNS servers. Sent repeatedly before `serve`.
     case forward(container: String, servers: [String])
     /// Asks for all sockets. The resolver ends when this connection does.
     case handOver
     case handedOver
-    /// Queries since the last of these, by outcome.
+    /// The number of queries since the previous `counts` message, by outcome.
     case counts([String: Int])
   }
 
@@ -66,7 +66,7 @@ package struct ResolverChannel: Sendable {
     try socket.send(body)
   }
 
-  /// - Returns: no message for one that this version does not know.
+  /// - Returns: the next message, which is nil if this version does not know it, and any sockets that it carries.
   /// - Throws: when the connection has ended.
   package func receive() throws(SystemError) -> (message: Message?, sockets: ResolverSockets?) {
     var (length, descriptors): (UInt32, [Int32]) = (0, [-1, -1])

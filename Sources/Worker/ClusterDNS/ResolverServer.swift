@@ -3,22 +3,22 @@ import Foundation
 import Sockets
 import Synchronization
 
-/// Answers the queries of a node's containers. One thread answers cluster names over UDP. What may have to wait, a
-/// forwarded query or a TCP connection, gets a thread of its own, up to a limit for each container.
+/// Answers the queries of a node's containers. One thread answers cluster names over UDP. A forwarded query or a TCP
+/// connection may have to wait, so it gets a thread of its own, up to a limit for each container.
 final class ResolverServer: Sendable {
   struct Client: Sendable {
     var address: IPv4Address
     var sockets: ResolverSockets
-    /// For DNS servers of its own.
+    /// The forwarder to the container's own DNS servers, if it has any.
     var forwarder: Forwarder?
   }
 
   struct State {
     var zone = Zone()
     var forwarder = Forwarder()
-    /// By container.
+    /// The clients by container id.
     var clients: [String: Client] = [:]
-    /// Of containers that are not served yet.
+    /// The forwarders of containers whose `serve` message has not arrived yet.
     var newForwarders: [String: Forwarder] = [:]
     var counts: [String: Int] = [:]
     var threads: [IPv4Address: Int] = [:]
@@ -49,7 +49,7 @@ final class ResolverServer: Sendable {
     while true { serve(state.withLock { Array($0.clients.values) }) }
   }
 
-  /// Returns when the clients have changed.
+  /// Answers these clients until the set of clients changes.
   private func serve(_ clients: [Client]) {
     let sockets = clients.flatMap { [$0.sockets.udp, $0.sockets.tcp] } + [wakeUp.reader]
     var sources = sockets.map { pollfd(fd: $0.descriptor, events: Int16(POLLIN), revents: 0) }
@@ -66,7 +66,7 @@ final class ResolverServer: Sendable {
     while (try? wakeUp.reader.receive(atMost: 1)) != nil {}
   }
 
-  /// A few at a time, so that one container cannot starve the others.
+  /// Answers at most 32 queries, so that one container cannot starve the others.
   private func answerDatagrams(of client: Client) {
     let socket = client.sockets.udp
     for _ in 0..<32 {
@@ -92,7 +92,7 @@ final class ResolverServer: Sendable {
     }
   }
 
-  /// Nil for a query that is to be forwarded.
+  /// The resolver's own reply; nil if the query must be forwarded.
   private func localReply(to query: DNSQuery, from client: Client, limit: Int) -> [UInt8]? {
     state.withLock { state in
       let outcome: String
@@ -119,7 +119,7 @@ final class ResolverServer: Sendable {
     let response = (client.forwarder ?? state.withLock { $0.forwarder }).ask(query, overTCP: overTCP)
     state.withLock { $0.counts[response == nil ? "failed" : "forwarded", default: 0] += 1 }
     guard let response else { return query.reply(.serverFailure) }
-    // A cache would take NXDOMAIN for one type of an alias to deny its addresses too (RFC 2308, section 5).
+    // Turn NXDOMAIN for an alias into an empty answer, or a cache would deny its addresses too (RFC 2308, section 5).
     let isDenied = response.count > 3 && UInt16(response[3] & 0x0F) == DNSQuery.ResponseCode.noSuchName.rawValue
     return isDenied && hasAddresses(query.name, for: client) ? query.reply(.noError) : response
   }
@@ -129,7 +129,7 @@ final class ResolverServer: Sendable {
     return if case .records = answer { true } else { false }
   }
 
-  /// False when the client, or all together, have too many threads.
+  /// Runs `work` on a new thread. Returns false if the client, or all clients together, have too many threads.
   private func spawn(for client: IPv4Address, _ work: @escaping @Sendable () -> Void) -> Bool {
     let hasRoom = state.withLock { state in
       guard state.threads[client, default: 0] < Self.threadsPerClient,

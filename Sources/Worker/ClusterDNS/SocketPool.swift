@@ -13,7 +13,7 @@ final class SocketPool: Sendable {
     available.wait(timeout: .now() + .seconds(limit)) == .success ? free.withLock { $0.popLast() } : nil
   }
 
-  /// Connecting to `AF_UNSPEC` disconnects a socket and frees its port, so the next query has a new one: connect(2).
+  /// Returns a socket to the pool. Connecting to `AF_UNSPEC` frees its port for a new random one: connect(2).
   func add(_ socket: Socket) {
     try? socket.connect(to: RawAddress(bytes: [UInt8](repeating: 0, count: MemoryLayout<sockaddr>.size)))
     // Neither a pending error nor a late response may reach the next query.

@@ -3,11 +3,11 @@ import ClusterModel
 /// The cluster's names. What a name means depends on the networks of the task that asks.
 struct Zone {
   enum Answer: Equatable {
-    /// None for a name that exists with other types only. NXDOMAIN there would make musl drop the addresses, too.
+    /// The records; empty if the name has only other types. NXDOMAIN then would make musl drop the addresses too.
     case records([DNSQuery.Record])
     case noSuchName
     case forward
-    /// The name is outside the cluster, and the task has no way out.
+    /// The name is outside the cluster, and the task may not ask outside servers.
     case blocked
   }
 
@@ -15,16 +15,16 @@ struct Zone {
     case name(String)
     case address(IPv4Address)
 
-    /// Compose names a container `shop-db-1`, and its first version `shop_db_1`.
+    /// The key of a container's name. Compose writes `shop-db-1`, and its first version wrote `shop_db_1`.
     static func container(_ name: String) -> Key { .name(String(name.lowercased().map { $0 == "_" ? "-" : $0 })) }
   }
 
   var range: IPv4Subnet?
   private var services: [String: ZoneService] = [:]
-  /// The ids of the services that have something of this name or address.
+  /// For each name or address, the ids of the services that have it.
   private var index: [Key: Set<String>] = [:]
 
-  /// - Parameter service: nil removes it.
+  /// Adds or replaces a service, or removes it if `service` is nil.
   mutating func set(_ id: String, to service: ZoneService?) {
     for key in services[id].map(Self.keys) ?? [] {
       index[key]?.remove(id)
@@ -34,7 +34,7 @@ struct Zone {
     for key in service.map(Self.keys) ?? [] { index[key, default: []].insert(id) }
   }
 
-  /// - Parameter hasOwnServers: they are asked from the task's network, so the firewall decides what it may reach.
+  /// - Parameter hasOwnServers: always allows forwarding: those servers are asked from the task's firewalled network.
   func answer(_ name: String, type: UInt16, from address: IPv4Address, hasOwnServers: Bool = false) -> Answer {
     let service = matches(.address(address)).first { $0.tasks.contains { $0.address == address } }
     let asker = service?.tasks.first { $0.address == address }
@@ -57,7 +57,7 @@ struct Zone {
       let isDomain = !isOurs && name.contains(".") && index[.name(name)] != nil
       if isDomain, mayForward, !DNSQuery.RecordType.locatingHost.contains(type) { return .forward }
       let isWanted = type == DNSQuery.RecordType.address || type == DNSQuery.RecordType.any
-      // A program that binds to a name takes the first address.
+      // Put the asker's own address first, because a program that binds to a name takes the first address.
       let addresses = Set(found).shuffled().sorted { $0 == asker.ownAddress && $1 != asker.ownAddress }
       return .records(isWanted ? addresses.map(DNSQuery.Record.address) : [])
     }
@@ -66,7 +66,7 @@ struct Zone {
     return mayForward ? .forward : .blocked
   }
 
-  /// Docker's `NAME.NETWORK`, for a stack's tasks.
+  /// Resolves Docker's `NAME.NETWORK` for a stack's tasks.
   private func addresses(
     ofQualified name: String, for asker: ZoneService.Task, of home: ZoneService
   ) -> [IPv4Address]? {
@@ -74,12 +74,11 @@ struct Zone {
     return addresses(of: String(name.dropLast(network.count + 1)), in: [network], for: asker, of: home)
   }
 
-  /// Nil when the name does not exist in these networks.
+  /// The addresses of a name; nil when the name does not exist in these networks.
   private func addresses(
     of name: String, in networks: [String], for asker: ZoneService.Task, of home: ZoneService
   ) -> [IPv4Address]? {
-    // Two stacks that share a network may both have a `db`. The one of the asker's own stack, `shop_db` for `shop_web`,
-    // wins.
+    // If two stacks on one network both have a `db`, prefer the asker's own: `shop_db` for `shop_web`.
     func services(named name: String, _ networks: [String]) -> [ZoneService] {
       let all = self.services(named: name, networks)
       let own = all.filter {
@@ -107,7 +106,7 @@ struct Zone {
     for service in matches(.container(name)) {
       tasks += service.tasks.filter { Self.containerKey(of: $0, in: service) == .container(name) }
     }
-    // An alias and a node's id may both have dots.
+    // Try every dot in `SERVICE.LABEL`, because an alias and a node's id may both contain dots.
     for dot in name.indices where name[dot] == "." {
       let label = name[dot...].dropFirst()
       tasks += services(named: String(name[..<dot]), networks).flatMap(\.tasks).filter {

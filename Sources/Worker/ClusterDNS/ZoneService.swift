@@ -4,18 +4,18 @@ package import ClusterModel
 package struct ZoneService: Hashable, Sendable, Codable {
   package struct Task: Hashable, Sendable, Codable {
     package var address: IPv4Address
-    /// What follows the service's name in its own: its slot, or for a global service its node.
+    /// The `LABEL` in the task's name `SERVICE.LABEL`: its slot, or its node for a global service.
     package var label: String
     package var hostname: String
     package var networks: [String]
-    /// The virtual IP leads to it.
+    /// Whether the service's virtual IP leads to this task.
     package var isBackend = false
-    /// Of the tasks of one slot, the highest is the one that the slot's name means. 0 has no name.
+    /// A slot's name resolves to its tasks of the highest rank. A task of rank 0 has no name.
     package var rank = 1
-    /// Its queries never go to the node's servers: it is in internal networks only, or has servers of its own.
+    /// Whether the task's queries are kept from the node's servers: it is in internal networks only, or has its own.
     package var isInternal = false
     package var isInStack = false
-    /// What its own names mean to itself; nil for the same as to others.
+    /// The address that the task gets when it resolves its own names; nil for the same answer as others get.
     package var ownAddress: IPv4Address?
 
     package init(address: IPv4Address, label: String, hostname: String, networks: [String]) {
@@ -24,11 +24,11 @@ package struct ZoneService: Hashable, Sendable, Codable {
   }
 
   package var name = ""
-  /// Nil when the node knows only its tasks.
+  /// Nil when the node knows only the service's tasks, and not its record.
   package var virtualIP: IPv4Address?
   package var networks: [NetworkAttachment] = []
   package var tasks: [Task] = []
-  /// Its names resolve to its ready tasks.
+  /// Whether the service's names resolve to its ready tasks instead of its virtual IP.
   package var isRoundRobin = false
 
   package init() {}

@@ -31,13 +31,13 @@ import Testing
     #expect(reply.count <= 512 && reply[2] & 2 != 0 && reply[7] == 30)
   }
 
-  @Test func ednsRaisesTheLimit() throws {
+  @Test func ednsRaisesTheSizeLimitOfAUDPReply() throws {
     let query = try #require(DNSQuery(Self.query("tasks", "web", edns: (4096, 0))))
     let reply = query.reply(.noError, records: sixty, limit: query.udpLimit)
     #expect(query.udpLimit == 1232 && reply[2] & 2 == 0 && reply[7] == 60 && reply[11] == 1)
   }
 
-  @Test func whatCannotBeAnsweredIsSaid() {
+  @Test func anInvalidQueryGetsTheMatchingErrorCode() {
     #expect(DNSQuery(Self.query("web", edns: (512, 1)))?.problem == .badVersion)
     #expect(DNSQuery(Array(Self.query("web").dropLast()))?.problem == .formatError)
     #expect(DNSQuery(Self.query("web").prefix(12) + [0xc0, 12, 0, 1, 0, 1])?.problem == .formatError)
@@ -45,7 +45,7 @@ import Testing
     #expect(DNSQuery([0, 0, 0x80] + Self.query("web")[3...]) == nil, "a response is never answered")
   }
 
-  @Test func aDotInsideALabelSeparatesNothing() { #expect(DNSQuery(Self.query("tasks.web"))?.name != "tasks.web") }
+  @Test func aDotInsideADNSLabelIsNotASeparator() { #expect(DNSQuery(Self.query("tasks.web"))?.name != "tasks.web") }
 
   @Test func anyInputGetsAValidReplyOrNone() {
     var zone = Zone()
@@ -62,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func theNodesServersAreReadAsTheCLibraryDoes() {
+  @Test func resolvConfIsParsedAsTheCLibraryDoes() {
     #expect(
       Forwarder.servers(in: "# x\r\nnameserver\t127.0.0.53 \r\n;nameserver 1.1.1.1\nnameserver fe80::1%eth0") == [
         "127.0.0.53", "fe80::1%eth0",

@@ -37,7 +37,7 @@ import Testing
   }
   private func only(_ last: UInt8) -> Zone.Answer { .records([.address(Self.address(last))]) }
 
-  @Test func namesOfAService() {
+  @Test func aServiceItsTasksAndItsSlotsResolveByName() {
     #expect(ask("app", from: 6) == only(100))
     #expect(ask("app.warren.internal", from: 6) == only(100))
     #expect(ask("app", type: 28, from: 6) == .records([]))
@@ -49,18 +49,18 @@ import Testing
     #expect(ask("app.3.warren.internal", from: 6) == .noSuchName)
   }
 
-  @Test func anAliasHoldsInItsNetworkOnly() {
+  @Test func anAliasResolvesOnlyInItsNetwork() {
     #expect(ask("api.example.com", from: 6) == only(100))
     #expect(ask("api.example.com", from: 5) == .blocked)
   }
 
   @Test(arguments: ["db", "tasks.db", "db.edge.example.com", "db-edge.example.com"])
-  func whatSharesNoNetworkIsUnknown(_ name: String) {
+  func aServiceThatSharesNoNetworkWithTheAskerIsUnknown(_ name: String) {
     #expect(ask(name, from: 6) == .forward)
     #expect(ask("\(name).warren.internal", from: 6) == .noSuchName)
   }
 
-  /// NS, SOA, TXT and CAA.
+  /// The types are NS, SOA, TXT and CAA.
   @Test(arguments: [UInt16(2), 6, 16, 257]) mutating func anAliasDoesNotHideItsDomainsZone(type: UInt16) {
     #expect(ask("api.example.com", type: type, from: 6) == .forward)
     #expect(ask("api.example.com", type: 28, from: 6) == .records([]))
@@ -71,11 +71,11 @@ import Testing
     #expect(ask("example.com", type: type, from: 5) == .records([]), "an internal task has no way out")
   }
 
-  @Test func aTaskWithItsOwnServersIsForwarded() {
+  @Test func queriesOfATaskWithItsOwnDNSServersAreForwarded() {
     #expect(zone.answer("example.org", type: 1, from: Self.address(5), hasOwnServers: true) == .forward)
   }
 
-  @Test func reverseNames() {
+  @Test func aReverseLookupNamesOnlyTasksAndServicesInASharedNetwork() {
     #expect(ask("4.1.72.10.in-addr.arpa", type: 12, from: 6) == .records([.pointer("app.2.warren.internal")]))
     #expect(ask("101.1.72.10.in-addr.arpa", type: 12, from: 2) == .records([.pointer("db.warren.internal")]))
     #expect(ask("101.1.72.10.in-addr.arpa", type: 12, from: 6) == .noSuchName)
@@ -105,7 +105,7 @@ import Testing
     #expect(ask("app", from: 2) == only(100), "outside a stack the name stays the virtual IP")
   }
 
-  @Test mutating func composesOtherNamesResolveInAStack() {
+  @Test mutating func composeContainerNamesAndNetworkQualifiedNamesResolveInAStack() {
     zone.set("w", to: Self.stackService)
     for name in ["shop-web-1", "shop_web_1"] { #expect(ask(name, from: 6) == only(8)) }
     #expect(ask("db.back", from: 7) == only(101))
