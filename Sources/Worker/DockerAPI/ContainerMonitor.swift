@@ -5,7 +5,7 @@ import NIOCore
 /// The logs and statistics of a node's containers.
 package struct ContainerMonitor: Sendable {
   package typealias Logs = @Sendable (TaskID, LogQuery) -> AsyncThrowingStream<LogLine, any Error>
-  /// Nil for a container that has ended.
+  /// Returns a container's resource usage; nil if the container has ended.
   package typealias Usage = @Sendable (TaskID) async -> ResourceUsage?
 
   private let logs: Logs
@@ -27,7 +27,7 @@ package struct ContainerMonitor: Sendable {
     }
   }
 
-  /// A stream ends with the container.
+  /// The statistics of a container. A streamed response ends when the container does.
   func body(of request: StatisticsRequest, for task: ClusterTask, named name: String, on node: ClusterNode?)
     -> ResponseBody
   {

@@ -61,7 +61,7 @@ extension DockerDocuments {
         "Hostname": task.nodeID.map(task.hostname) ?? "",
         "ExposedPorts": Dictionary(ports.map { ("\($0.port)", [String: String]()) }) { $1 },
       ]
-      // A proxy reads its own networks before it is ready.
+      // List the networks even without an address, because a proxy reads its own networks before it is ready.
       var attached = endpoints(of: task, networks)
       for network in task.spec.memberships.compactMap({ networks[$0.name] }) where attached[network.name] == nil {
         attached[network.name] = ["NetworkID": network.id.rawValue, "IPAddress": ""]
@@ -77,7 +77,7 @@ extension DockerDocuments {
     }
   }
 
-  /// What has happened since an earlier catalog. Traefik reads all containers again after each of these.
+  /// The container events since an earlier catalog. Traefik rereads all containers after each event.
   func events(since earlier: DockerDocuments, at now: Timestamp) -> [DockerDocument] {
     let before = earlier.containers(onlyRunning: false)
     let after = containers(onlyRunning: false)
@@ -123,7 +123,7 @@ extension DockerDocuments {
     catalog.task(TaskID(container.id)).flatMap { isRunning($0) ? $0.status.attempt : nil }
   }
 
-  /// Only a node's catalog of its own containers has exits.
+  /// A container's last exit. Only a node's catalog of its own containers records exits.
   private func lastExit(of container: DockerDocument) -> ExitStatus? {
     catalog.task(TaskID(container.id))?.status.lastExit
   }
@@ -141,7 +141,7 @@ extension DockerDocuments {
     return (published + exposed.subtracting(published.map(\.port)).map { ($0, nil) }).sorted(on: \.port.number)
   }
 
-  /// Never `host`: a client would take that for its own node.
+  /// The container's `HostConfig`. Its network mode is never `host`, which a client would take for its own node.
   private func hostConfig(of task: ClusterTask, _ networks: [String: ClusterNetwork]) -> [String: String] {
     ["NetworkMode": task.spec.memberships.first.flatMap { networks[$0.name] }?.name ?? "none"]
   }

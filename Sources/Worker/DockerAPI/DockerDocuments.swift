@@ -5,8 +5,8 @@ import Foundation
 struct DockerDocuments {
   let catalog: Catalog
 
-  /// The tasks of a node that is down are not stopped if they are pinned there, but nothing reaches them.
-  /// Those of a rebooting node are about to stop, so a proxy should leave them as soon as it has another task.
+  /// Whether a task is shown as running. A task on a node that is down is not, since nothing reaches it. Nor is one on
+  /// a rebooting node once its service has another serving task, so that a proxy moves away in time.
   func isRunning(_ task: ClusterTask) -> Bool {
     guard task.status.state == .running, let node = task.nodeID.flatMap(catalog.node), node.state == .ready else {
       return false
@@ -47,7 +47,7 @@ struct DockerDocuments {
     }
   }
 
-  /// Those that tasks still name.
+  /// Placeholders for the removed nodes that tasks still name.
   var removedNodes: [ClusterNode] {
     Set(catalog.tasks.compactMap(\.nodeID)).filter { catalog.node($0) == nil }.map {
       ClusterNode(id: $0, roles: [.worker], description: NodeDescription(hostname: $0.rawValue))
@@ -138,12 +138,12 @@ struct DockerDocuments {
     }
   }
 
-  /// By lower-case name, as tasks have it.
+  /// The networks by lower-case name, which is how tasks refer to them.
   var networksByName: [String: ClusterNetwork] {
     Dictionary(catalog.networks.map { ($0.name.lowercased(), $0) }) { $1 }
   }
 
-  /// Its service's present labels: two containers that define one route differently would lose it.
+  /// A task's labels. They use its service's current labels, as a proxy drops a route that two containers disagree on.
   func labels(of task: ClusterTask) -> [String: String] {
     let own = catalog.service(task.serviceID)?.spec.labels ?? [:]
     let stack = own[ServiceSpec.stackLabel]

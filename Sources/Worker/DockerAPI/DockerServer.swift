@@ -12,12 +12,12 @@ package struct DockerServer: Sendable {
   private let logger: Logger
   private let now: @Sendable () -> Timestamp
   private let catalog: @Sendable () async -> Catalog?
-  /// Told of each request that the API does not serve, such as `POST /images/create`, with the pid of its client.
+  /// Called with each request that the API does not serve, such as `POST /images/create`, and the pid of its client.
   package var onRefusal: @Sendable (_ request: String, _ pid: Int32) -> Void = { _, _ in }
-  /// Without one, requests for logs and statistics are refused: logs may hold secrets.
+  /// Serves logs and statistics. If nil, those requests are refused, because logs may hold secrets.
   package var monitor: ContainerMonitor?
 
-  /// How often a stream of events looks for a new catalog. Changes in between are one.
+  /// How often a stream of events looks for a new catalog. Changes within one interval are merged.
   private static let eventInterval = Duration.milliseconds(100)
 
   package init(
@@ -27,7 +27,7 @@ package struct DockerServer: Sendable {
     (self.routes, self.logger, self.now, self.catalog) = (routes, logger, now, catalog)
   }
 
-  /// Until it is cancelled. It closes the descriptor then.
+  /// Serves until the task is cancelled, and then closes the descriptor.
   package func run(on descriptor: CInt) async throws {
     try await HTTPServer(connectionLimit: 256, timeout: .seconds(120), logger: logger, respond: respond).run(
       on: descriptor)
@@ -70,7 +70,7 @@ package struct DockerServer: Sendable {
     return Response(.forbidden, type: "application/json", text: Self.json(["message": message]))
   }
 
-  /// Without the version and the names of objects, so that requests of one kind read the same.
+  /// A request's method and path without the version and object names, so that requests of one kind read the same.
   static func summary(method: String, path: String) -> String {
     var parts = path.trimmingPrefix(/\/v[0-9.]+/).split(separator: "/")
     if parts.count > 2 { parts.replaceSubrange(1..<parts.count - 1, with: ["{id}"]) }

@@ -5,7 +5,7 @@ struct Filters: Sendable {
   struct Invalid: Error { let message: String }
 
   private let values: [String: [String]]
-  /// Docker's own client sends these, and they select nothing here.
+  /// Filters that are ignored. Docker's own client sends them, and they have no meaning here.
   private static let moot: Set = ["_up-to-date", "runtime"]
 
   init(json: String?) throws(Invalid) {
@@ -50,6 +50,6 @@ struct DockerDocument {
   let name: String
   let labels: [String: String]
   var attributes: [String: [String]] = [:]
-  /// Made only for the documents that are sent.
+  /// Builds the JSON object, which is needed only for the documents that are sent.
   let body: () -> [String: Any]
 }

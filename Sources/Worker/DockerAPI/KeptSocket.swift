@@ -17,7 +17,7 @@ package struct KeptSocket: Sendable {
 
   package init(directory: String) { self.directory = directory }
 
-  /// - Returns: nil when no process holds it.
+  /// Takes the socket from the process that holds it; nil if there is no such process.
   package func adopt() -> CInt? { holder()?.descriptor }
 
   package func create() async throws -> CInt {
@@ -48,8 +48,8 @@ package struct KeptSocket: Sendable {
     try? FileManager.default.removeItem(atPath: directory)
   }
 
-  /// `Tool.detach` returns before the shell has written its pid. Until then the socket cannot be adopted or removed.
-  /// The shell is not a child of this process and has no pipe to it, so the file is polled, for about 30 s.
+  /// Waits up to about 30 s for the holder's pid file, without which the socket cannot be adopted or removed. The file
+  /// is polled, because the detached shell is not a child of this process and has no pipe to it.
   private func awaitHolder() async throws {
     for _ in 0..<3000 {
       if FileManager.default.contents(atPath: pidFile)?.last == UInt8(ascii: "\n") { return }
@@ -58,7 +58,7 @@ package struct KeptSocket: Sendable {
     throw WarrenError(.internalError, "the process that holds \(path) did not start; check that /bin/sh works")
   }
 
-  /// The pid may be another process's by now, so the socket's address has to match.
+  /// The holder's pid and a copy of its socket. The pid may have been reused, so the socket's address must match.
   private func holder() -> (pid: pid_t, descriptor: CInt)? {
     guard let pid = (try? String(contentsOfFile: pidFile, encoding: .utf8)).flatMap({ pid_t($0.dropLast()) }),
       case let descriptor = clinux_take_descriptor(pid, STDIN_FILENO), descriptor >= 0

@@ -27,7 +27,7 @@ struct LogRequest: Sendable {
     return [line.stream.rawValue, 0, 0, 0] + withUnsafeBytes(of: UInt32(text.count).bigEndian, Array.init) + text
   }
 
-  /// Seconds since 1970, perhaps with a fraction. Zero means none, and so does the year 1, which is Go's zero.
+  /// Parses seconds since 1970, with an optional fraction. Nil for zero, and for Go's zero time, the year 1.
   private static func time(_ key: String, in parameters: [String: String]) throws(Filters.Invalid) -> Timestamp? {
     guard let text = parameters[key], !text.isEmpty else { return nil }
     guard let match = text.wholeMatch(of: /(-?[0-9]{1,12})(?:\.([0-9]{1,9}))?/), let seconds = Int64(match.1) else {
@@ -40,7 +40,7 @@ struct LogRequest: Sendable {
 }
 
 extension Timestamp {
-  /// Always with nine fractional digits: clients cut a line's time off by its length.
+  /// The time with exactly nine fractional digits, because clients cut a line's timestamp off by its length.
   var rfc3339Nano: String {
     "\(rfc3339.dropLast()).\("\(1_000_000_000 + nanosecondsSinceEpoch % 1_000_000_000)".dropFirst())Z"
   }

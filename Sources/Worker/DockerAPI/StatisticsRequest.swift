@@ -6,7 +6,7 @@ struct StatisticsRequest: Sendable {
   static let interval = Duration.seconds(1)
 
   let isStream: Bool
-  /// A single answer otherwise waits for a second sample, from which clients compute the CPU's share.
+  /// Whether to answer at once. Otherwise a single answer waits for a second sample, which gives the CPU's share.
   let isOneShot: Bool
 
   init(_ parameters: [String: String]) {

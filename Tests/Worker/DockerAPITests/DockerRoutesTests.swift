@@ -52,7 +52,7 @@ import Testing
     }
   }
 
-  /// - Parameter keys: `0.Spec.Name`.
+  /// The value at a dotted path in the answer, such as `0.Spec.Name`.
   private func value(_ path: String, _ keys: String, _ query: [String: String] = [:]) -> String? {
     let found = keys.split(separator: ".").reduce(answer(path, query, in: catalog).body as Any?) { value, key in
       Int(key).flatMap { (value as? [Any])?.dropFirst($0).first } ?? (value as? [String: Any])?[String(key)]
@@ -92,11 +92,11 @@ import Testing
     (#"{"label": ["traefik.enable=false"]}"#, false),
     (#"{"service": {"s1": true, "s2": true}, "desired-state": {"running": true}}"#, true),
     (#"{"node": ["n2"]}"#, false),
-  ]) func `Filters select`(filters: String, isSelected: Bool) {
+  ]) func `Tasks are filtered by label, service, state and node`(filters: String, isSelected: Bool) {
     #expect((value("/tasks", "0.ID", ["filters": filters]) != nil) == isSelected)
   }
 
-  @Test func `Everything else is refused with a reason`() {
+  @Test func `An unsupported Docker request is refused with a reason`() {
     for path in ["/secrets", "/configs", "/containers/t1/top", "/images/json", "/"] {
       #expect(answer(path, in: catalog).status == 403)
     }

@@ -4,7 +4,7 @@ import Testing
 @testable import DockerAPI
 
 @Suite struct LogRequestTests {
-  @Test func `A line is a frame with its stream, length and time`() throws {
+  @Test func `A log line is framed with its stream, length and time`() throws {
     let request = try LogRequest(["stderr": "true", "timestamps": "1"])
     var line = LogLine(at: Timestamp(seconds: 1, nanoseconds: 5000), stream: .stderr, bytes: [0xff])
     #expect(request.frame(line) == [2, 0, 0, 0, 0, 0, 0, 33] + "1970-01-01T00:00:01.000005000Z ".utf8 + [0xff, 10])
@@ -20,7 +20,7 @@ import Testing
   }
 
   @Test(arguments: [[:], ["stdout": "1", "since": "yesterday"], ["stdout": "1", "until": "1e99"]])
-  func `A bad query is refused`(query: [String: String]) {
+  func `A log request without a stream or with a bad time is refused`(query: [String: String]) {
     #expect(throws: Filters.Invalid.self) { try LogRequest(query) }
   }
 }
