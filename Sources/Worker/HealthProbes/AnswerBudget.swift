@@ -1,6 +1,6 @@
 import NIOCore
 
-/// Ends an answer that is longer than any good one, whatever it consists of.
+/// Closes a probe's connection when the answer exceeds 32 KiB, whatever its protocol.
 final class AnswerBudget: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
   typealias InboundOut = ByteBuffer

@@ -4,20 +4,20 @@ import Glibc
 import NIOConcurrencyHelpers
 import NIOCore
 
-/// Makes a connection out of a network namespace.
+/// Opens a TCP connection from inside a network namespace.
 ///
-/// A socket stays in the namespace in which it was made. Who waits for its connection has a thread, as NIO takes only
-/// what is connected.
+/// A socket stays in the namespace in which it was made. A thread waits for the connection, because NIO adopts only
+/// connected sockets.
 final class Dial: Sendable {
   private struct State {
-    /// While it is being connected.
+    /// The socket, while it is being connected.
     var descriptor: CInt?
     var isCancelled = false
   }
 
   private let state = NIOLockedValueBox(State())
 
-  /// - Parameter namespace: a file, or nil for the caller's own.
+  /// - Parameter namespace: the namespace's file, or nil for the caller's own.
   /// - Returns: a socket that the caller has to close.
   /// - Throws: `DialFailure` and `CancellationError`, at once when the task is cancelled.
   static func connect(to server: ServerAddress, in namespace: String?) async throws -> CInt {
@@ -50,7 +50,7 @@ final class Dial: Sendable {
     throw isCancelled ? CancellationError() : DialFailure(failure, to: server)
   }
 
-  /// Within the lock, because what was cancelled before must not begin.
+  /// Starts connecting under the lock, so that a connection never begins after a cancellation.
   private func begin(_ server: ServerAddress, _ descriptor: CInt) -> CInt {
     state.withLockedValue {
       if $0.isCancelled { return ECANCELED }

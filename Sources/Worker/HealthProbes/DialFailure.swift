@@ -2,7 +2,7 @@ import Glibc
 
 /// Why there is no connection.
 struct DialFailure: Error, CustomStringConvertible {
-  /// errno.
+  /// The value of errno.
   let number: CInt
   let description: String
 
@@ -11,7 +11,6 @@ struct DialFailure: Error, CustomStringConvertible {
     description = "\(what): \(String(cString: strerror(number)))"
   }
 
-  /// - Parameter server: that the connection was to.
   init(_ number: CInt, to server: ServerAddress) {
     self.number = number
     description =
@@ -19,7 +18,7 @@ struct DialFailure: Error, CustomStringConvertible {
       ? "connection to \(server) refused" : "no connection to \(server): \(String(cString: strerror(number)))"
   }
 
-  /// The server cannot be there; it may be at another address. EAFNOSUPPORT: a kernel without IPv6.
+  /// Whether the server is absent from this address, and may be at another. EAFNOSUPPORT means a kernel without IPv6.
   var nextAddressMayAnswer: Bool {
     [ECONNREFUSED, ENETUNREACH, EHOSTUNREACH, EADDRNOTAVAIL, EAFNOSUPPORT].contains(number)
   }

@@ -6,7 +6,7 @@ import NIOHTTP1
 import NIOHTTP2
 import NIOPosix
 
-/// A question and its answer over a connection that is there.
+/// One probe's request and response over an established connection.
 struct Exchange: Sendable {
   let question: NetworkProbe.Question
   let server: ServerAddress
@@ -21,7 +21,7 @@ struct Exchange: Sendable {
     }
     progress.withLockedValue { $0 = "no answer" }
     let answer = loop.makePromise(of: ProbeOutcome.self)
-    // Who has the answer closes the connection, and who closes the connection ends the wait for an answer.
+    // An answer closes the connection, and a closed connection ends the wait for an answer.
     let closed = ClientBootstrap(group: loop)
       .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 4096))
       .channelInitializer { channel in

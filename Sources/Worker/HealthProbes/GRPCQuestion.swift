@@ -67,7 +67,7 @@ final class GRPCQuestion: ChannelInboundHandler {
     }
   }
 
-  /// A call that fails may have nothing but trailers.
+  /// Reads headers or trailers. A call that fails may have nothing but trailers.
   private func read(_ headers: HPACKHeaders, isEnd: Bool) {
     if let status = headers.first(name: "grpc-status") {
       finish(status, headers.first(name: "grpc-message") ?? "")
@@ -84,7 +84,7 @@ final class GRPCQuestion: ChannelInboundHandler {
       return answer.succeed(health == .serving ? .success("gRPC: \(health)") : .failure("gRPC: \(health)"))
     }
     let name = Int(status).flatMap { GRPCStatus.name($0) }.map { " (\($0))" } ?? ""
-    // What is not percent-encoded properly is shown as it is.
+    // A message with invalid percent-encoding is shown as it is.
     fail("status \(status)\(name)" + (text.isEmpty ? "" : ": \(text.removingPercentEncoding ?? text)"))
   }
 

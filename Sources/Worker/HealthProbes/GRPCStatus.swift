@@ -8,6 +8,5 @@ enum GRPCStatus {
     "UNAUTHENTICATED",
   ]
 
-  /// nil for a code that does not exist.
   static func name(_ code: Int) -> String? { names.indices.contains(code) ? names[code] : nil }
 }

@@ -3,7 +3,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 
-/// One GET. Redirects are not followed. A success's body is of no interest, of a failure's the beginning is kept.
+/// One HTTP GET, which follows no redirects. A success's body is ignored; the start of a failure's body is kept.
 final class HTTPQuestion: ChannelInboundHandler {
   typealias InboundIn = HTTPClientResponsePart
   typealias OutboundOut = HTTPClientRequestPart
@@ -14,7 +14,7 @@ final class HTTPQuestion: ChannelInboundHandler {
   private let host: String
   private let progress: NIOLockedValueBox<String>
   private let answer: EventLoopPromise<ProbeOutcome>
-  /// Of a failure.
+  /// The status code, if the response is a failure.
   private var status: UInt?
   private var body: [UInt8] = []
 

@@ -3,7 +3,7 @@ import SwiftProtobuf
 /// The two messages of `grpc.health.v1.Health/Check`, which have one field each, as gRPC frames them: not compressed
 /// (0), the length, protobuf. Protobuf's wrapper types have the same encoding.
 enum HealthMessage {
-  /// Printed as the protocol names it.
+  /// A health status, printed as the protocol names it.
   struct Status: Hashable, CustomStringConvertible {
     static let serving = Status(number: 1)
     private static let names = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"]
@@ -19,7 +19,7 @@ enum HealthMessage {
     return [0] + length(message.count) + message
   }
 
-  /// nil when it is malformed. A status that is left out is 0, as always in protobuf.
+  /// Parses a response; nil if it is malformed. A status that is left out is 0, as always in protobuf.
   static func status(in framed: [UInt8]) -> Status? {
     let rest = Array(framed.dropFirst(5))
     guard framed.count >= 5, framed[0] == 0, Array(framed[1..<5]) == length(rest.count) else { return nil }

@@ -1,13 +1,13 @@
 package import ClusterModel
 
 extension NetworkProbe {
-  /// The probes of a health check that need the network only.
+  /// The kinds of health check that need only the network.
   package enum Question: Hashable, Sendable {
     case http(port: UInt16, path: String)
     case tcp(port: UInt16)
     case grpc(port: UInt16, service: String)
 
-    /// nil for a command in the container.
+    /// Returns nil for a probe that runs a command in the container.
     package init?(_ probe: HealthCheck.Probe) {
       switch probe {
       case .exec: return nil

@@ -3,18 +3,17 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 
-/// Asks a server inside of a network namespace whether it is well.
+/// Checks the health of a server inside a network namespace.
 package struct NetworkProbe: Sendable {
   package init() {}
 
-  /// Its connection is closed when this returns.
+  /// Runs one probe, and closes its connection before returning.
   ///
   /// - Parameters:
-  ///   - namespace: the file of the network namespace, as /run/netns/NAME; nil for the caller's own.
-  ///   - addresses: of the server, IPv4 or IPv6 literals; the next one is tried when one refuses the connection or
-  ///     cannot be reached.
-  ///   - timeout: for everything together.
-  /// - Returns: whatever goes wrong is the outcome's output, too.
+  ///   - namespace: the file of the network namespace, such as /run/netns/NAME; nil for the caller's own.
+  ///   - addresses: the server's IPv4 or IPv6 literals. The next is tried when one refuses or cannot be reached.
+  ///   - timeout: the limit for all attempts together.
+  /// - Returns: the outcome. Any error becomes a failed outcome, with the error as its output.
   /// - Throws: `CancellationError`.
   package func run(
     _ question: Question, in namespace: String?, at addresses: [String], timeout: Duration
@@ -27,7 +26,7 @@ package struct NetworkProbe: Sendable {
     }
   }
 
-  /// - Parameter progress: how far it got, for when the time is over.
+  /// - Parameter progress: describes how far the probe has come, for the message after a timeout.
   private func ask(
     _ question: Question, in namespace: String?, at addresses: [String], _ progress: NIOLockedValueBox<String>
   ) async throws -> ProbeOutcome {

@@ -1,4 +1,4 @@
-/// Why there is no answer, in the words for the outcome.
+/// Why a probe got no valid answer, as the text of its outcome.
 struct ProbeError: Error, CustomStringConvertible {
   let description: String
 

@@ -16,21 +16,21 @@ import Testing
     try await probe.run(.tcp(port: port), in: namespace, at: addresses, timeout: timeout)
   }
 
-  @Test func commandsAreNoQuestion() {
+  @Test func everyHealthCheckExceptExecBecomesANetworkProbe() {
     #expect(NetworkProbe.Question(.exec(["true"])) == nil)
     #expect(NetworkProbe.Question(.tcp(port: 1)) == .tcp(port: 1))
     #expect(NetworkProbe.Question(.http(port: 1, path: "/")) == .http(port: 1, path: "/"))
     #expect(NetworkProbe.Question(.grpc(port: 1, service: "s")) == .grpc(port: 1, service: "s"))
   }
 
-  @Test func aConnectionThatIsTakenIsASuccess() async throws {
+  @Test func aTCPProbeSucceedsWhenItsConnectionIsAccepted() async throws {
     try await TestServer.with(answer: "") { server in
       let outcome = try await ask(server.port)
       #expect(outcome == ProbeOutcome(isSuccess: true, output: "connection to 127.0.0.1:\(server.port) taken"))
     }
   }
 
-  @Test func aRefusalNamesTheAddress() async throws {
+  @Test func aRefusedProbeNamesTheAddress() async throws {
     try await TestServer.withClosedPort { port in
       let outcome = try await ask(port)
       #expect(outcome == ProbeOutcome(isSuccess: false, output: "connection to 127.0.0.1:\(port) refused"))
@@ -47,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func allRefusalsAreNamed() async throws {
+  @Test func aProbeNamesEveryAddressThatRefusedIt() async throws {
     try await TestServer.withClosedPort { port in
       let outcome = try await ask(port, at: ["127.0.0.1", "127.0.0.77"])
       #expect(outcome.output == "connection to 127.0.0.1:\(port) refused; connection to 127.0.0.77:\(port) refused")
@@ -62,13 +62,13 @@ import Testing
     }
   }
 
-  @Test func addressesAreLiterals() async throws {
+  @Test func aProbeFailsWithoutAnIPAddress() async throws {
     #expect(
       try await ask(1, at: ["localhost"]) == ProbeOutcome(isSuccess: false, output: "localhost is not an IP address"))
     #expect(try await ask(1, at: []) == ProbeOutcome(isSuccess: false, output: "no address to connect to"))
   }
 
-  @Test func aNamespaceThatIsGoneIsAFailure() async throws {
+  @Test func aProbeFailsWhenItsNamespaceIsGone() async throws {
     let outcome = try await ask(1, in: "/run/netns/no-such")
     #expect(outcome.output == "cannot enter the network namespace /run/netns/no-such (open): No such file or directory")
     #expect(
@@ -76,9 +76,9 @@ import Testing
         == "cannot enter the network namespace /proc/version (setns): Invalid argument")
   }
 
-  @Test func aServerInANamespaceIsFoundThereOnly() async throws {
+  @Test func aServerInANamespaceIsReachedOnlyFromThatNamespace() async throws {
     try await TestNamespace.with("found") { namespace in
-      // Nobody else is to listen there outside meanwhile.
+      // Hold the port outside the namespace, so that nothing else listens on it meanwhile.
       try await TestServer.withClosedPort { port in
         try await TestServer.with(
           in: namespace.path, port: port, { [RawAnswer(Array("HTTP/1.1 200 OK\r\n\r\n".utf8), then: .close)] }
@@ -104,14 +104,14 @@ import Testing
     }
   }
 
-  @Test func aConnectionThatIsNeverTakenTakesTheTimeout() async throws {
+  @Test func aProbeTimesOutWhenItsConnectionIsNeverAccepted() async throws {
     try await withFullQueue { port in
       let outcome = try await ask(port, timeout: .milliseconds(300))
       #expect(outcome == ProbeOutcome(isSuccess: false, output: "no connection to 127.0.0.1:\(port) within 300ms"))
     }
   }
 
-  @Test func cancellationEndsConnecting() async throws {
+  @Test func cancellationEndsAProbeThatIsConnecting() async throws {
     try await withFullQueue { port in
       let asking = Task { try await ask(port, timeout: .seconds(3600)) }
       while !Self.isConnecting(to: port) { await Task.yield() }
@@ -133,7 +133,7 @@ import Testing
     }
   }
 
-  @Test func whoIsCancelledAlreadyDoesNotAsk() async throws {
+  @Test func aProbeInACancelledTaskThrowsAtOnce() async throws {
     try await TestServer.with(answer: "", then: .stay) { server in
       let asking = Task {
         withUnsafeCurrentTask { $0?.cancel() }
@@ -143,7 +143,7 @@ import Testing
     }
   }
 
-  /// A server that takes no connections and whose queue of them is full: the kernel drops what comes.
+  /// Runs `body` with the port of a server whose accept queue is full, so that the kernel drops new connections.
   private func withFullQueue(_ body: (UInt16) async throws -> Void) async throws {
     let socket = try TestServer.bind(in: nil, "127.0.0.1")
     defer { close(socket) }
@@ -155,7 +155,7 @@ import Testing
 
   /// Whether a socket to that port of 127.0.0.1 is in the state SYN_SENT.
   private static func isConnecting(to port: UInt16) -> Bool {
-    // String(contentsOfFile:) reads the first page of it only.
+    // String(contentsOfFile:) would read only the table's first page.
     let table = (try? FileHandle(forReadingAtPath: "/proc/self/net/tcp")?.readToEnd()).map {
       String(decoding: $0, as: UTF8.self)
     }

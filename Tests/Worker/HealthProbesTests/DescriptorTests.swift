@@ -4,8 +4,8 @@ import Testing
 @testable import HealthProbes
 
 @Suite(.timeLimit(.minutes(10))) struct DescriptorTests {
-  /// In a namespace, so that only this test's sockets are counted.
-  @Test func noneIsLeftWhateverComesOut() async throws {
+  /// Runs in a namespace, so that only this test's sockets are counted.
+  @Test func aProbeLeaksNoSocketOrThreadWhateverItsOutcome() async throws {
     try await TestNamespace.with("descriptors") { namespace in
       try await TestServer.with(
         in: namespace.path, { [RawAnswer(Array("HTTP/1.1 503 x\r\n\r\nno".utf8), then: .close)] }

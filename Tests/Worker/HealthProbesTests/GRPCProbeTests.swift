@@ -17,18 +17,18 @@ import Testing
     try await TestServer.with(health: script) { try await ask($0) }
   }
 
-  @Test func servingIsWell() async throws {
+  @Test func aGRPCProbeSucceedsOnServing() async throws {
     #expect(try await outcome(of: .status(1)) == ProbeOutcome(isSuccess: true, output: "gRPC: SERVING"))
   }
 
   @Test(
     arguments: [(0, "UNKNOWN"), (2, "NOT_SERVING"), (3, "SERVICE_UNKNOWN"), (9, "unknown health status 9")]
       as [(UInt8, String)])
-  func allElseIsNot(_ status: UInt8, _ name: String) async throws {
+  func aGRPCProbeFailsOnAnyStatusButServing(_ status: UInt8, _ name: String) async throws {
     #expect(try await outcome(of: .status(status)) == ProbeOutcome(isSuccess: false, output: "gRPC: \(name)"))
   }
 
-  @Test func theRequestIsACallOfTheHealthService() async throws {
+  @Test func aGRPCProbeCallsTheStandardHealthService() async throws {
     let request = NIOLockedValueBox<(HPACKHeaders, [UInt8])>(([:], []))
     var script = HealthAnswer.Script.status(1)
     script.heard = { headers, message in request.withLockedValue { $0 = (headers, message) } }
@@ -68,7 +68,7 @@ import Testing
     (.init(message: [1, 0, 0, 0, 2, 8, 1]), "the answer is malformed"),
     (.init(message: [UInt8](repeating: 0, count: 5000)), "the answer is too long"),
   ])
-  func failuresAreExplained(_ script: HealthAnswer.Script, _ output: String) async throws {
+  func aFailedGRPCCallIsExplainedInTheProbesOutput(_ script: HealthAnswer.Script, _ output: String) async throws {
     #expect(try await outcome(of: script) == ProbeOutcome(isSuccess: false, output: "gRPC: \(output)"))
   }
 
@@ -76,7 +76,7 @@ import Testing
     "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n", "SSH-2.0-OpenSSH_9.9\r\n",
     String(repeating: "\0", count: 90),
   ])
-  func garbageIsNotHTTP2(_ text: String) async throws {
+  func aGRPCProbeFailsOnAnAnswerThatIsNotHTTP2(_ text: String) async throws {
     try await TestServer.with(answer: text, then: .stay) { server in
       let outcome = try await ask(server)
       #expect(
@@ -84,11 +84,11 @@ import Testing
     }
   }
 
-  /// A SETTINGS frame, and then PINGs, or frames of a type that nobody knows.
+  /// The server sends a SETTINGS frame, and then endless PINGs or frames of an unknown type.
   @Test(arguments: [
     "\0\0\u{8}\u{6}\0\0\0\0\0warrens!", "\0\u{4}\0\u{60}\0\0\0\0\0" + String(repeating: "x", count: 1024),
   ])
-  func endlessFramesEnd(_ frame: String) async throws {
+  func aGRPCProbeFailsOnEndlessFrames(_ frame: String) async throws {
     let outcome = try await TestServer.with(answer: "\0\0\0\u{4}\0\0\0\0\0", then: .repeating(frame)) {
       try await ask($0)
     }
@@ -101,22 +101,22 @@ import Testing
     ("\0\0\u{4}\u{3}\0\0\0\0\u{1}\0\0\0\u{7}", "the server aborted the call"),
     ("\0\0\u{8}\u{7}\0\0\0\0\0\0\0\0\0\0\0\0\u{1}", "the server refused the call"),
   ])
-  func aServerThatRefusesIsUnwell(_ frame: String, _ output: String) async throws {
+  func aGRPCProbeFailsWhenTheServerAbortsOrRefusesTheCall(_ frame: String, _ output: String) async throws {
     let outcome = try await TestServer.with(answer: "\0\0\0\u{4}\0\0\0\0\0" + frame, then: .stay) { try await ask($0) }
     #expect(!outcome.isSuccess)
     #expect(outcome.output.hasPrefix("gRPC: \(output) ("), "\(outcome.output)")
   }
 
-  @Test func aServerThatClosesIsUnwell() async throws {
+  @Test func aGRPCProbeFailsWhenTheServerCloses() async throws {
     try await TestServer.with(answer: "") { server in
       let outcome = try await ask(server)
-      // Where it had not read the question yet the kernel resets the connection.
+      // The kernel resets the connection if the server closed before it read the request.
       let ends = ["closed the connection without an answer", "aborted the connection: Connection reset by peer"]
       #expect(ends.map { "127.0.0.1:\(server.port) \($0)" }.contains(outcome.output), "\(outcome.output)")
     }
   }
 
-  @Test func silenceTakesTheTimeout() async throws {
+  @Test func aGRPCProbeTimesOutOnASilentServer() async throws {
     try await TestServer.with(answer: "", then: .stay) { server in
       let outcome = try await ask(server, timeout: .seconds(2))
       #expect(outcome == ProbeOutcome(isSuccess: false, output: "no answer within 2s"))

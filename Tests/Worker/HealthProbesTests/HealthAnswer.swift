@@ -9,7 +9,7 @@ final class HealthAnswer: ChannelInboundHandler {
 
   struct Script: Sendable {
     var headers: HPACKHeaders = [":status": "200", "content-type": "application/grpc"]
-    /// Sent as it is: with gRPC's frame.
+    /// The response's bytes, including gRPC's frame header.
     var message: [UInt8]?
     var trailers: HPACKHeaders? = ["grpc-status": "0"]
     var heard: @Sendable (HPACKHeaders, [UInt8]) -> Void = { _, _ in }

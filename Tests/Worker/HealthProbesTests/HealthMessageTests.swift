@@ -3,7 +3,7 @@ import Testing
 @testable import HealthProbes
 
 @Suite struct HealthMessageTests {
-  @Test func theServiceIsFieldOne() {
+  @Test func aHealthRequestHasTheServiceInFieldOne() {
     #expect(HealthMessage.request(service: "") == [0, 0, 0, 0, 0])
     #expect(HealthMessage.request(service: "é") == [0, 0, 0, 0, 4, 0x0a, 2, 0xc3, 0xa9])
     let long = String(repeating: "x", count: 300)
@@ -14,7 +14,7 @@ import Testing
     HealthMessage.status(in: [0, 0, 0, 0, UInt8(message.count)] + message)?.number
   }
 
-  @Test func theStatusIsFieldOne() {
+  @Test func aHealthResponsesStatusIsReadFromFieldOne() {
     #expect(status([8, 1]) == 1)
     #expect(status([]) == 0)
     #expect(status([8, 2, 8, 1]) == 1)
@@ -22,7 +22,7 @@ import Testing
     #expect(status([8] + [UInt8](repeating: 0xff, count: 9) + [1]) == .max)
   }
 
-  @Test func otherFieldsAreSkipped() {
+  @Test func unknownFieldsOfAHealthResponseAreSkipped() {
     #expect(status([0x10, 5, 8, 1]) == 1)
     #expect(status([0x12, 2, 8, 2, 8, 1]) == 1)
     #expect(status([0x19, 1, 2, 3, 4, 5, 6, 7, 8, 8, 1]) == 1)
@@ -36,12 +36,12 @@ import Testing
       [0x12] + [UInt8](repeating: 0xff, count: 9) + [1],
       [8] + [UInt8](repeating: 0xff, count: 11),
     ] as [[UInt8]])
-  func malformedOnesHaveNone(_ message: [UInt8]) { #expect(status(message) == nil) }
+  func aMalformedHealthResponseHasNoStatus(_ message: [UInt8]) { #expect(status(message) == nil) }
 
   @Test(
     arguments: [
       [], [0, 0, 0, 0], [0, 0, 0, 0, 1], [0, 0, 0, 0, 0, 8, 1], [1, 0, 0, 0, 2, 8, 1],
       [0, 0xff, 0xff, 0xff, 0xff, 8, 1],
     ] as [[UInt8]])
-  func malformedFramesHaveNone(_ bytes: [UInt8]) { #expect(HealthMessage.status(in: bytes) == nil) }
+  func aMalformedGRPCFrameHasNoHealthStatus(_ bytes: [UInt8]) { #expect(HealthMessage.status(in: bytes) == nil) }
 }

@@ -1,15 +1,15 @@
 import Glibc
 import NIOCore
 
-/// Says the same to whatever it is told first.
+/// A server's handler that sends fixed bytes in reply to the first data it receives.
 final class RawAnswer: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 
   enum End {
     case close, stay
-    /// With an RST.
+    /// Closes the connection with an RST.
     case reset
-    /// Says this again and again.
+    /// Sends this text endlessly.
     case repeating(String)
   }
 
@@ -37,13 +37,13 @@ final class RawAnswer: ChannelInboundHandler {
       (channel as? any SocketOptionProvider)?.setSoLinger(linger(l_onoff: 1, l_linger: 0)).whenComplete { _ in
         channel.close(promise: nil)
       }
-    // Much at a time: an event loop reads nothing while the socket takes what it writes.
+    // Send large pieces, because an event loop reads nothing while the socket keeps taking its writes.
     case .repeating(let text):
       Self.send(ByteBuffer(string: String(repeating: text, count: 1 + (64 << 10) / text.utf8.count)), for: channel)
     }
   }
 
-  /// Ends with the connection.
+  /// Sends the bytes repeatedly until the connection ends.
   private static func send(_ bytes: ByteBuffer, for channel: any Channel) {
     channel.writeAndFlush(bytes).whenSuccess { channel.eventLoop.execute { send(bytes, for: channel) } }
   }

@@ -18,7 +18,8 @@ struct TestNamespace {
     try await body(namespace)
   }
 
-  /// The thread that makes it is in it afterwards, and starts no others there, as resuming a task may.
+  /// Makes the namespace on a throwaway thread, which stays in it. A thread that resumes tasks could start others
+  /// there.
   private static func make(_ name: String) -> CInt {
     let result = NIOLockedValueBox<CInt>(0)
     let isMade = DispatchSemaphore(value: 0)
@@ -32,7 +33,7 @@ struct TestNamespace {
     return result.withLockedValue { $0 }
   }
 
-  /// How many of this process's sockets are in it, those of servers at these ports aside.
+  /// The number of this process's sockets in the namespace, not counting those of servers at these ports.
   func sockets(besides ports: [UInt16]) -> Int {
     var own = clinux_file()
     guard clinux_stat(path, &own) else { return 0 }
@@ -42,7 +43,7 @@ struct TestNamespace {
     }
   }
 
-  /// How many of this process's threads are in it.
+  /// The number of this process's threads in the namespace.
   func threads() -> Int {
     var own = clinux_file()
     guard clinux_stat(path, &own) else { return 0 }

@@ -12,8 +12,8 @@ struct TestServer: Sendable {
 
   /// - Parameters:
   ///   - namespace: the file of the network namespace to listen in; nil for the test's own.
-  ///   - port: to listen on; 0 for one that is free.
-  ///   - handlers: of one connection.
+  ///   - port: the port to listen on; 0 for a free one.
+  ///   - handlers: makes the handlers of each connection.
   static func with<Value: Sendable>(
     in namespace: String? = nil, host: String = "127.0.0.1", port: UInt16 = 0,
     _ handlers: @escaping @Sendable () -> [any ChannelHandler],
@@ -46,7 +46,7 @@ struct TestServer: Sendable {
     try await with({ [NIOHTTP2Handler(mode: .server, headerBlockValidation: .disabled), HealthAnswer(health)] }, body)
   }
 
-  /// A port at which nobody listens, and nobody else will.
+  /// Runs `body` with a port that is bound but not listening, so that connections are refused.
   static func withClosedPort<Value: Sendable>(_ body: (UInt16) async throws -> Value) async throws -> Value {
     let socket = try bind(in: nil, "127.0.0.1")
     defer { close(socket) }
