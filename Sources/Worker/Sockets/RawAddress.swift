@@ -31,7 +31,7 @@ package struct RawAddress: Hashable, Sendable {
 
   package var family: Int32 { Int32(UInt16(nativeBytes: bytes[...])) }
 
-  /// Nil unless it is an IPv4 or IPv6 address.
+  /// The host and port; nil unless this is an IPv4 or IPv6 address.
   package var endpoint: HostPort? {
     let port = Int(UInt16(bigEndian: UInt16(nativeBytes: bytes.dropFirst(2))))
     if family == AF_INET, bytes.count >= 8 {
@@ -50,10 +50,10 @@ package struct RawAddress: Hashable, Sendable {
 }
 
 extension FixedWidthInteger where Self: BitwiseCopyable {
-  /// In this machine's byte order.
+  /// The number's bytes in this machine's byte order.
   package var nativeBytes: [UInt8] { withUnsafeBytes(of: self, Array.init) }
 
-  /// From the first bytes; 0 when there are too few.
+  /// Reads a number from the first bytes, in this machine's byte order; 0 when there are too few.
   package init(nativeBytes bytes: ArraySlice<UInt8>) {
     self = bytes.count < MemoryLayout<Self>.size ? 0 : bytes.withUnsafeBytes { $0.loadUnaligned(as: Self.self) }
   }

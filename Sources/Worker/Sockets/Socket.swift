@@ -10,8 +10,8 @@ package struct SystemError: Error, Equatable, CustomStringConvertible {
   package var description: String { String(cString: strerror(code)) }
 }
 
-/// A blocking socket, closed with its last reference. For what swift-nio does not offer (netlink, other network
-/// namespaces, passing descriptors), and for the resolver, which must stay small.
+/// A blocking socket, closed with its last reference. It serves what swift-nio does not offer (netlink, other network
+/// namespaces, passing descriptors), and the resolver, which must stay small.
 package final class Socket: Sendable {
   package enum Kind {
     case stream, datagram
@@ -73,14 +73,14 @@ package final class Socket: Sendable {
     _ = withUnsafeBytes(of: value) { setsockopt(descriptor, level, option, $0.baseAddress, socklen_t($0.count)) }
   }
 
-  /// For each connect, send and receive. Zero is no limit.
+  /// Sets the time limit of each connect, send and receive. Zero means no limit.
   package func setTimeout(seconds: Int) {
     for option in [SO_RCVTIMEO, SO_SNDTIMEO] { set(option, to: timeval(tv_sec: seconds, tv_usec: 0)) }
   }
 
   package func setNonblocking() { _ = fcntl(descriptor, F_SETFL, O_NONBLOCK) }
 
-  /// Ends a receive that another thread waits in.
+  /// Shuts the socket down, which ends a receive that another thread waits in.
   package func shutDown() { shutdown(descriptor, Int32(SHUT_RDWR)) }
 
   /// Whether there is something to read within this time.
@@ -106,7 +106,7 @@ package final class Socket: Sendable {
     _ = address.withPointer { sendto(descriptor, bytes, bytes.count, Int32(MSG_DONTWAIT), $0, $1) }
   }
 
-  /// One datagram, or what has arrived of a stream; empty at its end.
+  /// Receives one datagram, or what has arrived of a stream. The bytes are empty at the stream's end.
   package func receive(atMost limit: Int) throws(SystemError) -> (bytes: [UInt8], from: RawAddress) {
     var (from, size) = (sockaddr_storage(), socklen_t(MemoryLayout<sockaddr_storage>.size))
     var failure: Int32 = 0
