@@ -6,7 +6,7 @@ import Testing
 
 /// Needs root, containerd, runc and busybox-static. Each test has a containerd of its own.
 @Suite("Containers on a real containerd: exec", .serialized) struct ContainerExecTests {
-  @Test func oneShot() async throws {
+  @Test func execPassesEnvironmentUserAndInputAndReturnsOutputAndExitCode() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("web", "sleep 1000")
       var command = ExecCommand(arguments: ["/bin/sh", "-c", "echo $X; pwd; id -u; cat; echo err >&2; exit 5"])
@@ -25,7 +25,7 @@ import Testing
     }
   }
 
-  @Test func terminalWithSizeAndResize() async throws {
+  @Test func anExecTerminalHasItsSizeAndCanBeResized() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("web", "sleep 1000")
       var command = ExecCommand(arguments: ["/bin/busybox", "sh"])
@@ -53,14 +53,14 @@ import Testing
     }
   }
 
-  @Test func aCommandWhoseOutputIsNotTakenWaits() async throws {
+  @Test func aCommandBlocksWhileItsOutputIsNotRead() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("web", "sleep 1000")
       let nothing = AsyncStream<ExecInput> { $0.finish() }
       let writer = "i=0; while [ $i -lt 2000 ]; do head -c 65536 /dev/zero; i=$((i+1)); echo $i >/tmp/written; done"
       let stream = try await box.containers.exec(
         in: "web", ExecCommand(arguments: ["/bin/sh", "-c", writer]), input: nothing)
-      // It stands still, long before the end.
+      // Wait until the writer stalls, which must be long before its end.
       var written = (count: 0, looks: 0)
       while written.looks < 10 {
         let text = try await collect(
@@ -75,7 +75,7 @@ import Testing
     }
   }
 
-  @Test func failuresAndEarlyEnds() async throws {
+  @Test func execReportsStartFailuresAndKillsACommandWhoseReaderLeft() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("web", "sleep 1000")
       let nothing = AsyncStream<ExecInput> { $0.finish() }
@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func whatACommandHasStartedEndsWithItsReader() async throws {
+  @Test func aCommandsChildrenAreKilledWhenItsReaderLeaves() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("web", "sleep 1000")
       let nothing = AsyncStream<ExecInput> { $0.finish() }
@@ -120,7 +120,7 @@ import Testing
         command.tty = tty
         return try await box.containers.exec(in: "web", command, input: nothing)
       }
-      // It has ended by itself: what it leaves is meant to stay.
+      // This command ends by itself, so its background process must stay.
       #expect(try await collect(try await run("sleep 778 >/dev/null 2>&1 & echo up")).code == 0)
       for try await output in try await run("echo up; sleep 777; true") {
         if case .stdout = output { break }

@@ -17,7 +17,7 @@ import Testing
       for id in ["a", "b"] { try await box.start(id, "sleep 1000") }
       let containers = box.containers
       let calls = NIOLockedValueBox<[Task<Int32?, any Error>]>([])
-      // It throws if one of the calls thaws a container.
+      // `whileFrozen` throws if one of the calls thaws a container.
       _ = try await containers.whileFrozen(["a", "b", "gone"], limit: .seconds(60)) {
         let exec = Task { () -> Int32? in
           let command = ExecCommand(arguments: ["/bin/sh", "-c", "exit 5"])
@@ -44,8 +44,8 @@ import Testing
     }
   }
 
-  /// Also on a hybrid machine, whose containers use version 1.
-  @Test(.enabled(if: unifiedRoot != nil)) func version2FreezesAndItsWatchdogThaws() async throws {
+  /// Also runs on a hybrid machine, whose containers use cgroup v1.
+  @Test(.enabled(if: unifiedRoot != nil)) func aV2CgroupIsFrozenAndItsWatchdogThawsIt() async throws {
     let cgroups = ContainerCgroups(namespace: "warren-test-\(TaskID.random())", root: try #require(Self.unifiedRoot))
     let parent = "\(cgroups.root)/\(cgroups.namespace)"
     try FileManager.default.createDirectory(atPath: "\(parent)/a", withIntermediateDirectories: true)

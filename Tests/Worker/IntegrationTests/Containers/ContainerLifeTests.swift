@@ -7,7 +7,7 @@ import Testing
 
 /// Needs root, containerd, runc, busybox-static and tini. Each test has a containerd of its own.
 @Suite("Containers on a real containerd: life", .serialized) struct ContainerLifeTests {
-  @Test func exitCodesReasonsAndOutput() async throws {
+  @Test func aContainersExitCodeReasonAndOutputAreReported() async throws {
     try await TemporaryContainerd.with { box in
       let plain = try await box.run("plain", "echo out; echo err >&2; exit 3")
       #expect(plain.exit.code == 3 && plain.exit.reason == "exited with 3")
@@ -21,7 +21,7 @@ import Testing
     }
   }
 
-  @Test func aClientStopsThoughACallIsStillOpen() async throws {
+  @Test func theContainerdClientStopsWhileACallIsStillOpen() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("sleeper", "sleep 1000")
       let place = box.place
@@ -52,9 +52,9 @@ import Testing
     }
   }
 
-  /// containerd goes on with what a caller who was cancelled had asked for: what is removed at once must be made by
-  /// then.
-  @Test func aCancelledCreationIsOverWhenItReturns() async throws {
+  /// containerd finishes a request even if its caller is cancelled, so `create` must wait for that before `delete`
+  /// runs.
+  @Test func aContainerWhoseCreationWasCancelledIsDeletedCompletely() async throws {
     try await TemporaryContainerd.with { box in
       var random = SeededGenerator(seed: 1)
       for round in 0..<40 {
@@ -69,7 +69,7 @@ import Testing
     }
   }
 
-  /// A runtime that is killed while it makes a container leaves cgroups it knows nothing of, perhaps with a process.
+  /// A runtime that is killed while it makes a container leaves unrecorded cgroups, perhaps with a process in them.
   @Test(arguments: [false, true]) func cgroupsGoWithTheContainer(frozen: Bool) async throws {
     try await TemporaryContainerd.with { box in
       let sleeper = try ChildProcess("/bin/sleep", ["1000"])
@@ -88,14 +88,14 @@ import Testing
     }
   }
 
-  /// containerd died when it had just started the shim of a container, and the next one knows of none.
-  @Test func aShimWithoutAContainerGoesWithTheRecord() async throws {
+  /// Simulates a containerd that died just after starting a shim, so that its successor does not know the shim.
+  @Test func deletingAContainerKillsItsOrphanedShim() async throws {
     try await TemporaryContainerd.with { box in
       _ = try await box.containers.prepare(try await box.recipe("half", "sleep 1000"))
       let bundle = box.directory + "/bundle"
       try FileManager.default.createDirectory(atPath: bundle, withIntermediateDirectories: true)
       try Data("{}".utf8).write(to: URL(filePath: bundle + "/config.json"))
-      // It writes its log where containerd reads it, and ends where there is no such place.
+      // The shim needs the FIFO `log` in its bundle, which containerd normally makes, and exits without it.
       let start =
         "cd \(bundle) && mkfifo log && exec containerd-shim-runc-v2 -namespace \(box.place.namespace) -address \(box.place.socketPath) "
         + "-publish-binary /bin/true -id half start 9<>log"
@@ -112,7 +112,7 @@ import Testing
     }
   }
 
-  @Test func aProgramThatIsNotThereIsTold() async throws {
+  @Test func aMissingProgramIsNamedInTheError() async throws {
     try await TemporaryContainerd.with { box in
       var recipe = try await box.recipe("bad", "")
       recipe.spec.args = ["/no/such/program"]
@@ -126,7 +126,7 @@ import Testing
     }
   }
 
-  @Test func stoppingGivesGraceAndThenKills() async throws {
+  @Test func aStoppedContainerGetsItsGracePeriodAndIsThenKilled() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("polite", "trap 'echo bye; exit 7' TERM; echo ready; while :; do sleep 0.1; done")
       try await box.start("stubborn", "trap '' TERM; echo ready; while :; do sleep 0.1; done")
@@ -171,7 +171,7 @@ import Testing
     }
   }
 
-  @Test func deletingIsSafeAtEveryStep() async throws {
+  @Test func aContainerCanBeDeletedAtEveryStepOfItsCreation() async throws {
     try await TemporaryContainerd.with { box in
       try await box.containers.delete("never")
       let recipe = try await box.recipe("half", "sleep 100")
@@ -196,7 +196,7 @@ import Testing
   }
 
   /// containerd and its clients take no message of more than 16 MiB.
-  @Test func recordsAreListedHoweverLargeTheyAreTogether() async throws {
+  @Test func containersAreListedEvenIfTheirRecordsExceedOneMessage() async throws {
     try await TemporaryContainerd.with { box in
       for number in 1...5 {
         let recipe = try await box.recipe("large-\(number)", "true") { $0.memo = [UInt8](repeating: 1, count: 4 << 20) }

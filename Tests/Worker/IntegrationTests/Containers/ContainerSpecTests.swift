@@ -6,7 +6,7 @@ import Testing
 
 /// Needs root, containerd, runc, busybox-static and tini. Each test has a containerd of its own.
 @Suite("Containers on a real containerd: what they see", .serialized) struct ContainerSpecTests {
-  @Test func usersCapabilitiesAndFiles() async throws {
+  @Test func aContainerGetsItsUserCapabilitiesAndReadOnlyRoot() async throws {
     try await TemporaryContainerd.with { box in
       let user = try await box.run("user", "id; echo $HOME; pwd") {
         $0.spec.user = "web"
@@ -29,7 +29,7 @@ import Testing
     }
   }
 
-  @Test func filesOfTheNode() async throws {
+  @Test func aContainerSeesTheNodesFilesAndDevicesThatItIsGiven() async throws {
     try await TemporaryContainerd.with { box in
       let hosts = box.directory + "/hosts"
       try "10.0.0.1 friend\n".write(toFile: hosts, atomically: true, encoding: .utf8)
@@ -45,7 +45,7 @@ import Testing
     }
   }
 
-  @Test func foldersOfTheNodeInThePlaceOfOurs() async throws {
+  @Test func aUsersMountsReplaceWarrensOwnInARunningContainer() async throws {
     try await TemporaryContainerd.with { box in
       let etc = box.directory + "/etc"
       try FileManager.default.createDirectory(atPath: etc, withIntermediateDirectories: true)
@@ -85,7 +85,7 @@ import Testing
     }
   }
 
-  @Test func initReapsZombies() async throws {
+  @Test func theInitProgramRunsAsProcess1AndPassesOnTheExitCode() async throws {
     try await TemporaryContainerd.with { box in
       let result = try await box.run("init", "cat /proc/1/comm; cat /proc/1/cmdline | head -c 9; exit 4") {
         $0.spec.initProcess = true
@@ -95,7 +95,7 @@ import Testing
     }
   }
 
-  @Test func manyLinesComeWholeAndInOrder() async throws {
+  @Test func manyLogLinesArriveWholeAndInOrder() async throws {
     try await TemporaryContainerd.with { box in
       let result = try await box.run("lines", "seq 1 50000; echo -n end")
       #expect(result.output.count == 50001)

@@ -25,8 +25,7 @@ import Testing
       let long = try await box.state("long")
       #expect(long?.state == .running && long?.pid == pid)
       let short = try await box.state("short")
-      // From 1.7 on, containerd ends the shims of such containers when it starts: the code is known to those who
-      // waited.
+      // From 1.7 on, a starting containerd ends the shims of exited containers, so only a waiter learns the code.
       #expect(short?.state == .stopped && short?.exitCode == 42 || short?.state == .lost)
       #expect(try await box.log("short") == ["gone"])
       #expect(try await box.log("long") == ["one"])
@@ -58,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func aDeadShimIsCleanedUp() async throws {
+  @Test func aContainerWhoseShimDiedIsLostAndCanBeDeleted() async throws {
     try await TemporaryContainerd.with { box in
       let pid = try await box.start("web", "sleep 1000")
       let parent = try String(contentsOfFile: "/proc/\(pid)/status", encoding: .utf8).split(separator: "\n").first {

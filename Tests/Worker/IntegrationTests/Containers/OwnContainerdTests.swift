@@ -6,9 +6,9 @@ import NIOConcurrencyHelpers
 import TestKit
 import Testing
 
-/// The containerd that Warren starts itself, through the deaths of both. Needs root and containerd.
+/// Tests the containerd that Warren starts itself, when either of the two dies. Needs root and containerd.
 @Suite("Warren's own containerd", .serialized) struct OwnContainerdTests {
-  /// A daemon's folder of its own, gone afterwards.
+  /// Runs `body` with a temporary folder for a daemon, and then kills its containerd and removes the folder.
   private static func withFolder(_ body: (String) async throws -> Void) async throws {
     let folder = "/tmp/warren-own-\(String(UInt32.random(in: .min ... .max), radix: 36))"
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -25,7 +25,7 @@ import Testing
     return configuration
   }
 
-  /// With a shell script in containerd's place.
+  /// A configuration that runs a shell script in containerd's place.
   private static func configuration(_ folder: String, running script: String, clock: ManualClock) throws
     -> ContainerdDaemon.Configuration
   {
@@ -83,7 +83,7 @@ import Testing
     }
   }
 
-  @Test func isAdoptedAndNotStartedTwice() async throws {
+  @Test func aRunningOwnContainerdIsAdoptedAndNotStartedTwice() async throws {
     try await Self.withFolder { folder in
       await #expect(processExitsWith: .signal(SIGKILL)) { [folder = folder as String] in
         let daemon = try await ContainerdDaemon.find(Self.configuration(folder), logger: TemporaryContainerd.silence)
@@ -102,8 +102,7 @@ import Testing
     }
   }
 
-  /// One that ends at once is started again ever less often.
-  @Test func isStartedAgainWithGrowingPauses() async throws {
+  @Test func aCrashingOwnContainerdIsRestartedWithGrowingPauses() async throws {
     try await Self.withFolder { folder in
       let (clock, events) = (ManualClock(), Events())
       let daemon = try await ContainerdDaemon.find(
@@ -120,8 +119,8 @@ import Testing
     }
   }
 
-  /// There is no room for its configuration, nor for its number. Mounts a small tmpfs.
-  @Test func isStartedAgainOnAFullDisk() async throws {
+  /// The disk, a small tmpfs, has no room for containerd's configuration or its pid file.
+  @Test func ownContainerdIsRestartedOnAFullDisk() async throws {
     try await Self.withFolder { folder in
       try #require(mount("tmpfs", folder, "tmpfs", 0, "size=1m") == 0, "run the tests as root")
       defer { umount2(folder, Int32(MNT_DETACH)) }
@@ -154,8 +153,8 @@ import Testing
     }
   }
 
-  /// It writes on into the same file.
-  @Test func itsLogIsKeptShortWhileItRuns() async throws {
+  /// containerd keeps writing to the same file after it is truncated.
+  @Test func ownContainerdsLogIsKeptShortWhileItRuns() async throws {
     try await Self.withFolder { folder in
       let (clock, log) = (ManualClock(), folder + "/containerd.log")
       let script = "head -c 10000001 /dev/zero; while [ -s \(log) ]; do sleep 0.01; done; echo more; exec sleep 600"
@@ -172,8 +171,7 @@ import Testing
     }
   }
 
-  /// The system's is nobody's to start or stop.
-  @Test func theSystemsIsOnlyUsed() async throws {
+  @Test func theSystemsContainerdIsUsedButNeverStopped() async throws {
     try await TemporaryContainerd.with { box in
       try await Self.withFolder { folder in
         var configuration = Self.configuration(folder)
@@ -188,7 +186,7 @@ import Testing
     }
   }
 
-  /// What the daemon's supervisor says.
+  /// Records the log events of containerd's supervisor.
   private final class Events: Sendable {
     private let state = NIOLockedValueBox<(seen: [String], pauses: [String])>(([], []))
     var seen: [String] { state.withLockedValue { $0.seen } }

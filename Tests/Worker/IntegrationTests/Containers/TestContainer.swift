@@ -24,7 +24,7 @@ extension TemporaryContainerd {
     return try await containers.start(id)
   }
 
-  /// Runs to the end.
+  /// Runs a container to its end, deletes it, and returns its exit and output.
   func run(_ id: String, _ script: String, _ change: (inout ContainerRecipe) -> Void = { _ in }) async throws -> (
     exit: ExitStatus, output: [String]
   ) {
@@ -50,11 +50,9 @@ extension TemporaryContainerd {
     }
   }
 
-  /// A container's cgroups, in every hierarchy, without the container.
-  ///
-  /// - Parameters:
-  ///   - process: runs in them.
-  ///   - frozen: it does not get on there, as one whose runtime was killed while it signalled it.
+  /// Makes a container's cgroups in every hierarchy, without the container.
+  /// - Parameter process: a process to move into the cgroups.
+  /// - Parameter frozen: freezes the process, as a runtime does that is killed while it sends a signal.
   func makeCgroups(_ id: String, process: Int32? = nil, frozen: Bool = false) throws {
     let root = "/sys/fs/cgroup"
     let isV2 = FileManager.default.fileExists(atPath: root + "/cgroup.controllers")
@@ -76,7 +74,7 @@ extension TemporaryContainerd {
   func state(_ id: String) async throws -> ContainerInfo? { try await containers.list().first { $0.id == id } }
 }
 
-/// The end of a command and all it wrote.
+/// Reads a command's output to its end, and returns it with the exit code.
 func collect(_ stream: AsyncThrowingStream<ExecOutput, any Error>) async throws -> (
   code: Int32?, stdout: String, stderr: String
 ) {

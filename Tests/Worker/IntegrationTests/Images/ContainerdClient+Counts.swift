@@ -11,7 +11,7 @@ extension ContainerdClient {
     try await call("list leases") { try await leases.list(.init(), metadata: $0, options: $1).leases.count }
   }
 
-  /// What a process killed in the middle of a pull leaves.
+  /// Creates a lease like the one that a process leaves when it is killed during a pull.
   func leaveLease() async throws {
     try await call("create a lease") { metadata, options in
       var request = Containerd_Services_Leases_V1_CreateRequest()
@@ -21,7 +21,7 @@ extension ContainerdClient {
     }
   }
 
-  /// The container's snapshot stays.
+  /// Deletes a container's record, and leaves its snapshot.
   func removeRecord(of container: String) async throws {
     try await call("delete a record") { metadata, options in
       _ = try await containers.delete(.with { $0.id = container }, metadata: metadata, options: options)

@@ -9,16 +9,16 @@ import Testing
 
 @testable import Containerd
 
-/// Downloads whose bytes come from the test, into a real containerd: see ImageStoreFixture and TemporaryRegistry for
-/// what it needs.
+/// Writes the test's own bytes into a real containerd. See `ImageStoreFixture` and `TemporaryRegistry` for
+/// requirements.
 @Suite struct ContentSinkTests {
   private static func sink(_ layer: [UInt8], _ client: ContainerdClient, _ turns: DownloadTurns) -> ContentSink {
     let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: layer), size: Int64(layer.count))
     return ContentSink(content: ContentStore(client: client), descriptor: descriptor, labels: [:], turns: turns)
   }
 
-  /// Then the task waits for it, and has not failed.
-  @Test func anEndOfContainerdIsToldAsThat() async throws {
+  /// With this cause, a task waits for containerd instead of failing.
+  @Test func aDownloadReportsContainerdsDeathAsUnreachable() async throws {
     try await TemporaryContainerd.with { box in
       let error = await #expect(throws: WarrenError.self) {
         try await Self.sink([1], box.client, DownloadTurns()).append { _, _ in
@@ -35,7 +35,7 @@ import Testing
   }
 
   /// Mounts a small tmpfs where containerd has its content.
-  @Test func aPullThatFillsTheDiskLeavesTheDownloadsOfOthers() async throws {
+  @Test func aPullThatFillsTheDiskDoesNotDiscardOtherDownloads() async throws {
     let image = try TestImage.busybox(name: "full", extra: ["etc/large": String(repeating: "x", count: 8 << 20)])
     try await TemporaryRegistry.with { registry in
       try registry.storage.put(image, repository: "full", tag: "v1")

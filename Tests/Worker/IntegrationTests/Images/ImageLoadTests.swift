@@ -8,7 +8,7 @@ import Subprocess
 import TestKit
 import Testing
 
-/// On real containerd: see ImageStoreFixture for what it needs, and the programs gzip and zstd.
+/// Runs on a real containerd. Needs what `ImageStoreFixture` needs, and the programs gzip and zstd.
 @Suite struct ImageLoadTests {
   enum Form: String, CaseIterable, CustomTestStringConvertible {
     case ociLayout, dockerSave, gzip, zstd
@@ -20,7 +20,7 @@ import Testing
       .standardOutput
   }
 
-  @Test(arguments: Form.allCases) func loads(form: Form) async throws {
+  @Test(arguments: Form.allCases) func anImageIsLoadedFromEachArchiveFormat(form: Form) async throws {
     let image = try ImageStoreFixture.image()
     let archive =
       switch form {
@@ -47,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func loadsBlobsThatAnotherNamespaceHas() async throws {
+  @Test func anImageIsLoadedWhenAnotherNamespaceHasItsBlobs() async throws {
     let image = try ImageStoreFixture.image()
     try await TemporaryContainerd.with { box async throws in
       var docker = box.place
@@ -59,7 +59,7 @@ import Testing
     }
   }
 
-  @Test func looksAgainWhenANameMeansAnotherImage() async throws {
+  @Test func aCachedImageIsRereadWhenItsNameMovesToAnotherImage() async throws {
     let old = try ImageStoreFixture.image()
     let new = TestImage(name: old.name, layers: [old.layers[1], old.layers[0]], command: ["true"])
     try await ImageStoreFixture.with { store, _ async throws in
@@ -74,7 +74,7 @@ import Testing
     }
   }
 
-  @Test func loadsTwoImagesAndRepeatedLayers() async throws {
+  @Test func imagesWithSharedAndRepeatedLayersAreLoaded() async throws {
     let first = try ImageStoreFixture.image("warren.test/one:1")
     let layers = [first.layers[0], first.layers[1], first.layers[1]]
     let second = TestImage(name: "warren.test/two:1", layers: layers, command: ["true"])
@@ -106,7 +106,7 @@ import Testing
     return tar.finish()
   }
 
-  @Test func leavesNothingOfABrokenArchive() async throws {
+  @Test func aBrokenImageArchiveLeavesNothingInContainerd() async throws {
     let image = try ImageStoreFixture.image()
     let whole = image.ociArchive()
     var flipped = whole
@@ -144,7 +144,7 @@ import Testing
     }
   }
 
-  @Test func unpacksWithoutOverlayfs() async throws {
+  @Test func anImageIsUnpackedWithTheNativeSnapshotterWithoutOverlayfs() async throws {
     let image = try ImageStoreFixture.image()
     try await ImageStoreFixture.with(withoutPlugins: ["io.containerd.snapshotter.v1.overlayfs"]) {
       store, _ async throws in
@@ -153,7 +153,7 @@ import Testing
     }
   }
 
-  @Test func removesTheLeasesOfAKilledProcess() async throws {
+  @Test func theLeasesOfAKilledProcessAreRemoved() async throws {
     try await ImageStoreFixture.with { store, client async throws in
       try await client.leaveLease()
       #expect(try await client.leaseCount() == 1)
@@ -162,7 +162,7 @@ import Testing
     }
   }
 
-  @Test func refusesAnotherPlatform() async throws {
+  @Test func anArchiveForAnotherPlatformIsRefused() async throws {
     var image = try ImageStoreFixture.image()
     image.config.platform = Platform(os: "linux", architecture: "s390x")
     let archive = image.ociArchive()
@@ -172,7 +172,7 @@ import Testing
     }
   }
 
-  @Test func prunesWhatNobodyUses() async throws {
+  @Test func aPruneRemovesUnusedImagesAndKeepsSharedLayers() async throws {
     let one = try ImageStoreFixture.image("warren.test/one:1")
     let two = try ImageStoreFixture.image("warren.test/two:1")
     try await ImageStoreFixture.with { store, client async throws in
@@ -193,7 +193,7 @@ import Testing
     }
   }
 
-  @Test func prunesNothingThatCameIntoUseMeanwhile() async throws {
+  @Test func aPruneKeepsAnImageThatCameIntoUseMeanwhile() async throws {
     let one = try ImageStoreFixture.image("warren.test/one:1")
     let two = try ImageStoreFixture.image("warren.test/two:1")
     try await ImageStoreFixture.with { store, _ async throws in

@@ -8,7 +8,7 @@ import OCI
 import TestKit
 import Testing
 
-/// On real containerd and Debian's docker-registry: see ImageStoreFixture and TemporaryRegistry for what it needs.
+/// Runs on a real containerd and Debian's docker-registry. See `ImageStoreFixture` and `TemporaryRegistry`.
 @Suite struct ImagePullTests {
   @Test func pullsAnonymously() async throws {
     let image = try ImageStoreFixture.image()
@@ -26,7 +26,7 @@ import Testing
         #expect(updates.withLockedValue { $0 }.last.map { $0.doneBytes == total && $0.totalBytes == total } == true)
         #expect(try await client.leaseCount() == 0)
         #expect(try await client.unfinished().isEmpty)
-        // From now on it needs no registry.
+        // Once pulled, the image needs no registry.
         try FileManager.default.removeItem(atPath: registry.storage.root)
         #expect(try await store.ensure(reference) == pulled)
         #expect(try await store.list().map(\.reference) == [reference])
@@ -34,7 +34,7 @@ import Testing
     }
   }
 
-  @Test func reportsWhatTheRegistrySays() async throws {
+  @Test func aFailedPullReportsTheRegistrysError() async throws {
     try await TemporaryRegistry.with { registry in
       try await ImageStoreFixture.with { store, client async throws in
         let error = await #expect(throws: WarrenError.self) {
@@ -49,7 +49,7 @@ import Testing
     }
   }
 
-  @Test func logsIn() async throws {
+  @Test func aPrivateImageIsPulledOnlyWithALogin() async throws {
     let image = try ImageStoreFixture.image()
     let directory = FileManager.default.temporaryDirectory.appending(path: "warren-login-\(UUID())").path
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
@@ -72,7 +72,7 @@ import Testing
     }
   }
 
-  @Test func choosesThePlatform() async throws {
+  @Test func aPullTakesOnlyTheNodesPlatformFromAnIndex() async throws {
     let mine = try ImageStoreFixture.image()
     let other = mine.with { $0.config.platform = Platform(os: "linux", architecture: "s390x") }
     try await TemporaryRegistry.with { registry in
@@ -94,7 +94,7 @@ import Testing
     }
   }
 
-  @Test func sharesOnePullAndOutlivesACancelledCaller() async throws {
+  @Test func aSharedPullSurvivesOneCancelledCaller() async throws {
     let image = try ImageStoreFixture.image()
     try await TemporaryRegistry.with { registry in
       try registry.storage.put(image, repository: "shared", tag: "v1")
@@ -119,14 +119,14 @@ import Testing
     }
   }
 
-  @Test func goesOnWithAnUnfinishedDownload() async throws {
+  @Test func aPullResumesAnUnfinishedDownload() async throws {
     let image = try ImageStoreFixture.image()
     let layer = image.manifest.layers[0]
     try await TemporaryRegistry.with { registry in
       try registry.storage.put(image, repository: "resume", tag: "v1")
       let path = registry.storage.blobPath(layer.digest)
       let whole = try Data(contentsOf: URL(filePath: path))
-      // The registry has lost the second half: the pull fails, and what came stays.
+      // The registry has lost the layer's second half, so the pull fails and keeps the first half.
       try whole.prefix(whole.count / 2).write(to: URL(filePath: path))
       var configuration = RegistryConfiguration(hostDirectories: [])
       configuration.retry.attempts = 2
@@ -135,7 +135,7 @@ import Testing
         let reference = "\(registry.address)/resume:v1"
         await #expect(throws: WarrenError.self) { try await store.ensure(reference) }
         #expect(try await client.unfinished()["layer-\(layer.digest)"] == Int64(whole.count / 2))
-        // Now the first half is damaged: only who does not ask for it again can succeed.
+        // Now damage the registry's first half, so that only a pull that resumes can succeed.
         var mended = Data(count: whole.count / 2)
         mended.append(whole.suffix(from: whole.count / 2))
         try mended.write(to: URL(filePath: path))
@@ -144,7 +144,7 @@ import Testing
     }
   }
 
-  /// What containerd is asked for meanwhile.
+  /// The calls that containerd gets while `body` runs.
   private static func calls(_ body: @escaping @Sendable (ImageStore) async throws -> Void) async throws -> [String] {
     let calls = NIOLockedValueBox<[String]>([])
     let log = EventLog { event in
@@ -160,8 +160,8 @@ import Testing
     return calls.withLockedValue { $0 }
   }
 
-  /// On each stream, containerd reads first what is there.
-  @Test func writesALayerOnOneStream() async throws {
+  /// A second stream would be slow, because containerd first rereads what it already has.
+  @Test func aPullWritesEachLayerOnOneStream() async throws {
     let image = try ImageStoreFixture.image()
     try await TemporaryRegistry.with { registry in
       try registry.storage.put(image, repository: "once", tag: "v1")
@@ -170,8 +170,8 @@ import Testing
     }
   }
 
-  /// The second asks for it once, when the first has it.
-  @Test func downloadsALayerOfTwoImagesOnce() async throws {
+  /// Each pull opens one stream. The second pull does so only when the first has stored the layer.
+  @Test func aLayerThatTwoImagesShareIsDownloadedOnce() async throws {
     let one = try TestImage.busybox(name: "one", extra: ["etc/large": String(repeating: "x", count: 32 << 20)])
     let two = TestImage(name: "two", layers: [one.layers[1]], command: ["true"])
     try await TemporaryRegistry.with { registry in
@@ -186,7 +186,7 @@ import Testing
   }
 
   /// Mounts a small tmpfs where containerd has its content.
-  @Test func leavesNothingOnAFullDisk() async throws {
+  @Test func aPullOntoAFullDiskLeavesNoPartialLayers() async throws {
     let image = try TestImage.busybox(name: "full", extra: ["etc/large": String(repeating: "x", count: 3 << 20)])
     try await TemporaryRegistry.with { registry in
       try registry.storage.put(image, repository: "full", tag: "v1")
@@ -204,7 +204,7 @@ import Testing
     }
   }
 
-  @Test func refusesADamagedLayer() async throws {
+  @Test func aPullRefusesADamagedLayer() async throws {
     let image = try ImageStoreFixture.image()
     try await TemporaryRegistry.with { registry in
       try registry.storage.put(image, repository: "bad", tag: "v1")

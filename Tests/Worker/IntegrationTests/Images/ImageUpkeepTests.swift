@@ -7,7 +7,7 @@ import TestKit
 import Testing
 
 @Suite struct ImageUpkeepTests {
-  @Test func aMovedTagChangesOnlyWhatAsksForIt() async throws {
+  @Test func aMovedTagIsFollowedOnlyOnRefresh() async throws {
     let (old, new) = (try ImageStoreFixture.image("old"), try ImageStoreFixture.image("new"))
     try await TemporaryRegistry.with { registry in
       let tag = "\(registry.address)/app:1"
@@ -24,7 +24,7 @@ import Testing
     }
   }
 
-  @Test func theLeastRecentlyUsedImageGoesFirst() async throws {
+  @Test func theLeastRecentlyUsedImageIsRemovedFirst() async throws {
     try await TemporaryRegistry.with { registry in
       let names = ["a", "b", "c"].map { "\(registry.address)/\($0):1" }
       for name in ["a", "b", "c"] {

@@ -4,8 +4,8 @@ import Testing
 
 @testable import HostNetwork
 
-/// Who reaches what, tried from another machine on the same network (a namespace) that has a route to the containers
-/// through the node. Needs what `NodeNetworkTests` needs.
+/// Tests access from a neighbour: a namespace that stands for another machine with a route to the containers through
+/// the node. Needs what `NodeNetworkTests` needs.
 @Suite struct NeighbourTests {
   /// The neighbour's link ends in the node as `wn<number>`.
   private struct Neighbour {
@@ -14,7 +14,7 @@ import Testing
     var nodeAddress: String { "203.0.113.\(number * 4 + 1)" }
     var address: String { "203.0.113.\(number * 4 + 2)" }
 
-    /// - Parameter node: namespace that stands for the node; nil is the test's own.
+    /// - Parameter node: the namespace that stands for the node; nil for the test's own.
     func arrive(node: String? = nil) async throws {
       let ip = node.map { "ip -n \($0)" } ?? "ip"
       _ = try await TestNetwork.shell(
@@ -53,7 +53,7 @@ import Testing
         ])
       let (inA, inB) = ("wtest8-a", "wtest8-b")
 
-      // The neighbour.
+      // Connections from the neighbour.
       #expect(try await TestNetwork.ask(neighbour.nodeAddress, 18085, from: neighbour.name) == "a \(neighbour.address)")
       for (address, port) in [(a, 80), (a, 81), (b, 80)] {
         #expect(
@@ -66,7 +66,7 @@ import Testing
       #expect(
         try await TestNetwork.shell("ip netns exec \(neighbour.name) ping -c1 -W1 \(a) >/dev/null || echo no") == "no")
 
-      // Containers.
+      // Connections from containers.
       #expect(try await TestNetwork.ask(a, 81, from: inB) == "a \(b)", "one container reaches another")
       for client in [inA, inB] {
         #expect(
@@ -88,7 +88,7 @@ import Testing
         group.cancelAll()
       }
 
-      // The node itself.
+      // Connections from the node itself.
       for address in ["127.0.0.1", neighbour.nodeAddress] {
         #expect(try await TestNetwork.ask(address, 18085).hasPrefix("a "), "from the node on \(address)")
       }
@@ -102,8 +102,8 @@ import Testing
     }
   }
 
-  /// A datagram needs no answer to do harm, so that its sender's address must be one that can come from there.
-  @Test func nobodySendsWithAnotherSidesAddress() async throws {
+  /// A datagram can do harm without an answer, so its source address must match the interface that it arrives on.
+  @Test func datagramsWithASpoofedSourceDoNotReachTheNode() async throws {
     try await TestNetwork.with(9) { network in
       let neighbour = Neighbour(number: 2)
       try await neighbour.arrive()
@@ -145,14 +145,14 @@ import Testing
     return received.output.trimmed == sender
   }
 
-  /// In a node made of a namespace, where forwarding is what the test says.
+  /// The node is a namespace, so that the test can set its forwarding switch.
   @Test func forwardingForContainersMakesNoRouterOfTheNode() async throws {
     let (left, right) = (Neighbour(number: 3), Neighbour(number: 4))
     _ = try await TestNetwork.shell("ip netns add wnode3; ip netns exec wnode3 sysctl -qw net.ipv4.ip_forward=1")
     let outcome: Result<Void, any Error>
     do {
       for neighbour in [left, right] { try await neighbour.arrive(node: "wnode3") }
-      // What stands for a container is behind a bridge, which is none of the node's ways out.
+      // The container's stand-in is behind a bridge, which is not one of the node's uplinks.
       _ = try await TestNetwork.shell(
         """
         ip netns add wbox3 && ip -n wnode3 link add wbr3 type bridge && ip -n wnode3 addr add 10.254.10.1/24 dev wbr3 && ip -n wnode3 link set wbr3 up &&
@@ -179,7 +179,7 @@ import Testing
     try outcome.get()
   }
 
-  @Test func rulesOfOthersThatDropContainersPacketsAreFound() async throws {
+  @Test func foreignFirewallChainsThatDropContainersPacketsAreFound() async throws {
     let file = "/tmp/warren-firewall-\(getpid())"
     func table(_ name: String, _ chain: String, policy: String, _ rules: String...) -> String {
       "table \(name) {\n chain \(chain) {\n type filter hook \(chain == "input" ? "input" : "forward") priority 0; policy \(policy);\n"

@@ -11,7 +11,7 @@ struct NetworkReconcilerFixture: Sendable {
   let test: TestNetwork
   let range: ClusterRange
   let clock = ManualClock()
-  /// Nil keeps the clock free of sleepers.
+  /// The interval of the reconciler's periodic work. Nil turns it off, which keeps the clock free of sleepers.
   var upkeepInterval: Duration?
 
   var filesDirectory: String { "\(test.node.configuration.stateDirectory)/tasks" }
@@ -25,7 +25,7 @@ struct NetworkReconcilerFixture: Sendable {
       try FileManager.default.createDirectory(atPath: "/run/warren", withIntermediateDirectories: true)
       let outcome: Result<Void, any Error>
       do { outcome = .success(try await body(node)) } catch { outcome = .failure(error) }
-      // A life that wants no container ends the resolver.
+      // A daemon that starts without containers ends the resolver.
       try await node.life(journal: node.state([])) { _ in }
       try outcome.get()
     }
@@ -68,7 +68,7 @@ struct NetworkReconcilerFixture: Sendable {
     return NetworkReconciler(configuration, network: network, cluster: routing, clock: clock, logger: logger)
   }
 
-  /// A container of the service `name`. Those of `web` publish `hostPort`.
+  /// A container of the service `name`. The containers of `web` publish `hostPort`.
   func container(_ name: String, host: Int) -> TaskContainer {
     var spec = TaskSpec(container: ContainerSpec(image: name))
     if name == "web" { spec.ports = [PublishedPort(hostPort: UInt16(hostPort), containerPort: 80)] }
@@ -100,7 +100,7 @@ struct NetworkReconcilerFixture: Sendable {
     return String(answer.prefix { $0 != " " })
   }
 
-  /// The same at the published port.
+  /// The name of the server that answers at the published port; empty for none.
   func askPort() async throws -> String {
     String(try await TestNetwork.ask("127.0.0.1", hostPort, patience: 2).prefix { $0 != " " })
   }

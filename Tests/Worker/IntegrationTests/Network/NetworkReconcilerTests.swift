@@ -66,7 +66,8 @@ import Testing
     }
   }
 
-  @Test(arguments: [false, true]) func theNextDaemonAdoptsWhatRunsAndSweepsTheRest(losesJournal: Bool) async throws {
+  @Test(arguments: [false, true])
+  func theNextDaemonAdoptsRunningContainersNetworksAndSweepsTheRest(losesJournal: Bool) async throws {
     try await NetworkReconcilerFixture.with(42) { node in
       let containers = ["web", "client", "gone"].enumerated().map { node.container($1, host: $0 + 2) }
       let state = node.state(containers)
@@ -135,7 +136,7 @@ import Testing
     }
   }
 
-  @Test func nameServersAndRulesAreKeptUp() async throws {
+  @Test func aStaleResolvConfAndDeletedRulesAreRepairedPeriodically() async throws {
     try await NetworkReconcilerFixture.with(46) { original in
       var node = original
       node.upkeepInterval = .seconds(5)

@@ -26,7 +26,7 @@ import Testing
     }
   }
 
-  @Test func aNamespaceThatCannotBeMadeLeavesTheOneThatIsThere() async throws {
+  @Test func makingANamespaceTwiceFailsAndKeepsTheFirst() async throws {
     try await withNetwork(6) { network in
       let path = try await network.makeNamespace("a")
       #expect(try await Self.shell("ip -n wtest6-a -o link show up | cut -d: -f2") == "lo")
@@ -65,7 +65,7 @@ import Testing
     }
   }
 
-  @Test func whatAReloadedFirewallTookIsPutBack() async throws {
+  @Test func rulesThatAFirewallReloadRemovedAreRestored() async throws {
     try await withNetwork(9) { network in
       try await network.firewall.publish(
         "a", address: "10.254.9.2", ports: [PublishedPort(hostPort: 18512, containerPort: 80)])
@@ -131,8 +131,8 @@ import Testing
     }
   }
 
-  /// A UDP client that keeps its port and never pauses is a flow the kernel would keep leading to the first container.
-  @Test func aUDPClientFollowsTheTask() async throws {
+  /// A UDP client that keeps its port and never pauses is one flow, which the kernel would keep on the first container.
+  @Test func aUDPClientFollowsAPublishedPortToItsNewTask() async throws {
     try await withNetwork(4) { network in
       let client = """
         import socket, sys
@@ -167,15 +167,15 @@ import Testing
     }
   }
 
-  @Test func whatACrashLeftIsRemovedAndWhatRunsIsKept() async throws {
+  @Test func aSweepRemovesTheNetworksThatACrashLeftAndKeepsTheRest() async throws {
     try await withNetwork(3) { network in
       _ = try await network.attach("keep")
       _ = try await network.attach("whole")
       _ = try await network.makeNamespace("half")
-      // The namespace went with a power cut, its address is still given out.
+      // Simulate a power cut that removed the namespace and left its address reserved.
       _ = try await network.attach("lost")
       _ = try await Self.shell("ip netns delete wtest3-lost")
-      // The file was made, the namespace not yet mounted on it.
+      // Simulate a crash between making the file and mounting the namespace on it.
       _ = FileManager.default.createFile(atPath: network.namespacePath("file"), contents: nil)
       #expect(network.list() == ["keep", "whole", "half", "lost", "file"])
 
@@ -185,7 +185,7 @@ import Testing
     }
   }
 
-  @Test func theNamespacesOfABridgeWhoseNameGoesOnAreNotOurs() async throws {
+  @Test func theNamespacesOfABridgeWithALongerNameAreIgnored() async throws {
     let configuration = NetworkConfiguration(
       bridge: "wname", subnet: try IPv4Subnet("10.254.20.0/24"), stateDirectory: "/nowhere")
     let network = NodeNetwork(
@@ -196,7 +196,7 @@ import Testing
     #expect(found == ["task-0"], "the other is a container's of the daemon with the bridge wname-b")
   }
 
-  /// Reservations do not wait for the disk: a power cut leaves their files without what was written to them.
+  /// Reservations are not synced, so a power cut can leave their files empty.
   @Test func anAddressThatAPowerCutLeftWithoutItsOwnerIsFreed() async throws {
     try await withNetwork(5) { network in
       _ = try await network.attach("a")
@@ -228,11 +228,11 @@ import Testing
       }
     }
     #expect(server.contains("18099/tcp") && server.contains("python3 (pid "))
-    // Nor does the look itself take it.
+    // Check twice, to show that the check itself does not keep the port.
     for _ in 1...2 { try HostPorts.check([PublishedPort(hostPort: 18099, containerPort: 80)]) }
   }
 
-  @Test func anAddressThatTheNodeDoesNotHaveIsNamedWithThoseItHas() throws {
+  @Test func publishingOnAForeignAddressFailsAndListsTheNodesAddresses() throws {
     try HostPorts.check([PublishedPort(hostIP: "127.0.0.9", hostPort: 18098, containerPort: 80)])
     let error = try #require(throws: WarrenError.self) {
       try HostPorts.check([PublishedPort(hostIP: "203.0.113.77", hostPort: 18098, containerPort: 80)])
@@ -242,7 +242,7 @@ import Testing
     )
   }
 
-  @Test func packetsAreAsLargeAsTheNodesLinkTakes() async throws {
+  @Test func aContainersMTUIsThatOfTheNodesUplink() async throws {
     try await withNetwork(6) { network in
       _ = try await network.attach("a")
       let device = try await Self.shell("ip -o route show default | head -1 | sed 's/.* dev \\([^ ]*\\).*/\\1/'")
@@ -251,7 +251,7 @@ import Testing
     }
   }
 
-  @Test func anotherSubnetIsTakenWhenNothingIsAttached() async throws {
+  @Test func theSubnetCanChangeOnlyWhileNoContainerIsAttached() async throws {
     try await TestNetwork.with(7) { network in
       let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let (earlier, later) = (

@@ -22,7 +22,7 @@ struct TestNetwork: Sendable {
       stateDirectory: "/tmp/warren-network-test-\(number)-\(getpid())")
   }
 
-  /// Runs the body with a network that is removed afterwards, whatever happens; nothing may be left of it then.
+  /// Runs `body` with a network, removes the network whatever happens, and expects that nothing of it is left.
   static func with(_ number: Int, _ body: (TestNetwork) async throws -> Void) async throws {
     let network = TestNetwork(
       number: number,
@@ -42,7 +42,7 @@ struct TestNetwork: Sendable {
     try outcome.get()
   }
 
-  /// Attaches each id and has a server there, on each of the ports, that answers with its id and the client's address.
+  /// Attaches each id, and runs a server on each of its ports that answers with the id and the client's address.
   func serving(_ ids: [String], ports: [Int] = [80], _ body: ([String: String]) async throws -> Void) async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       var addresses: [String: String] = [:]
@@ -57,7 +57,7 @@ struct TestNetwork: Sendable {
     }
   }
 
-  /// - Parameter namespace: nil is the test's own.
+  /// Starts a server in a namespace, or in the test's own if `namespace` is nil.
   static func serve(
     _ name: String, in namespace: String?, address: String = "", ports: [Int],
     _ group: inout ThrowingTaskGroup<Void, any Error>
@@ -78,8 +78,7 @@ struct TestNetwork: Sendable {
     }
   }
 
-  /// What a server there answers to a client in the namespace (nil is the test's own); empty when the client gets no
-  /// answer.
+  /// A server's answer to a client in `namespace` (nil for the test's own); empty when the client gets no answer.
   static func ask(_ address: String, _ port: Int, from namespace: String? = nil, patience: Int = 20) async throws
     -> String
   {
@@ -91,7 +90,7 @@ struct TestNetwork: Sendable {
 }
 
 extension NodeNetwork {
-  /// A namespace on the bridge.
+  /// Makes a namespace and connects it to the bridge.
   func attach(_ id: String) async throws -> (namespacePath: String, address: String) {
     let path = try await makeNamespace(id)
     return (path, try await connect(id).description)

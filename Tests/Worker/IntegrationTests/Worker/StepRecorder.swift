@@ -2,16 +2,16 @@ import Logging
 import NIOConcurrencyHelpers
 import TestKit
 
-/// Takes what is logged of a worker for the steps it takes: everything it has done that outlives it.
+/// Derives a worker's steps from its log. A step is an action whose effect outlives the worker.
 enum Step {
-  /// nil for what changes nothing.
+  /// The step that a log event records; nil for an event that changes nothing.
   static func name(of event: LogEvent) -> String? {
     guard event.level == .trace else { return nil }
     var text = event.message.description
     if let action = event.metadata?["action"] {
-      // What only asks changes nothing, and what was only asked for has not happened.
+      // Skip queries, which change nothing, and calls that have not been answered yet.
       if text == "containerd.call" || questions.contains(where: { "\(action)".hasPrefix($0) }) { return nil }
-      // Leases have names drawn by chance.
+      // Remove the names of leases, which are random.
       text = "\(action)".split(separator: " ").filter { !$0.hasPrefix("warren-image-") }.joined(separator: " ")
     }
     for key in ["state", "started"] { if let value = event.metadata?[key] { text += " \(value)" } }

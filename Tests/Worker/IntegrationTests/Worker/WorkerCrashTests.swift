@@ -6,10 +6,10 @@ import TestKit
 import Testing
 import Worker
 
-/// The worker in a process of its own that is killed with SIGKILL right after a step. The steps are those that a first,
-/// undisturbed run takes, so none is forgotten here that is added there. Needs what `WorkerTaskTests` needs.
+/// Runs the worker in its own process, and kills it with SIGKILL right after each step. The steps come from a first,
+/// undisturbed run, so new steps are covered automatically. Needs what `WorkerTaskTests` needs.
 @Suite("A worker on real containerd: killed after each step", .serialized) struct WorkerCrashTests {
-  @Test func ofAStart() async throws {
+  @Test func aTaskStartsAfterTheWorkerIsKilledAtAnyStepOfItsStart() async throws {
     try await WorkerNode.with(16) { node in
       try await Self.killAfterEachStep(of: Scenario(kind: .start), node) { step, _ in
         let status = try await node.told(.running, of: "task")
@@ -28,7 +28,7 @@ import Worker
     }
   }
 
-  @Test func ofAnEnd() async throws {
+  @Test func aTaskIsRemovedAfterTheWorkerIsKilledAtAnyStepOfItsRemoval() async throws {
     try await WorkerNode.with(17) { node in
       try await Self.killAfterEachStep(of: Scenario(kind: .end), node) { step, _ in
         try await eventually("after \(step) the end is told") { await node.manager.status("task") == nil }
@@ -37,8 +37,7 @@ import Worker
     }
   }
 
-  /// Of an image that comes from a registry.
-  @Test func ofAPull() async throws {
+  @Test func aTaskStartsAfterTheWorkerIsKilledAtAnyStepOfItsPull() async throws {
     try await TemporaryRegistry.with { registry in
       let image = try TestImage.busybox(name: "test/pulled:v1", extra: ["etc/mark": "pulled"])
       try registry.storage.put(image, repository: "test/pulled", tag: "v1")
@@ -52,7 +51,7 @@ import Worker
     }
   }
 
-  /// What a worker is put through.
+  /// The work during which the worker is killed.
   struct Scenario: Codable, Sendable {
     enum Kind: String, Codable, Sendable { case start, end, pull }
     var kind: Kind
@@ -65,7 +64,7 @@ import Worker
       }
     }
 
-    /// Its steps come between "begin" and "finish".
+    /// Plays the scenario, and logs "begin" and "finish" around the steps to test.
     func play(on node: WorkerNode) async throws {
       try await node.life { _ in
         if kind != .end { node.logger.trace("begin") }
@@ -85,7 +84,7 @@ import Worker
     }
   }
 
-  /// - Parameter check: in the life after the kill, with a manager that wants what the scenario ends with.
+  /// - Parameter check: runs with the restarted worker, whose manager wants the scenario's final state.
   private static func killAfterEachStep(
     of scenario: Scenario, _ node: WorkerNode, _ check: (_ step: String, WorkerOperations) async throws -> Void
   ) async throws {
@@ -112,7 +111,7 @@ import Worker
   private static func undisturbed(_ scenario: Scenario, _ node: WorkerNode) async throws -> [String] {
     let recorder = StepRecorder { _ in }
     try await WorkerNode.join(node.place, logger: recorder.logger) { try await scenario.play(on: $0) }
-    // This life's manager wants nothing.
+    // Clean up with a worker whose manager assigns it nothing.
     try await node.life { _ in try await node.nothingLeft() }
     return recorder.steps
   }

@@ -12,7 +12,7 @@ import Worker
 /// A node with a worker on a containerd and a network of its own. The worker can be dropped and made anew, as by a
 /// restart of Warren.
 struct WorkerNode: Sendable {
-  /// Where it is to be found, for another process.
+  /// What another process needs to find this node.
   struct Place: Sendable, Codable {
     var containerd: TemporaryContainerd.Place
     var number: Int
@@ -27,7 +27,7 @@ struct WorkerNode: Sendable {
   var subnet: String { "10.253.\(number).0/24" }
   var dataDirectory: String { "\(box.directory)/data" }
 
-  /// - Parameter number: a test's own, for its bridge and subnet.
+  /// - Parameter number: unique to the test, and decides its bridge and subnet.
   static func with(_ number: Int, _ body: @Sendable (WorkerNode) async throws -> Void) async throws {
     try await TemporaryContainerd.with { box in
       let node = WorkerNode(box: box, number: number, logger: TemporaryContainerd.silence)
@@ -56,9 +56,8 @@ struct WorkerNode: Sendable {
         bridge: bridge, subnet: try IPv4Subnet(subnet), stateDirectory: "\(box.directory)/network"), logger: logger)
   }
 
-  /// One life of the worker. It is dropped where it stands at the end of `body`.
-  ///
-  /// - Parameter sweepInterval: nil keeps it from looking for leftovers between the returns of containerd.
+  /// Runs a worker for the duration of `body`, and then drops it without a clean stop.
+  /// - Parameter sweepInterval: nil makes the worker look for leftovers only when it connects to containerd.
   func life<R>(
     clock: any Clock<Duration> = .continuous, sweepInterval: Duration? = nil,
     _ body: (WorkerOperations) async throws -> R
@@ -72,7 +71,7 @@ struct WorkerNode: Sendable {
       node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1")))
     configuration.sweepInterval = sweepInterval
     configuration.diskInterval = nil
-    // Tests that move the clock are about the sweep.
+    // Tests that move the clock are about the sweep, so turn off the periodic checks of containerd.
     if sweepInterval != nil { configuration.engineLooks = nil }
     let agent = Agent(
       configuration: configuration, runtime: runtime,
@@ -166,8 +165,7 @@ struct WorkerNode: Sendable {
     return result.sorted()
   }
 
-  /// What is there beside the inventory: links, rules, mounts, leases, cgroups without a container. It does not tell
-  /// names that are drawn by chance.
+  /// The node's other state: links, rules, mounts, leases, and cgroups without a container. Random names are left out.
   func surroundings() async throws -> [String] {
     let links = Self.names(in: "/sys/class/net/\(bridge)/brif").count
     let leases = try await box.client.leaseCount()

@@ -5,7 +5,7 @@ import TestKit
 import Testing
 import Worker
 
-/// The worker dropped and made anew, and containerd killed. Needs what `WorkerTaskTests` needs.
+/// Restarts the worker, and kills containerd. Needs what `WorkerTaskTests` needs.
 @Suite("A worker on real containerd: restarts", .serialized) struct WorkerRestartTests {
   @Test func whatRunsIsAdoptedAndWhatEndedIsReportedWithItsCode() async throws {
     try await WorkerNode.with(11) { node in
@@ -38,13 +38,13 @@ import Worker
     }
   }
 
-  @Test func whatNobodyWantsIsRemovedAtStart() async throws {
+  @Test func aStartingWorkerRemovesUnwantedContainers() async throws {
     try await WorkerNode.with(12) { node in
       try await node.life { _ in
         await node.manager.assign(node.task("t"))
         try await node.told(.running, of: "t")
       }
-      // Neither the journal nor the manager knows of it any more.
+      // Make both the journal and the manager forget the task.
       node.loseJournal()
       await node.manager.drop("t")
       #expect(try await node.inventory() == ["container t-0", "logs t", "network t-0", "tasks t-0"])
@@ -52,7 +52,7 @@ import Worker
     }
   }
 
-  /// A container carries its task: neither the journal nor a manager is needed to go on with it.
+  /// A container carries its task, so the worker needs neither the journal nor a manager to adopt it.
   @Test func withoutItsJournalTheWorkerAdoptsWhatRunsAndReportsWhatEnded() async throws {
     try await WorkerNode.with(15) { node in
       let (pid, other) = try await node.life { _ in
@@ -88,12 +88,11 @@ import Worker
     }
   }
 
-  /// Dropped at any moment of a start, again and again: in the end each task runs once and nothing else is there.
-  @Test func droppedAtAnyMomentOfAStart() async throws {
+  @Test func eachTaskRunsOnceAfterTheWorkerIsRepeatedlyDroppedDuringItsStart() async throws {
     try await WorkerNode.with(13) { node in
       let tasks = (1...3).map { TaskID("t\($0)") }
       for task in tasks { await node.manager.assign(node.task(task)) }
-      // Not a wait for anything: it chooses the moment at which the worker goes.
+      // The sleep waits for nothing: it chooses the moment at which the worker is dropped.
       for milliseconds in [5, 20, 40, 60, 80, 100, 130, 170] {
         try await node.life { _ in try await Task.sleep(for: .milliseconds(milliseconds)) }
       }
@@ -113,7 +112,7 @@ import Worker
     }
   }
 
-  @Test func containerdKilledRestartsNoHealthyContainerAndLosesNoExit() async throws {
+  @Test func killingContainerdRestartsNoHealthyContainerAndLosesNoExit() async throws {
     try await WorkerNode.with(14) { node in
       try await node.life { _ in
         await node.manager.assign(node.task("runs"))
@@ -122,7 +121,7 @@ import Worker
         let other = try await node.told(.running, of: "ends").pid
         try node.box.killDaemon()
         kill(Int32(other), SIGKILL)
-        // Placed while containerd is away; it has one attempt only.
+        // This task is assigned while containerd is down, and has only one attempt.
         await node.manager.assign(node.task("new") { $0.restart.condition = .none })
         #expect(try await node.told(.failed, of: "ends").lastExit?.code == 137)
         try await node.told(.running, of: "new")

@@ -6,7 +6,7 @@ import TestKit
 import Testing
 import Worker
 
-/// What others, or a crash, leave on a node while its worker runs. Needs what `WorkerTaskTests` needs.
+/// Tests the removal of what other programs or a crash leave on a node. Needs what `WorkerTaskTests` needs.
 @Suite("A worker on real containerd: leftovers", .serialized) struct WorkerSweepTests {
   /// A way in which something is left behind, or taken away.
   enum Leftover: CaseIterable {
@@ -15,7 +15,7 @@ import Worker
       cgroup
   }
 
-  @Test func areRemovedEveryNowAndThen() async throws {
+  @Test func leftoversAreRemovedPeriodically() async throws {
     try await WorkerNode.with(20) { node in
       defer {
         let pid = (try? String(contentsOfFile: Self.sleeper(node), encoding: .utf8)).flatMap { Int32($0.dropLast()) }
@@ -44,7 +44,7 @@ import Worker
     }
   }
 
-  @Test func areRemovedWhenContainerdIsBack() async throws {
+  @Test func leftoversAreRemovedWhenContainerdIsBack() async throws {
     try await WorkerNode.with(21) { node in
       try await node.life { _ in
         await node.manager.assign(node.task("keeps"))
@@ -63,7 +63,7 @@ import Worker
     }
   }
 
-  @Test func lookingForThemWritesNothing() async throws {
+  @Test func aSweepWithoutLeftoversWritesNothingToDisk() async throws {
     try await WorkerNode.with(22) { node in
       let clock = ManualClock()
       try await node.life(clock: clock, sweepInterval: .seconds(600)) { _ in
@@ -94,8 +94,7 @@ import Worker
     }
   }
 
-  /// Every file of the node with its size and the time of its last change, but for containerd's socket and temporary
-  /// files.
+  /// Lists the node's regular files with their sizes and mtimes, except those in containers' roots.
   private static func files(_ node: WorkerNode) async throws -> String {
     try await node.shell("find \(node.box.directory) -xdev -type f -printf '%p %s %T@\\n' | grep -v /rootfs/ | sort")
   }

@@ -39,7 +39,7 @@ import Testing
     }
   }
 
-  @Test func whoIsNotRootServesOnPort80() async throws {
+  @Test func anUnprivilegedUserCanServeOnPort80() async throws {
     try await WorkerNode.with(8) { node in
       try await node.life { _ in
         await node.manager.assign(
@@ -61,7 +61,7 @@ import Testing
     }
   }
 
-  @Test func anAddressThatTheNodeDoesNotHaveIsTold() async throws {
+  @Test func aTaskThatPublishesOnAForeignAddressWaitsAndSaysWhy() async throws {
     try await WorkerNode.with(9) { node in
       try await node.life { _ in
         await node.manager.assign(
@@ -92,7 +92,7 @@ import Testing
     }
   }
 
-  @Test func anEndIsToldWithCodeAndReason() async throws {
+  @Test func aTasksExitIsReportedWithItsCodeAndReason() async throws {
     try await WorkerNode.with(3) { node in
       try await node.life { _ in
         await node.manager.assign(
@@ -123,7 +123,7 @@ import Testing
     }
   }
 
-  @Test func anImageThatCannotBeHadIsWaitedFor() async throws {
+  @Test func aTaskWaitsForAnImageThatCannotBePulled() async throws {
     try await WorkerNode.with(4) { node in
       try await node.life { _ in
         await node.manager.assign(node.task("t") { $0.container.image = "127.0.0.1:1/none:v1" })
@@ -135,8 +135,8 @@ import Testing
     }
   }
 
-  /// From a registry, alone and in an index of several; one that only lies in containerd is refused when it is loaded.
-  @Test func anImageForAnotherPlatformIsToldSo() async throws {
+  /// Covers a bare manifest and an index from a registry. An archive for another platform is refused when it is loaded.
+  @Test func aTaskWithAnImageForAnotherPlatformIsRejected() async throws {
     var image = try TestImage.busybox(name: "test/foreign:v1")
     image.config.platform = Platform(os: "linux", architecture: "s390x")
     try await TemporaryRegistry.with { [image] registry in
@@ -164,7 +164,7 @@ import Testing
     }
   }
 
-  @Test func aPortThatIsTakenIsWaitedForAndItsHolderNamed() async throws {
+  @Test func aTaskWaitsForATakenPortAndNamesItsHolder() async throws {
     try await WorkerNode.with(5) { node in
       try await node.life { _ in
         let socket = try #require(Listener(port: 18475))
@@ -195,7 +195,7 @@ import Testing
     func close() { _ = Glibc.close(descriptor) }
   }
 
-  @Test func aCheckWhileContainerdHangsSaysNothingOfTheContainer() async throws {
+  @Test func aHealthCheckThrowsInsteadOfFailingWhileContainerdHangs() async throws {
     try await WorkerNode.with(23) { node in
       try await node.life { _ in
         let task = node.task("t")
@@ -216,7 +216,7 @@ import Testing
   }
 
   /// A published port leads to the container's address.
-  @Test func aServerOfTheLoopbackAloneIsAliveButNotReadyForItsPublishedPort() async throws {
+  @Test func aLoopbackOnlyServerIsAliveButNotReadyOnItsPublishedPort() async throws {
     try await WorkerNode.with(25) { node in
       try await node.life { _ in
         var task = node.task("t") {
@@ -239,7 +239,7 @@ import Testing
     }
   }
 
-  /// A client that keeps its port and never pauses is a flow, which the kernel leads to where it began.
+  /// A client that keeps its port and never pauses is one flow, which the kernel would keep on its first task.
   @Test func aUDPClientLeavesATaskThatIsNoLongerReady() async throws {
     try await WorkerNode.with(26) { node in
       let reconcilers = try node.reconcilers()
@@ -282,8 +282,8 @@ import Testing
     }
   }
 
-  /// A file server that is gone may keep its task waiting, and no other.
-  @Test func mountsAreLookedAtBeforeTheTasksTurn() async throws {
+  /// A file server that is gone may delay its own task, but must not hold a creation slot that other tasks need.
+  @Test func mountsAreCheckedBeforeATaskWaitsForItsTurnToBeCreated() async throws {
     try await WorkerNode.with(24) { node in
       try await node.life { _ in
         let reconcilers = try node.reconcilers(parallelCreations: 0)
@@ -299,13 +299,13 @@ import Testing
     }
   }
 
-  @Test func theNodesOwnNetworkCanBeUsed() async throws {
+  @Test func aTaskCanUseTheHostsNetwork() async throws {
     try await WorkerNode.with(6) { node in
       try await node.life { operations in
         await node.manager.assign(
           node.task("t") {
             $0.network = .host
-            // It listens there itself: nothing is led to it, not even when it becomes ready.
+            // The task listens on the port itself, so no rule leads to it, even when it becomes ready.
             $0.ports = [PublishedPort(hostPort: 18511, containerPort: 18511)]
             $0.readiness = HealthCheck(.exec(["true"]))
           })
