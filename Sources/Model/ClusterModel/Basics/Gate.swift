@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Lets a limited number in at a time, in the order they came; a waiter that is cancelled leaves the queue.
+/// An async semaphore: admits a limited number of tasks at a time, in order. A cancelled waiter leaves the queue.
 package final class Gate: Sendable {
   private struct State {
     var free: Int
@@ -11,7 +11,7 @@ package final class Gate: Sendable {
 
   package init(limit: Int) { state = Mutex(State(free: limit)) }
 
-  /// - Throws: `CancellationError`; then nobody was let in.
+  /// - Throws: `CancellationError`, in which case the task was not admitted and must not call `leave`.
   package func enter() async throws {
     let id = state.withLock { state in
       state.nextID += 1

@@ -24,7 +24,7 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     case managersTooOld
     /// The caller's certificate was revoked.
     case certificateRevoked
-    /// A node has not answered since a restore of the cluster, so the store may be wrong about any data.
+    /// A node has not answered since the cluster was restored, so the store's records of data may be wrong.
     case restoreIncomplete
   }
 

@@ -33,11 +33,11 @@ package struct ImageCheck: Hashable, Sendable {
   package var newSince: Timestamp?
   package var newerTag = ""
   package var newerMajorTag = ""
-  /// The tag's version was compared with the registry's other tags.
+  /// Whether the tag's version was compared with the registry's other tags.
   package var hasComparedTags = false
   /// Why the service follows no tag.
   package var note = ""
-  /// The service's loaded image may be a copy of a registry's, which only its owner can say.
+  /// Whether the service's loaded image may be a copy of a registry's image. Only its owner can confirm that.
   package var mayFollow = false
   /// Why the tag could not be resolved. The digest and the tags are then those of the last answer.
   package var problem = ""

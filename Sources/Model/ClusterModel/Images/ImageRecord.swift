@@ -2,7 +2,7 @@
 package struct ImageRecord: Hashable, Sendable, Identifiable {
   /// Whether the image's tag follows a registry. Only then may an update or a pull replace the image.
   package enum Origin: UInt8, Sendable {
-    /// Loaded before 0.6.0, or taken from a Docker that does not say. The registry is asked whether it has the image.
+    /// The image predates 0.6.0, or Docker did not record its origin. The registry is asked whether it has the image.
     case unknown
     case local
     case registry
@@ -25,7 +25,7 @@ package struct ImageRecord: Hashable, Sendable, Identifiable {
   package var origin = Origin.unknown
   /// The digest under which Docker knew the image. An archive of `docker save` has another one.
   package var originDigest = ""
-  /// The tag has another image now, and this one is kept as `NAME:TAG@DIGEST` for the revisions that pin it.
+  /// Whether the tag now names another image. This one stays as `NAME:TAG@DIGEST` for the revisions that pin it.
   package var isReplaced = false
   package var unknown = UnknownFields()
 

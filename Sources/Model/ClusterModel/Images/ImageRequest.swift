@@ -4,7 +4,7 @@ package struct ImageRequest: Hashable, Sendable {
   package var requestedAt: Timestamp
   package var revision: UInt64
   package var reference: String
-  /// Empty while the tag is not pinned.
+  /// The digest to fetch; empty while the tag is not pinned.
   package var digest = ""
   package var pullPolicy = ContainerOptions.PullPolicy.always
 
@@ -15,12 +15,12 @@ package struct ImageRequest: Hashable, Sendable {
   }
 }
 
-/// A node's request for an image that another node has from an archive.
+/// A node's request for an image that another node has loaded from an archive.
 package struct MissingImage: Hashable, Sendable {
   package var reference: String
-  /// Empty while the tag is not pinned.
+  /// The required digest; empty while the tag is not pinned.
   package var digest = ""
-  /// The digest of another image that the node has under this name from an archive. Empty if it has none.
+  /// The digest of a different image that the node has loaded under this name; empty if it has none.
   package var ownDigest = ""
 
   package init(reference: String, digest: String = "", ownDigest: String = "") {

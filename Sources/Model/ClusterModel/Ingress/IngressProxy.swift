@@ -2,7 +2,7 @@
 package enum IngressProxy {
   package static let stack = "warren-ingress"
   package static let service = "warren-ingress_proxy"
-  /// A minor version, whose tag moves with each security fix.
+  /// The proxy's default image. Its tag names a minor version, and so moves with each security fix.
   package static let defaultImage = "traefik:v3.7"
   /// The user and group id that the proxy runs as.
   package static let user: UInt32 = 65532
@@ -24,7 +24,7 @@ package enum IngressProxy {
   /// The argument that makes Traefik read the configuration files that its node writes.
   package static let fileProviderArgument = "--providers.file.directory=\(directory)/config"
 
-  /// The command that takes what the check has found. A copy of the proxy would get no routes, so it is not rehearsed.
+  /// The command that applies the update that the check found. It skips the rehearsal, whose copy would get no routes.
   package static func updateCommand(after check: ImageCheck) -> String {
     if check.newSince != nil { return "warren stack update \(stack) --no-rehearsal" }
     let repository = check.image.prefix { $0 != "@" }.split(separator: ":").dropLast().joined(separator: ":")

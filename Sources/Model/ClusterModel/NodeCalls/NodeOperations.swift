@@ -42,9 +42,9 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOp
   func probeAddress(_ ip: IPv4Address) async throws -> AddressProbe
   /// The resource usage of the machine, and of each running task.
   func usage() async throws -> [ResourceUsage]
-  /// What the node has recorded. Needs `FeatureLevel.operability`.
+  /// The usage that the node has recorded. Needs `FeatureLevel.operability`.
   func usageHistory(_ query: UsageQuery) async throws -> [UsageSeries]
-  /// Measures what takes the space of the node's disks. It writes nothing, and needs `FeatureLevel.operability`.
+  /// Measures what uses the space on the node's disks. It writes nothing, and needs `FeatureLevel.operability`.
   func measureDisks(_ query: DiskQuery) async throws -> DiskReport
 }
 

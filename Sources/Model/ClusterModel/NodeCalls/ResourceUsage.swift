@@ -26,7 +26,7 @@ package struct ResourceUsage: Sendable, Equatable {
   package var diskWrittenBytes: Int64 = 0
   package var processes = 0
 
-  // Only the node's own history uses these, so they are not sent.
+  // Only the node's own history uses the fields below, so they are not sent to managers.
   /// The part of `memoryBytes` that the kernel can drop.
   package var cacheBytes: Int64 = 0
   package var throttledSeconds = 0.0

@@ -27,8 +27,8 @@ package struct SnapshotFetch: Hashable, Sendable {
   package var isScratch = false
   /// Unreadable data does not fail the fetch. Needs `FeatureLevel.resilience`.
   package var isPartial = false
-  /// The snapshot's id is that of a directory in the node's trash. The fetched files may be hard links to it, so the
-  /// caller deletes it once they are in use. Needs `FeatureLevel.operability`.
+  /// Whether the snapshot's id names a directory in the node's trash. The fetched files may be hard links into that
+  /// directory, so the caller deletes it once they are in use. Needs `FeatureLevel.operability`.
   package var isInTrash = false
 
   package init(_ snapshot: BackupSnapshot, from access: BackupAccess, into volume: VolumeCopy) {

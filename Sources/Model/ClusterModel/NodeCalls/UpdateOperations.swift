@@ -22,25 +22,25 @@ package protocol UpdateOperations: Sendable {
 }
 
 package struct TagQuery: Hashable, Sendable {
-  /// The node's limit for the list of tags. A repository with 200,000 tags needs over two minutes.
+  /// The node's time limit for listing a repository's tags. One with 200,000 tags needs over two minutes.
   package static let listTimeout = Duration.seconds(240)
 
   package var reference: String
   package var runningDigests: [String] = []
   /// A digest that the caller has compared already. A comparison needs a GET, which Docker Hub counts as a pull.
   package var comparedDigest = ""
-  /// Asks only for the digest, because the list of tags may take minutes.
+  /// Whether to ask only for the digest, because listing the tags may take minutes.
   package var skipsTags = false
-  /// Asks the registry even if the node has the tag from an archive.
+  /// Whether to ask the registry even if the node has loaded the tag from an archive.
   package var includesLoaded = false
-  /// If not empty, asks whether the running image, which is known under these digests, came from the registry.
+  /// The running image's known digests. If any are given, the node checks whether the image came from the registry.
   package var originDigests: [String] = []
   /// Tags whose images are known not to be older than the running one.
   package var comparedTags: [String] = []
 
   package init(reference: String) { self.reference = reference }
 
-  /// Asks whether the registry has the loaded image that has this digest.
+  /// Makes the query ask whether the loaded image with this digest came from the registry.
   package mutating func askOrigin(of record: ImageRecord, digest: String) {
     runningDigests = [digest]
     comparedDigest = ""
@@ -50,14 +50,14 @@ package struct TagQuery: Hashable, Sendable {
 }
 
 package struct TagAnswer: Hashable, Sendable {
-  /// Empty if the registry was not asked, because the node has the image from an archive.
+  /// The tag's digest in the registry; empty if the node did not ask, because it loaded the image from an archive.
   package var digest = ""
   /// The running digests that are another image on the node's platform. Empty if `digest` is the compared one.
   package var outdatedDigests: [String] = []
   package var newerTag = ""
   package var newerMajorTag = ""
   package var tagProblem = ""
-  /// The answer to `TagQuery.originDigests`.
+  /// Whether the registry has the image of `TagQuery.originDigests`.
   package var isOrigin = false
   package var hasComparedTags = false
 
@@ -70,8 +70,8 @@ package struct DataClone: Hashable, Sendable {
   /// The name of the copy inside the target. If it is empty, a directory becomes the target's top directory, and a
   /// single file keeps its name.
   package var fileName: String
-  /// A directory is not copied: the target shows it through an overlay, which takes the writes. A node before
-  /// `FeatureLevel.operability` copies it all the same.
+  /// Whether a directory is mounted through an overlay that takes the writes, and not copied. A node before
+  /// `FeatureLevel.operability` copies it anyway.
   package var isOverlay = false
 
   package init(of source: ClusterVolume, as target: VolumeCopy, fileName: String) {

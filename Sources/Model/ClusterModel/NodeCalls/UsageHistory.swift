@@ -1,4 +1,4 @@
-/// What a service or a machine has used in a period.
+/// The resources that a service or a machine used during one period.
 package struct UsagePeriod: Hashable, Sendable {
   package struct Peak: Hashable, Sendable {
     package var value: Double
@@ -12,21 +12,21 @@ package struct UsagePeriod: Hashable, Sendable {
 
   package var from: Timestamp
   package var to: Timestamp
-  /// For how long it was measured. That is less than the period if it did not run all the time.
+  /// The measured time. It is shorter than the period if the service or machine did not run throughout.
   package var seconds: Double
-  /// The mean. 100 is one core.
+  /// The mean CPU usage, where 100 is one core.
   package var cpuPercent = 0.0
   package var cpuPeak: Peak
-  /// The share of the time in which a CPU limit held it back.
+  /// The share of the time in which a CPU limit throttled the service.
   package var throttledPercent = 0.0
-  /// The mean, without the cache that the kernel can drop.
+  /// The mean memory usage, without the cache that the kernel can drop.
   package var memoryBytes = 0.0
   package var memoryPeak: Peak
   package var networkReceivedBytes: Int64 = 0
   package var networkSentBytes: Int64 = 0
   package var diskReadBytes: Int64 = 0
   package var diskWrittenBytes: Int64 = 0
-  /// Of a machine: the least free space on any of its disks.
+  /// The least free space on any of a machine's disks; nil for a service.
   package var diskFreeBytes: Int64?
 
   package init(from: Timestamp, to: Timestamp, seconds: Double) {
@@ -42,8 +42,8 @@ package struct UsagePeriod: Hashable, Sendable {
     adding(other, seconds: seconds + other.seconds, peak: { $1.value > $0.value ? $1 : $0 })
   }
 
-  /// The sum of two periods that may be at the same time, such as those of two replicas. Their peaks are added then,
-  /// although they need not have coincided.
+  /// The sum of two periods that may overlap, such as those of two replicas. If they do, their peaks are added,
+  /// although the peaks need not have coincided.
   package func beside(_ other: UsagePeriod) -> UsagePeriod {
     guard from < other.to, other.from < to else { return followed(by: other) }
     let span = (max(to, other.to) - min(from, other.from)) / .seconds(1)
@@ -71,9 +71,9 @@ package struct UsagePeriod: Hashable, Sendable {
 
 /// The recorded usage of a service, or of a whole machine.
 package struct UsageSeries: Hashable, Sendable {
-  /// Empty for a machine.
+  /// The service's name; empty for a machine.
   package var service: String
-  /// Oldest first, and at most one in each step of the query.
+  /// The periods, oldest first, with at most one for each step of the query.
   package var periods: [UsagePeriod]
 
   package init(service: String, periods: [UsagePeriod]) {
@@ -96,9 +96,9 @@ package struct UsageQuery: Hashable, Sendable {
   package static let mostPoints = 300
 
   package var since: Timestamp
-  /// The periods within each step are added up.
+  /// The length of a step. The recorded periods within each step are added up.
   package var step: Duration
-  /// Empty for all services, and the machine.
+  /// The services to report; empty for all services and the machine.
   package var services: Set<String>
 
   package init(since: Timestamp, step: Duration, services: Set<String> = []) {
@@ -107,7 +107,7 @@ package struct UsageQuery: Hashable, Sendable {
     self.services = services
   }
 
-  /// Steps count from 1970, so that all nodes have the same.
+  /// The number of the step that contains the period. Steps count from 1970, so that all nodes agree on them.
   package func step(of period: UsagePeriod) -> Int64 {
     period.from.seconds / max(step, Self.resolution).components.seconds
   }

@@ -98,7 +98,7 @@ package struct NodeDescription: Hashable, Sendable {
   package var dataDirectory = ""
   /// Nil in the same cases.
   package var devices: NodeDevices?
-  /// Changes when the machine restarts. Empty before 0.6.0.
+  /// An id that changes when the machine restarts; empty before 0.6.0.
   package var bootID = ""
   package var unknown = UnknownFields()
 

@@ -1,7 +1,7 @@
 /// One thing that takes space on a node's disk.
 package struct DiskItem: Hashable, Sendable {
   package enum Kind: UInt8, Sendable, CaseIterable {
-    /// An image's content and unpacked layers. A layer that images share counts for one of them.
+    /// An image's content and unpacked layers. A layer that several images share is counted for only one of them.
     case image = 1
     /// The files that a task's container has written outside its mounts.
     case container
@@ -17,15 +17,15 @@ package struct DiskItem: Hashable, Sendable {
 
   package var kind: Kind
   package var name: String
-  /// The task of a container or a log, or the data of a volume, a path or an entry of the trash.
+  /// The id of a container's or log's task, or the data id of a volume, a path or a trash entry.
   package var id = ""
   /// The `NodeDisk.directory` of the disk that holds the item.
   package var disk = ""
   package var bytes: Int64 = 0
   package var files: Int64 = 0
-  /// The time ran out before the whole item was measured, so it is at least this large.
+  /// Whether the time ran out before the whole item was measured, so that its size is a lower bound.
   package var isPartial = false
-  /// No task on the node uses the image or the volume.
+  /// Whether the item is an image or a volume that no task on the node uses.
   package var isUnused = false
 
   package init(_ kind: Kind, name: String, id: String = "") {
@@ -36,7 +36,7 @@ package struct DiskItem: Hashable, Sendable {
 }
 
 extension [DiskItem] {
-  /// The sum of the items' sizes, after `>` if one of them was not measured to its end.
+  /// The total size as text, prefixed with `>` if an item was only partly measured.
   package var sizeText: String {
     (contains(where: \.isPartial) ? ">" : "") + ByteCount.text(map(\.bytes).reduce(0, +))
   }
@@ -44,21 +44,21 @@ extension [DiskItem] {
 
 /// A file system that holds a node's data directory, volumes or images.
 package struct NodeDisk: Hashable, Sendable {
-  /// The first of Warren's directories that is on it.
+  /// The first of Warren's directories that is on this file system.
   package var directory: String
   package var totalBytes: Int64 = 0
   package var freeBytes: Int64 = 0
-  /// Zero when the file system does not count inodes.
+  /// The number of inodes; zero if the file system does not count them.
   package var totalInodes: Int64 = 0
   package var freeInodes: Int64 = 0
 
   package init(directory: String) { self.directory = directory }
 }
 
-/// What takes the space of a node's disks.
+/// A node's disks, and the items that use their space.
 package struct DiskReport: Hashable, Sendable {
   package var disks: [NodeDisk] = []
-  /// The largest first.
+  /// The items, largest first.
   package var items: [DiskItem] = []
   /// What could not be measured, and why.
   package var notes: [String] = []
@@ -71,7 +71,7 @@ package struct DiskQuery: Hashable, Sendable {
   package static let longestTimeLimit = Duration.seconds(600)
 
   package var timeLimit: Duration
-  /// Measure only the files of containers.
+  /// Whether to measure only the files of containers.
   package var containersOnly: Bool
 
   package init(timeLimit: Duration = defaultTimeLimit, containersOnly: Bool = false) {

@@ -24,7 +24,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let verification = FeatureLevel(rawValue: 11)
   /// Warren 0.5.0.
   package static let resilience = FeatureLevel(rawValue: 12)
-  /// Warren 0.6.0.
+  /// The features of Warren 0.6.0.
   package static let operability = FeatureLevel(rawValue: 13)
   /// The level of this version.
   package static let current = operability

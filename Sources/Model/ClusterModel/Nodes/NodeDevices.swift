@@ -29,22 +29,22 @@ package struct NodeDevices: Hashable, Sendable {
 }
 
 extension ClusterNode {
-  /// The first device that the node lacks, and without which the container cannot start there.
+  /// The first device that the container requires and the node lacks.
   package func missingDevice(of container: ContainerSpec) -> String? {
     lacking(container.devices.filter { !maySkip($0, of: container) }).first
   }
 
-  /// The devices that the node lacks, and without which the container starts there.
+  /// The optional devices that the node lacks. The container starts there without them.
   package func skippedDevices(of container: ContainerSpec) -> [String] {
     lacking(container.devices.filter { maySkip($0, of: container) })
   }
 
-  /// An older worker fails the start.
+  /// Whether the container can start without the device. An older worker fails the start for any missing one.
   private func maySkip(_ device: String, of container: ContainerSpec) -> Bool {
     description.featureLevel >= .operability && container.isOptional(device: device)
   }
 
-  /// A node before 0.5.0 reports no devices, and may have any path.
+  /// The devices that the node lacks. A node before 0.5.0 reports none, and is assumed to have every path.
   private func lacking(_ devices: [String]) -> [String] {
     let sources = devices.map { $0.hasPrefix("/") ? String($0.prefix { $0 != ":" }).normalisedPath : $0 }
     return sources.filter { !(description.devices?.has($0) ?? $0.hasPrefix("/")) }
@@ -52,8 +52,8 @@ extension ClusterNode {
 }
 
 extension ContainerSpec {
-  /// A privileged container gets all of the node's devices under their own paths. So, as in Docker, only an entry that
-  /// gives a device another path, or names a CDI device, requires that it exists.
+  /// Whether the container can do without the device. A privileged one gets all of the node's devices anyway, so, as in
+  /// Docker, only an entry that maps a device to another path or names a CDI device is required.
   package func isOptional(device: String) -> Bool {
     options.isPrivileged && Set(device.split(separator: ":").filter { $0.hasPrefix("/") }).count == 1
   }

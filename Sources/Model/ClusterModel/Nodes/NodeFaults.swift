@@ -9,11 +9,11 @@ package struct NodeFaults: Hashable, Sendable {
   package var isDiskLow = false
   /// One of the node's disks has no space or no inodes left.
   package var isDiskFull = false
-  /// A disk is low on inodes, so `largestItems` are those with the most files.
+  /// Whether a disk is low on inodes, in which case `largestItems` lists the items with the most files.
   package var lacksInodes = false
   /// The largest items on the disks that are low, the largest first.
   package var largestItems: [DiskItem] = []
-  /// The days in which a disk will be full at its steady rate. 0 unless that is soon.
+  /// The days until a disk is full at its steady rate of growth; 0 unless that is soon.
   package var daysUntilFull = 0
   /// When the node's certificate expires. Set only if the expiry is near.
   package var certificateExpiresAt: Timestamp?

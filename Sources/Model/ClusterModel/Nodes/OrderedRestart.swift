@@ -1,15 +1,15 @@
 /// A planned absence of a node's daemon. It is stored, because the restarting node may be the leader itself.
 ///
-/// If the cluster has ordered the restart, the containers keep running, and the leader waits up to `limit` before it
-/// counts missed heartbeats. In a reboot they stop, so the node goes down as usual, and only its data is waited for.
+/// If the cluster ordered the restart, the containers keep running, and the leader waits up to `limit` before it counts
+/// missed heartbeats. In a reboot they stop and the node goes down as usual, but tasks with data wait for it.
 package struct OrderedRestart: Hashable, Sendable {
   package enum Reason: Sendable {
     /// The order ends when a daemon of the new role opens a session.
     case roleChange
     /// The client renews the order while it installs the package, and ends it once the node is healthy.
     case upgrade
-    /// The daemon has announced that its machine shuts down. That ends when the next daemon registers, or when the
-    /// leader finds the deadline passed.
+    /// The daemon has announced that its machine is shutting down. The reboot ends when the next daemon registers, or
+    /// when the deadline has passed.
     case reboot
   }
 
@@ -31,10 +31,10 @@ package struct OrderedRestart: Hashable, Sendable {
 }
 
 extension ClusterNode {
-  /// True from the announcement on, while the node is still ready and also once it is down.
+  /// Whether the node has announced a reboot that has not ended. The node may still be ready, or already down.
   package var isRebooting: Bool { orderedRestart?.reason == .reboot }
 
-  /// Whether the node holds even the tasks whose data would be left behind on a lost node.
+  /// Whether the node keeps even those tasks that would leave their data behind if the node were lost.
   package var isReadyOrRebooting: Bool { isWorker && (state == .ready || isRebooting) }
 
   /// How much longer the leader waits for the node; zero without an ordered restart. The result never exceeds

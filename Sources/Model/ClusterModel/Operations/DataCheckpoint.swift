@@ -3,7 +3,7 @@
 package struct DataCheckpoint: Hashable, Sendable {
   package var takenAt: Timestamp
   package var copies: [DataLocation]
-  /// The names of the written data that has no copy.
+  /// The names of the volumes and paths that the stack writes, but that have no copy.
   package var uncovered: [String]
 
   package init(at takenAt: Timestamp, copies: [DataLocation], uncovered: [String]) {

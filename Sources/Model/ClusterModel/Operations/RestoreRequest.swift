@@ -7,12 +7,12 @@ package struct RestoreRequest: Hashable, Sendable {
     case lost
   }
 
-  /// The data comes from the checkpoint of a deploy, and the stack returns to that deploy in the same transaction.
+  /// A restore from a deploy's checkpoint, which also returns the stack to that deploy in the same transaction.
   package struct Rollback: Hashable, Sendable {
     package var to: UInt64
     /// The deploy that must still be the current one.
     package var from: UInt64
-    /// In the format of `AuditRecord.caller`.
+    /// Who requested the rollback, in the format of `AuditRecord.caller`.
     package var caller = ""
     /// The services that the operation has stopped, and has to start again.
     package var stopped: [String] = []

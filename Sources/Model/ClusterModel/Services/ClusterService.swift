@@ -18,7 +18,7 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   /// The service was created with `startsAfter` and has not started yet. It gets its first tasks once those services
   /// are up.
   package var waitsToStart = false
-  /// For each revision, the digest of the image that its first task ran, pulled or loaded. Later tasks run it too.
+  /// For each revision, the digest of the pulled or loaded image that its first task ran. Later tasks run it too.
   package var imageDigests: [UInt64: String] = [:]
   /// The address that the service's name resolves to. It never changes. Nil until the cluster network is on.
   package var virtualIP: IPv4Address?

@@ -38,7 +38,7 @@ package struct Rollout: Hashable, Sendable {
   package var promotions = 0
   /// When a blue-green rollout was promoted.
   package var promotedAt: Timestamp?
-  /// For how long a new task may be unready, if its checks allow less. `stack update` sets it.
+  /// The least time that a new task may stay unready, even if its checks allow less. `stack update` sets it.
   package var patience = Duration.zero
   package var unknown = UnknownFields()
 

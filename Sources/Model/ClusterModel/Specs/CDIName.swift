@@ -11,10 +11,10 @@ package enum CDIName {
       && parts.allSatisfy { $0.first?.isLetter == true && $0.firstForbidden(allowing: "._-") == nil }
   }
 
-  /// The devices that a request for GPUs stands for, as Docker chooses them.
+  /// The CDI devices that a request for GPUs stands for, as Docker chooses them.
   /// - Parameters:
-  ///   - ids: indexes, UUIDs or whole CDI names. They take precedence.
-  ///   - count: nil for all GPUs.
+  ///   - ids: indexes, UUIDs or whole CDI names. They take precedence over `count`.
+  ///   - count: the number of GPUs; nil for all.
   ///   - driver: Docker's name of the device driver.
   package static func gpus(ids: [String], count: Int?, driver: String = "") -> [String] {
     let names = ids.isEmpty ? count.map { (0..<min($0, mostGPUs)).map(String.init) } ?? ["all"] : ids
@@ -22,7 +22,7 @@ package enum CDIName {
     return names.map { $0.contains("=") ? $0 : prefix + $0 }
   }
 
-  /// The devices that NVIDIA's runtime gives a container with these variables. Nil if they do not say.
+  /// The GPUs that NVIDIA's runtime gives a container with these variables; nil without `NVIDIA_VISIBLE_DEVICES`.
   package static func gpus(visibleWith variables: [String]) -> [String]? {
     guard let value = variables.map(\.keyAndValue).last(where: { $0.key == "NVIDIA_VISIBLE_DEVICES" })?.value else {
       return nil

@@ -89,8 +89,8 @@ package struct Ulimit: Hashable, Sendable {
 }
 
 extension ContainerSpec {
-  /// A pinned reference always has a tag, because nodes keep its image as `NAME:TAG` or `NAME:TAG@DIGEST`.
-  /// - Parameter digest: empty leaves the reference as it is.
+  /// The image pinned to a digest. It always gets a tag, because nodes store `NAME:TAG` or `NAME:TAG@DIGEST`.
+  /// - Parameter digest: if empty, the reference is returned unchanged.
   package func image(pinnedTo digest: String) -> String {
     if digest.isEmpty || image.contains("@") { return image }
     let hasTag = image.split(separator: "/").last?.contains(":") == true

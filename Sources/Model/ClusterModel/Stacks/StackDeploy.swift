@@ -13,7 +13,7 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
   package var isAdopted = false
   /// The caller that deployed, in the format of `AuditRecord.caller`. Empty if unknown.
   package var caller = ""
-  /// The git commit of its files, followed by `-dirty` if they had changes. Empty if unknown.
+  /// The git commit of the deployed files, followed by `-dirty` if they had changes; empty if unknown.
   package var commit = ""
   /// The objects that differ from the previous deploy.
   package var changes: [ObjectName] = []
@@ -30,7 +30,7 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
   package var networks: [ClusterNetwork] = []
   package var secrets: [ClusterSecret] = []
   package var volumes: [String] = []
-  /// The stack's data when an update, or a rollback with data, left this deploy.
+  /// A copy of the stack's data, taken when an update or a rollback with data replaced this deploy.
   package var checkpoint: DataCheckpoint?
   package var unknown = UnknownFields()
 

@@ -166,7 +166,7 @@ package struct TaskStatus: Hashable, Sendable {
   package var imageCheck: HealthCheck?
   /// The digest of the task's image. A worker before 0.6.0 reports none for an image from an archive.
   package var imageDigest = ""
-  /// The node has the image from an archive, so a registry need not know its digest.
+  /// Whether the node loaded the image from an archive, in which case no registry may know its digest.
   package var isImageLoaded = false
   /// The worker has taken the task out of its published ports, as `ClusterTask.isStandby` asks.
   package var isStandby = false

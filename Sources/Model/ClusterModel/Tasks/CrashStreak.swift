@@ -9,7 +9,7 @@ package struct CrashStreak: Hashable, Sendable {
   package var lastAt: Timestamp
   /// How long the container ran between the last two crashes.
   package var lastRun = Duration.zero
-  /// The last crashes of up to two earlier streaks within a day, the oldest first.
+  /// The time of the last crash in each of up to two earlier streaks within a day, oldest first.
   package var earlier: [Timestamp] = []
 
   package init(since: Timestamp) {

@@ -21,7 +21,7 @@ package struct ExitStatus: Hashable, Sendable {
   package var at: Timestamp
   /// The last lines of the container's log, if the attempt failed.
   package var lastLines: [String] = []
-  /// The number of the container's processes that the kernel has killed for memory. It stays on the node.
+  /// How many of the container's processes the kernel killed for lack of memory. This is not sent to managers.
   package var memoryKills = 0
   package var unknown = UnknownFields()
 

@@ -39,7 +39,7 @@ package struct Timetable {
     // The search starts a day early, because daylight saving time may have moved one of yesterday's times into today.
     let first = (start + offset(at: start)) / Self.day - 1
     for midnight in (first...first + Self.mostDays).lazy.map({ $0 * Self.day }) {
-      // Not `Calendar`, which is too slow for a rare date that is looked up for each of hundreds of backups.
+      // `Calendar` would be too slow when a rare date is looked up for each of hundreds of backups.
       var date = tm()
       guard gmtime_r([midnight], &date) != nil,
         expression.matches(month: Int(date.tm_mon) + 1, day: Int(date.tm_mday), weekday: Int(date.tm_wday)),

@@ -16,8 +16,8 @@ extension ServicePlanner {
     return node
   }
 
-  /// Whether a replacement on another node would have to wait, would start without the task's data, or is not wanted
-  /// while the task's node reboots.
+  /// Whether the task must stay on its node: a replacement elsewhere would have to wait, would lack the task's data, or
+  /// is not wanted while the node reboots.
   func isHeldByData(_ task: ClusterTask) -> Bool {
     if task.isPinned { return true }
     guard let node = task.nodeID.flatMap({ nodes[$0] }) else { return false }
@@ -31,8 +31,8 @@ extension ServicePlanner {
       && hasAlternative(for: task)
   }
 
-  /// A replacement would not serve the clients that reach the task at its node's address, and would repeat the work of
-  /// a container that is meant to run once.
+  /// Whether the task waits out its node's reboot, because a replacement would miss the clients that use the node's
+  /// address, or would repeat the work of a container that must run only once.
   private func staysForReboot(_ task: ClusterTask) -> Bool {
     let isReachedAtNode = task.spec.network == .host || task.spec.ports.contains { !$0.isMesh }
     let runsOnce = service.spec.isSingleContainer && task.spec.restart.condition == .none

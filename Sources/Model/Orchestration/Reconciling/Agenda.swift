@@ -9,7 +9,7 @@ package struct Agenda {
   private var placement = true
   private var wakes: [ServiceID: Timestamp] = [:]
   private var placementWake: Timestamp?
-  /// A node has been seen draining, rebooting or down, so a task that comes up may allow its predecessor to stop.
+  /// Whether a node was seen draining, rebooting or down. If so, a task that comes up may let its predecessor stop.
   private var isMoving = false
   /// The services with a rollout under way, which has to see each task's progress.
   private var rolling: Set<ServiceID> = []

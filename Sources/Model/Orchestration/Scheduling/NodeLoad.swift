@@ -156,8 +156,8 @@ struct ClusterLoad {
     running[task.serviceName, default: []].append((task.slot, nodes[position].node.id))
   }
 
-  /// Ranks the nodes at these positions for the task; lower is better. A manager's port that would be yielded, and each
-  /// device that a privileged container would do without, weigh most.
+  /// Ranks the nodes at these positions for the task; lower is better. The heaviest drawbacks are a manager's port that
+  /// would be yielded, and optional devices that the node lacks.
   ///
   /// The task's predecessor in its slot does not count as load, or an update would pile the tasks onto one node after
   /// another. But the two run side by side for a while, so a tie goes to a node without the predecessor.

@@ -214,7 +214,7 @@ package enum Scheduler {
   }
 }
 
-/// A node that is shutting down is still ready, but starts no task any more.
+/// Rejects a node that is shutting down, which is still ready but starts no more tasks.
 private struct RebootFilter: PlacementFilter {
   func check(_ load: NodeLoad) -> Unfit? { load.node.isRebooting ? .down : nil }
 }

@@ -45,7 +45,7 @@ package struct DataBindings {
     (owned[name.lowercased()] ?? [:]).values.joined().compactMap { records[$0] }.sorted(on: \.name)
   }
 
-  /// The same for one slot, the most recently used first.
+  /// The anonymous volumes of one slot, the most recently used first.
   func anonymousVolumes(of slot: DataSlot) -> [ClusterVolume] {
     let own = (owned[slot.service.lowercased()]?[slot.number] ?? []).compactMap { records[$0] }
     return own.sorted { ($1.usedAt ?? .epoch, $0.name) < ($0.usedAt ?? .epoch, $1.name) }
@@ -83,8 +83,8 @@ package struct DataBindings {
     return (further.contains { $0.nodeID == first.nodeID } ? [] : [first]) + further
   }
 
-  /// The paths that hold a slot on their node, also if that is lost. An absolute path that the mount does not create is
-  /// expected on every node, so it holds only a one-off command.
+  /// The paths that tie a slot to their node, even if that node is lost. An absolute path that the mount does not
+  /// create is expected on every node, so it ties only a one-off command.
   package func anchors(of slot: DataSlot) -> [ClusterVolume] {
     slot.task.container.mounts.compactMap { mount in
       guard let path = mount.dataPath else { return nil }

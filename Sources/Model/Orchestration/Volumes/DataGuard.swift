@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Tells the scheduler what a task's data asks of its node: the home of its slot (`SlotData`), or else the nodes that
-/// suit the data which it will make. A task whose key has an entry gets that directory, or waits with a typed choice.
+/// Tells the scheduler which nodes a task's data allows: the home of its slot (`SlotData`), or else the nodes that suit
+/// the data it will create. A task whose data key has an entry gets that directory, or waits for a user's choice.
 struct DataGuard {
   /// The requirements and preferences that a task's data puts on its node.
   struct Demand {
@@ -23,7 +23,7 @@ struct DataGuard {
     /// How the operator can end a wait.
     var choices: [Finding] = []
 
-    /// Makes the record's node the task's home, unless it has one.
+    /// Makes the record's node the task's home, unless the task already has a home.
     fileprivate mutating func follow(_ record: ClusterVolume?) {
       guard home == .anywhere, let record else { return }
       home = VolumeHome(volumes: [record], pin: nil)
@@ -128,7 +128,7 @@ struct DataGuard {
     if demand.home == .anywhere, !task.isOneOff, sharesNetwork(task), let record = graph.dataInNetwork(of: task) {
       if bindings.holds(slot, beside: record) { demand.follow(record) }
     }
-    // A new slot starts on the old revision. The volumes of its image must not be made apart from the new one's data.
+    // A new slot starts on the old revision, so prefer the node of the new revision's data for its image's volumes.
     if demand.home == .anywhere, let service = service(task.serviceID), service.revision != task.revision {
       demand.preferred = self.data(of: DataSlot(service, task.slot)).home.node ?? demand.preferred
     }
@@ -140,7 +140,7 @@ struct DataGuard {
     return demand
   }
 
-  /// Adds what the task's paths ask beyond the home of its slot: their locks, and the nodes that a reader can use.
+  /// Adds what the task's paths require beyond its slot's home: their locks, and the nodes that a reader can use.
   private func addPaths(of task: ClusterTask, in slot: DataSlot, to demand: inout Demand) {
     for mount in task.spec.container.mounts {
       guard let path = mount.dataPath else { continue }
@@ -184,8 +184,8 @@ struct DataGuard {
     return bindings.paths.overlapping(path).first { $0.lastUsers.contains { $0.stack == slot.stack } }?.nodeID
   }
 
-  /// The task's own data has no node yet, so it follows the data of any service that has to be on the same node.
-  /// - Returns: the slots that mount one of its volumes.
+  /// Places a task whose own data has no node yet with the data of the services that must share its node.
+  /// - Returns: the slots that mount one of the task's volumes.
   private mutating func followGroup(of task: ClusterTask, _ demand: inout Demand) -> [DataSlot] {
     let group = graph.sameNode(slot: (task.serviceID, task.slot))
     // Volumes are looked up by name, because an earlier task of this pass may have created or placed one.

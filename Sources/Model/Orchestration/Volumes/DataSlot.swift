@@ -9,7 +9,7 @@ package struct DataSlot {
   /// 0 for a global service.
   package let number: Int
   package let task: TaskSpec
-  /// A one-off command has anonymous volumes of its own, and must not take a path to another node.
+  /// Whether this is a one-off command, which has its own anonymous volumes and must not move a path to another node.
   private(set) var isOneOff = false
 
   package init(_ service: ClusterService, _ number: Int) {

@@ -1,23 +1,22 @@
 package import ClusterModel
 
-/// All data of one slot, and the node on which that requires the slot to run. The scheduler, the placement of new paths
-/// and the check of each command ask this one type. See docs/design/data.md.
+/// All data of one slot, and the node on which that data requires the slot to run. The scheduler, the placement of new
+/// paths and the check of each command all use this type. See docs/design/data.md.
 ///
-/// 1. Named volumes, created and relative paths, data with a standby and a pin hold the slot, whatever happens to their
-///    node.
-/// 2. An anonymous volume holds it too, while its node is ready or rebooting, and the user's constraints allow that.
-/// 3. So does a path that is expected on every node, if nothing else holds the slot. No command can move such a path,
+/// 1. Named volumes, created and relative paths, data with a standby, and a pin always tie the slot to their node.
+/// 2. An anonymous volume ties the slot while its node is ready or rebooting, and the user's constraints allow it.
+/// 3. A path that is expected on every node ties the slot only if nothing else does. No command can move such a path,
 ///    so it must not keep the slot's volumes from being moved.
 package struct SlotData {
-  /// The records of rule 1. A named volume that does not exist yet has an empty id.
+  /// The records that always tie the slot to their node (rule 1). A named volume that does not exist has an empty id.
   package private(set) var pinned: [ClusterVolume] = []
   package private(set) var anonymous: [ClusterVolume] = []
   package private(set) var expectedPaths: [ClusterVolume] = []
   private var pin: NodeID?
 
   /// - Parameters:
-  ///   - service: nil if it is not stored yet.
-  ///   - tasks: those of the service, which show the `VOLUME` paths of its image.
+  ///   - service: the slot's service; nil if it is not stored yet.
+  ///   - tasks: the service's tasks, which reveal the `VOLUME` paths of its image.
   package init(
     of slot: DataSlot, service: ClusterService?, tasks: @autoclosure () -> [ClusterTask], pin: NodeID?,
     in bindings: DataBindings
@@ -30,7 +29,7 @@ package struct SlotData {
     }
     let named = task.namedVolumes.flatMap { bindings.records(of: $0, for: slot) }.filter { !$0.isPath }
     pinned = named + own.filter { $0.standby != nil } + anchors
-    // The entry of a path replaces the pin, unless the user has asked for one.
+    // A path's record takes the place of the pin, unless the user has asked for a pin.
     if task.pin || task.pinsSlots && anchors.isEmpty { self.pin = pin }
     if slot.isOneOff { return }
 
@@ -52,10 +51,10 @@ package struct SlotData {
     return home == .anywhere ? VolumeHome(volumes: Array(expectedPaths.prefix(1)), pin: nil) : home
   }
 
-  /// The home by rules 1 and 2.
+  /// The slot's home according to its pinned data and its anonymous volumes (rules 1 and 2).
   package var homeOfVolumes: VolumeHome { VolumeHome(volumes: pinned + anonymous, pin: pin) }
 
-  /// The home by rule 1, which the slot keeps when its node is lost.
+  /// The slot's home according to its pinned data alone (rule 1). The slot keeps it even when that node is lost.
   package var pinnedHome: VolumeHome { VolumeHome(volumes: pinned, pin: pin) }
 }
 
@@ -63,7 +62,7 @@ extension DataBindings {
   /// Whether data that would be left behind on a lost node keeps the slot on that node now.
   func holds(_ slot: DataSlot, beside record: ClusterVolume) -> Bool {
     guard let node = record.nodeID.flatMap({ nodes[$0] }), node.isReadyOrRebooting else { return false }
-    // The constraint that marks a relative path is Warren's, so it does not say that the user wants to leave the data.
+    // Ignore the constraint that Warren adds for a relative path: only a user's constraint can abandon the data.
     let roots = slot.task.container.mounts.compactMap(\.dataPath).compactMap {
       paths.relativeRoot(of: $0, in: slot.task)
     }

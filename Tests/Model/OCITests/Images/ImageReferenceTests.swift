@@ -61,7 +61,7 @@ import Testing
     (String(repeating: "a", count: 64), "image ID"),
     ("bücher", "outside ASCII"),
   ])
-  func refusesMalformedReferences(text: String, reason: String) {
+  func aMalformedImageReferenceIsRefusedWithTheReason(text: String, reason: String) {
     let error = #expect(throws: OCIError.self) { try ImageReference(text) }
     #expect(error?.message.contains(reason) == true, "\(error?.message ?? "accepted")")
   }
