@@ -32,7 +32,7 @@ extension Agent {
     logger.info("worker.recovered", metadata: ["tasks": "\(records.count)", "containers": "\(found.count)"])
   }
 
-  /// Gives a task that an earlier release has started the digest of its loaded image, which that release did not note.
+  /// Records the digest of a task's loaded image, if an earlier release started the task without recording it.
   private func pinLoadedImage(of record: inout TaskRecord) async {
     let status = record.status
     guard status.imageDigest.isEmpty, !status.state.isTerminal, record.startedIn != nil || record.attempt > 0,

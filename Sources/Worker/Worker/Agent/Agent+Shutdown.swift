@@ -2,7 +2,7 @@ import ClusterModel
 import Logging
 
 extension Agent {
-  /// Marks this worker's further reports, so that the leader does not take one for the node's return from its reboot.
+  /// Marks further reports as preceding the reboot, so that the leader does not mistake one for the node's return.
   package func expectShutdown() { reboot = OrderedRestart(.reboot, deadline: .epoch) }
 
   /// Stops every container with its own signal and timeout, because the machine is shutting down.

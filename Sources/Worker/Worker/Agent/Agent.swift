@@ -64,7 +64,7 @@ package actor Agent {
   var description: NodeDescription
   /// Whether the machine is shutting down, in which case no task is supervised any more.
   var isShuttingDown = false
-  /// Set from the announcement of a shutdown on, which comes before `isShuttingDown`.
+  /// The announced reboot, if any. It is set before `isShuttingDown`.
   var reboot: OrderedRestart?
   /// The node as it was last reported to a manager.
   private(set) var told: ClusterNode?

@@ -49,10 +49,10 @@ package final class Journal: Sendable {
     }
   }
 
-  /// Lets it be opened again at once. On a full disk a connection locks out all others. Nothing may use it afterwards.
+  /// Closes the journal for good, so that it can be reopened at once: on a full disk a connection locks out others.
   package func close() { try? database.close() }
 
-  /// Keeps room on the disk for further writes (`DatabaseReserve`). Call it now and then.
+  /// Reserves disk space for further writes (`DatabaseReserve`). Call this periodically.
   package func renewReserve() async throws {
     try await database.writeWithoutTransaction { [reserve] in try reserve.renew($0) }
   }

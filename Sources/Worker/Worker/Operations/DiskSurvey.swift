@@ -2,12 +2,12 @@ import ClusterModel
 import Containerd
 import VolumeStorage
 
-/// Measures what takes the space of a node's disks. It writes nothing, and does without containerd if that is away.
+/// Measures what uses the space on a node's disks. It writes nothing, and works even while containerd is down.
 struct DiskSurvey {
   let runtime: ContainerdRuntime
   let volumes: VolumeDirectories
   let tasks: [ClusterTask]
-  /// Those that run, with their latest status.
+  /// The running tasks, with their latest status.
   let running: [ClusterTask]
   let imagesInUse: @Sendable () async throws -> Set<String>
 
@@ -59,7 +59,7 @@ struct DiskSurvey {
     return (trees, query.containersOnly ? [] : try await runtime.images.diskItems(inUse: try await imagesInUse()))
   }
 
-  /// Deleting a log that a program still writes frees nothing, and hides the file from every walk.
+  /// The deleted files that containers still hold open. They use space, but no directory walk finds them.
   private func deletedOpenFiles(on disks: [UInt64: String]) async -> [DiskItem] {
     let root = await runtime.directories().containerd.flatMap(VolumeDirectories.device) ?? 0
     let found = try? await onOwnThread { [running, containers = runtime.containerStore] in
@@ -77,7 +77,7 @@ struct DiskSurvey {
     return found ?? []
   }
 
-  /// The trees in the node's data directory.
+  /// The directory trees to measure in the node's data directory.
   private var ownTrees: [TreeSizes.Tree] {
     let logs = tasks.map {
       TreeSizes.Tree(DiskItem(.log, name: $0.displayName, id: $0.id.rawValue), at: runtime.logDirectory($0.id))
@@ -92,7 +92,7 @@ struct DiskSurvey {
     return logs + data + [TreeSizes.Tree(DiskItem(.copy, name: "the backup repositories' index"), at: cache)]
   }
 
-  /// The mounted paths that are on the node's own disks. One that overlaps Warren's directories would count them twice.
+  /// The mounted paths on the node's own disks, except those that overlap Warren's directories and would count twice.
   private func pathTrees(on disks: [UInt64: String], beside own: [String]) async -> [TreeSizes.Tree] {
     await volumes.pathTrees(excluding: own).compactMap { tree, device in
       var tree = tree
@@ -102,7 +102,7 @@ struct DiskSurvey {
     }
   }
 
-  /// What the disk holds beside `items`; nil if their sizes are not known.
+  /// The disk's used space that `items` do not account for; nil if an item was only partly measured.
   private func rest(of disk: NodeDisk, beside items: [DiskItem]) -> DiskItem? {
     let known = items.filter { $0.disk == disk.directory }
     guard !known.contains(where: \.isPartial), let space = DiskSpace(of: disk.directory) else { return nil }

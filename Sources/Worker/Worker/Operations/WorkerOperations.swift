@@ -157,7 +157,7 @@ package struct WorkerOperations: NodeOperations {
     }.report(query)
   }
 
-  /// The directories whose disks the node needs.
+  /// The directories that the node writes to, whose disks must have space.
   package func directories() async -> [String] { await runtime.directories().all }
 
   /// Keeps room for the journal and for containerd, so that tasks can be stopped and removed on a full disk.

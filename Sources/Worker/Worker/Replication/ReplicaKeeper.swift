@@ -109,7 +109,7 @@ actor ReplicaKeeper {
     connections[group] = sink
     defer { connections[group] = nil }
     var directory = try store.directory(of: group)
-    // They are put back only after a success, because a transfer that fails may leave files that differ from them.
+    // Put the notes back only after a success, because a failed transfer may leave files that differ from them.
     directory.notes = notes.removeValue(forKey: group) ?? TransferNotes()
     try await ReplicaReceiver(plan: plan, directory: directory, link: link, connections: arrivals).run()
     if plans[group]?.continues(plan) == true { notes[group] = directory.notes }

@@ -70,7 +70,7 @@ struct SnapshotRestorer: Sendable {
     }
   }
 
-  /// What a restore leaves for the running services.
+  /// The disk space that a restore leaves free for the running services.
   private static func reserve(of disk: DiskSpace?) -> Int64 { Int64(min((disk?.totalBytes ?? 0) / 50, 256 << 20)) }
 
   /// Restores the snapshot into `directory`. It fails rather than fill the disk, which running services still write to.

@@ -19,7 +19,7 @@ package protocol ContainerRuntime: Sendable {
   ) async throws -> ContainerImage
   /// Fetches an image that no container needs yet.
   func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws
-  /// The digest of the image that the node has under this name from an archive, if it has one.
+  /// The digest of the image that the node has loaded from an archive under this name, if any.
   func loadedDigest(of image: String) async throws -> String?
   /// Creates the container without starting its process.
   /// - Parameter inputs: valid until this returns.

@@ -2,7 +2,7 @@ import ClusterModel
 import Containerd
 import DiskReserve
 
-/// The space on the runtime's disks: garbage collection of images, and containerd's reserve.
+/// The upkeep of the runtime's disk space: garbage collection of images, and containerd's reserve.
 extension ContainerdRuntime {
   /// containerd's databases, below its root directory. It cannot remove a container without writing to them.
   private static let databases = [
@@ -11,7 +11,7 @@ extension ContainerdRuntime {
   ]
   private static let reserveBytes: Int64 = 2 << 20
 
-  /// The directories that the node writes to. That of containerd is unknown until it has answered once.
+  /// The directories that the node writes to. containerd's directory is unknown until containerd has answered once.
   func directories() async -> (all: [String], containerd: String?) {
     let root = try? await images.directory()
     let data = configuration.dataDirectory

@@ -38,7 +38,7 @@ package struct ContainerdRuntime: ContainerRuntime {
   let network: NodeNetwork
   let logs: DirectoryEntries
   let attachments = Attachments()
-  /// Limits how many commands of health checks are being started. Each start runs runc. Hundreds at once would starve
+  /// Limits how many health check commands start at once. Each start runs runc, and hundreds of them would starve
   /// containerd.
   let checkStarts = Gate(limit: 4)
   let logger: Logger
@@ -214,7 +214,7 @@ package struct ContainerdRuntime: ContainerRuntime {
 
   package func removeFiles(of task: TaskID) async throws {
     try await containerStore.deleteKeptFiles(Self.keptFiles(of: task))
-    // The command that removed the task should not return before there is room for the next.
+    // On a full disk, free the space now, so that the user's next command finds room.
     if await isDiskFull() { try? await images.collectGarbage() }
   }
 

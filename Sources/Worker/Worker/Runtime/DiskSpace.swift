@@ -7,12 +7,12 @@ package struct DiskSpace {
   var freeInodes: UInt64
   /// Zero when the file system does not count inodes.
   var totalInodes: UInt64
-  /// Less than `totalBytes - freeBytes` where the file system keeps blocks for root.
+  /// The bytes in use. This is less than `totalBytes - freeBytes` if the file system reserves blocks for root.
   var usedBytes: UInt64 = 0
 
   /// Whether the disk is under pressure. Image removal starts at this threshold.
   package var isLow: Bool { freeBytes < min(totalBytes / 100 * 15, 10 << 30) || freeInodes < totalInodes / 20 }
-  /// Whether inodes are what the disk is low on. XFS has few free inodes whenever it has little space.
+  /// Whether the disk is low on inodes and not on space. XFS has few free inodes whenever it has little space.
   package var lacksInodes: Bool { freeInodes < totalInodes / 20 && freeBytes >= totalBytes / 50 }
   /// Whether the programs of containers can write nothing more.
   package var isFull: Bool { freeBytes < 1 << 20 || (totalInodes > 0 && freeInodes < 16) }

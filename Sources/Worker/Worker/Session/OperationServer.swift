@@ -19,7 +19,7 @@ struct OperationServer: Sendable {
 
   /// Performs one operation, and streams its output to the manager.
   ///
-  /// Unless the operation reads input, both sides finish the call, also when the manager ends it early. A call that is
+  /// Unless the operation reads input, both sides finish the call, even when the manager ends it early. A call that is
   /// cancelled resets its stream, and swift-nio-http2 closes a connection after 200 resets in 30 s. That would end the
   /// session whenever a client stops following the logs of many tasks.
   /// - Parameter over: finishes when the manager needs nothing more.

@@ -2,7 +2,7 @@ import ClusterModel
 import Containerd
 
 extension TaskMachine {
-  /// For how long a kill may still explain the end of its container.
+  /// How long after a memory kill the container's exit is still attributed to that kill.
   private static let memoryKillEffect = Duration.seconds(60)
 
   private var knownMemoryKills: MemoryKills? {
@@ -21,7 +21,7 @@ extension TaskMachine {
     return exit.memoryKills > 0 ? exit.withoutMemoryKills : exit
   }
 
-  /// The kernel's counter also has the processes that the container has long survived.
+  /// The exit without the memory kills that the container survived long ago, which the kernel's counter includes.
   func withoutEarlierMemoryKills(_ exit: ExitStatus) -> ExitStatus {
     var exit = exit
     let kills = exchange(&exit.memoryKills, with: 0)

@@ -40,7 +40,7 @@ package struct TaskMachine: Sendable {
     case fetched(ImageFetch)
     case postStartEnded(attempt: Int, failure: String?)
     case warning(String)
-    /// The kernel has killed so many processes of this running container for memory.
+    /// The total number of this running container's processes that the kernel has killed for lack of memory.
     case memoryKills(Int, container: String)
   }
 

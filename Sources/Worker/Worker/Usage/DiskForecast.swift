@@ -6,8 +6,8 @@ enum DiskForecast {
   private static let leastHours = 6
   private static let warningDays = 3
 
-  /// - Parameter wasWarning: a warning stands for a day longer, so that it does not come and go.
-  /// - Returns: 0 unless the disk fills steadily, and will be full soon.
+  /// The days until the disk is full; 0 unless it fills steadily and will be full soon.
+  /// - Parameter wasWarning: extends the warning period by a day, so that the warning does not flap.
   static func daysUntilFull(after periods: [UsagePeriod], now: Timestamp, wasWarning: Bool) -> Int {
     let recent = periods.filter { (.zero...window).contains(now - $0.to) }.sorted(on: \.to)
     let byHour = Dictionary(recent.map { (Int((now - $0.to) / .seconds(3600)), $0) }) { $1 }
@@ -16,7 +16,7 @@ enum DiskForecast {
     }
     guard hours.count > leastHours, let first = hours.first, let last = hours.last else { return 0 }
     let rates = zip(hours, hours.dropFirst()).map { ($0.free - $1.free) / (($1.at - $0.at) / .seconds(86_400)) }
-    // The median ignores one large download, and the mean a log that grows until it is rotated.
+    // Take the lower rate: the median ignores one large download, and the mean ignores a log that is rotated.
     let mean = (first.free - last.free) / ((last.at - first.at) / .seconds(86_400))
     let perDay = min(rates.sorted()[(rates.count - 1) / 2], mean)
     guard perDay > 0, case let days = last.free / perDay, days <= Double(warningDays + (wasWarning ? 1 : 0)) else {

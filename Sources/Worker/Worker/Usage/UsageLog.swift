@@ -3,14 +3,14 @@ import LogFiles
 
 /// The files of a node's usage history. See docs/design/history.md for their format.
 ///
-/// They are not synced, and a line that a power cut or a full disk has damaged is left out.
+/// The files are not synced, and a line that a power cut or a full disk has damaged is skipped.
 struct UsageLog: Sendable {
   private static let files = 16
   private static let bytesPerFile = 4 << 20
-  /// A later release may add fields at the end.
+  /// The number of fields in an entry. A later release may append more.
   private static let fields = 14
 
-  /// Ends a line. A torn one could otherwise end in a part of a number.
+  /// The marker at the end of a whole line. Without it, a torn line could end in a truncated number.
   private static let end = "."
 
   let directory: String
@@ -26,8 +26,8 @@ struct UsageLog: Sendable {
     log.append([Array((entries + [Self.end]).joined(separator: " ").utf8)], at: time)
   }
 
-  /// Passes on the periods of each line, oldest first.
-  /// - Parameter services: empty for all. The machine has the empty name.
+  /// Passes each recorded period to `take`, oldest first.
+  /// - Parameter services: the services to read; empty for all. The machine has the empty name.
   func read(_ query: LogQuery, of services: Set<String>, _ take: (String, UsagePeriod) -> Void) async throws {
     for try await line in LogReader(directory: directory).lines(query) where line.bytes.last == Self.end.utf8.last {
       for entry in line.bytes.split(separator: UInt8(ascii: " ")) {

@@ -7,7 +7,7 @@ package final class UsageRecorder: Sendable {
   private static let interval = Duration.seconds(30)
   private static let forecastInterval = Duration.seconds(1800)
 
-  /// Nil if the history is turned off.
+  /// The history's files; nil if the history is turned off.
   private let log: UsageLog?
   private let warnings: TaskWarnings
   private let now: @Sendable () -> Timestamp
@@ -21,10 +21,10 @@ package final class UsageRecorder: Sendable {
     self.now = now
   }
 
-  /// See `NodeFaults.daysUntilFull`.
+  /// The latest forecast for `NodeFaults.daysUntilFull`.
   package var daysUntilFull: Int { forecast.withLockedValue { $0 } }
 
-  /// Until cancelled.
+  /// Samples the node's usage until the task is cancelled.
   package func run(_ node: WorkerOperations) async throws {
     let clock = ContinuousClock()
     var sampledAt = clock.now
@@ -72,9 +72,9 @@ package final class UsageRecorder: Sendable {
   private func add(_ sample: [ResourceUsage], after elapsed: Duration, disks: [String]) {
     let now = now()
     let free = disks.map { Int64(clamping: (DiskSpace(of: $0) ?? DiskSpace(of: disks[0]))?.freeBytes ?? 0) }
-    // A drill's services have new names each time.
+    // Leave out the services of drills, which have new names each time.
     let rows = sample.filter { $0.owner?.stack.hasPrefix(Drill.stackPrefix) != true }
-    // A period never spans two steps of a query, nor a step of the clock.
+    // Save the period when the step changes, so that it spans neither two steps of a query nor a clock jump.
     let step = (now + (.zero - elapsed)).seconds / UsageQuery.resolution.components.seconds
     let begun = sums.withLockedValue { $0.periods[""]?.from }
     if begun.map({ $0.seconds / UsageQuery.resolution.components.seconds != step }) == true { save() }

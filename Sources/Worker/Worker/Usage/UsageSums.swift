@@ -2,24 +2,24 @@ import ClusterModel
 
 /// Turns the kernel's counters into periods, by service. Pure.
 struct UsageSums {
-  /// The names of the periods of the disks: those of the data directory, the volumes and the images.
+  /// The names under which the disks are recorded: those of the data directory, the volumes and the images.
   static let diskNames = ["/data", "/volumes", "/images"]
 
-  /// By service; the machine has the empty name. They cover the samples since the last `take`.
+  /// The periods since the last `take`, by service. The machine has the empty name.
   private(set) var periods: [String: UsagePeriod] = [:]
-  /// By container; the machine has the empty id.
+  /// The previous sample, by container. The machine has the empty id.
   private var previous: [String: ResourceUsage]?
 
   /// - Parameters:
-  ///   - elapsed: since the last sample, by a clock that is never set.
-  ///   - freeBytes: of each of the machine's disks.
+  ///   - elapsed: the time since the last sample, by a monotonic clock.
+  ///   - freeBytes: the free space on each of the machine's disks.
   mutating func add(_ sample: [ResourceUsage], at now: Timestamp, after elapsed: Duration, freeBytes: [Int64]) {
     let rows = sample.indexed { $0.owner?.container ?? "" }
-    // The first sample has only the counters of an unknown time.
+    // The first sample gives no period, because its counters cover an unknown length of time.
     guard let before = exchange(&previous, with: rows), elapsed > .zero else { return }
     var parts: [String: UsagePeriod] = [:]
     for (id, row) in rows {
-      // A container that is new has counted from zero.
+      // A new container's counters started from zero.
       var part = Self.period(from: before[id] ?? ResourceUsage(), to: row, at: now, after: elapsed)
       if row.owner == nil { part.diskFreeBytes = freeBytes.min() }
       parts.merge([row.owner?.service ?? "": part]) { $0.beside($1) }

@@ -9,7 +9,7 @@ import Testing
     "backup", "/", "/a/../b", "rclone:x:y", "s3:https://id:key@host/bucket", "s3:https://host", "sftp:-oX:/a",
     "sftp:a b@host:/a", "sftp://me:secret@host//a", "sftp://host:70000//a", "/a\nb",
   ])
-  func refusesRepository(text: String) { #expect(throws: WarrenError.self) { try RepositoryLocation(text) } }
+  func aBadRepositoryURLIsRefused(text: String) { #expect(throws: WarrenError.self) { try RepositoryLocation(text) } }
 
   @Test func onlyAResticOlderThanTheMinimumVersionIsOutdated() {
     let versions = ["0.9.6", "0.12.1", "0.14.0", "0.18.1-dev", "1.0.0", "dev"]
