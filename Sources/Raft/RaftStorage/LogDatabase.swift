@@ -109,13 +109,13 @@ package final class LogDatabase: MemberStorage {
   /// corruption after the next power cut.
   private func discardTornTransaction() throws {
     let mode = reserve.emptyingCheckpoint
-    // A file that is kept needs a new salt, which marks its frames as old. SQLite changes the salt only if the log had
-    // a complete transaction, so write one.
+    // A log file that is kept needs a new salt, which marks its frames as old. SQLite changes the salt only if the log
+    // had a complete transaction, so write one.
     if mode == .restart { _ = try? write { try $0.execute(sql: "PRAGMA user_version = 0") } }
     try checkpoint(mode)
   }
 
-  /// Keeps room on the disk for further writes (`DatabaseReserve`). Call it now and then.
+  /// Reserves disk space for further writes (`DatabaseReserve`). Call this periodically.
   package func renewReserve() async throws {
     try await queue.writeWithoutTransaction { [reserve] in try reserve.renew($0) }
   }

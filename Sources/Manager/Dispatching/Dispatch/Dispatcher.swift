@@ -115,7 +115,7 @@ package actor Dispatcher {
         try await register(node, isHere: isHere, isManager: isManager)
       } while store.view.node(node.id)?.state == .down
     } catch let error as WarrenError where error.code == .resourceExhausted && store.view.node(node.id) != nil {
-      // Logs and commands need the session, above all when the disk is full.
+      // Open the session anyway: logs and commands need it, above all when the disk is full.
       logger.warning("node.registration-postponed", metadata: ["node": "\(node.id)", "reason": "\(error)"])
       postponed[node.id] = Registration(node: node, isHere: isHere, isManager: isManager)
       eventSink.yield(.registrationPostponed(node.id))
