@@ -197,19 +197,19 @@ struct DataReport {
     let used = (after + others.filter { !orphanNames.contains($0.service) }).map(\.record)
     let stillRunning = others.filter { orphanNames.contains($0.service) }.map(\.record.id)
     let created = services.filter { base.service($0.id) == nil }.map(\.spec.name)
-    let isOfCreated = { (record: ClusterVolume) in created.contains { record.hasUser($0) } }
+    let mayBelongToCreated = { (record: ClusterVolume) in
+      isAnyCreated && (record.kind == .anonymous || created.contains { record.hasUser($0) })
+    }
     var candidates = before.map { (record: $0.record, mount: Optional($0.mountText)) }
     candidates += replacedAnonymousVolumes().map { ($0, nil) }
-    candidates += dormant().filter { isAnyNew || isAnyCreated && ($0.kind == .anonymous || isOfCreated($0)) }.map {
-      ($0, nil)
-    }
+    candidates += dormant().filter { isAnyNew || mayBelongToCreated($0) }.map { ($0, nil) }
+    let mayReplaceOrphan = isAnyNew || isAnyCreated
     var seen: Set<VolumeID> = []
     return candidates.compactMap { old, mount in
       let record = view.volume(old.id).flatMap { $0.hostPath == old.hostPath ? $0 : nil } ?? old
-      guard record.hasData, record.disposal == nil, record.options.isEmpty, seen.insert(record.id).inserted,
-        !used.contains(where: record.overlaps),
-        isAnyNew || isAnyCreated || !stillRunning.contains(record.id)
-      else { return nil }
+      let hasKeptData = record.hasData && record.disposal == nil && record.options.isEmpty
+      guard hasKeptData, seen.insert(record.id).inserted, !used.contains(where: record.overlaps) else { return nil }
+      if stillRunning.contains(record.id), !mayReplaceOrphan { return nil }
       let was = mount.map { "it was \($0)" } ?? "\(record.lastUsers.last?.service ?? "a service") used it last"
       let source = record.origin.flatMap { $0.path.isEmpty ? nil : $0.path }
       let back =

@@ -109,9 +109,11 @@ struct NoteMerge {
     let rebinding = Rebinding(because: .note(candidate.counter), now: now)
     let isNew = candidate.counter > recovery.since
     let counter = DataBindings(transaction.view).counter(of: key)
-    guard isNew || candidate.counter > counter ?? now else { return [] }
+    let isNewerThanEntry = candidate.counter > counter ?? now
+    guard isNew || isNewerThanEntry else { return [] }
     var record = try recordPath(of: candidate, in: &transaction)
-    guard var user = candidate.note?.user, counter != nil || !recovery.chosen.contains(key) else { return [] }
+    let wasUnboundByOperator = counter == nil && recovery.chosen.contains(key)
+    guard var user = candidate.note?.user, !wasUnboundByOperator else { return [] }
     var findings: [Finding] = []
     // The slot has used a wider key since, so it had given up its own keys.
     for own in ownKeys(of: user, narrowerThan: key) {
@@ -120,7 +122,8 @@ struct NoteMerge {
     }
     let hasWon = user.slot > 0 && candidate.counter > counter ?? .epoch && !isGivenUp(key, after: candidate.counter)
     record = transaction.view.volume(record.id) ?? record
-    guard hasWon || user.slot == 0 || DataBindings(transaction.view)[key]?.id == record.id else { return findings }
+    let isGlobal = user.slot == 0
+    guard hasWon || isGlobal || DataBindings(transaction.view)[key]?.id == record.id else { return findings }
     if user.slot != max(key.slot, 1) { user.slot = 0 }
     if !record.hasUser(user.service, slot: 0) { record.addUser(user) }
     return try findings + rebinding.rebind(hasWon ? [key] : [], to: record, in: &transaction)
@@ -234,28 +237,35 @@ struct NoteMerge {
 
   private func outranks(_ candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView) -> Bool {
     let copy = candidate.found.copy
-    let rivals = view.volumes.filter {
-      $0.owner.map { [node = $0.nodeID] in .anonymous($0, on: node) } == candidate.key
-    }
     guard let entry, entry.owner?.isCurrent != false else {
       // An anonymous volume's counter is the time of its task, which may be older than the backup but started later.
       guard candidate.key.kind == .anonymous else { return candidate.counter > recovery.since }
-      let noted = survey.nodes.flatMap { node, data in
-        data.copies.filter { $0.dataID != copy.dataID && $0.owner.map { .anonymous($0, on: node) } == candidate.key }
-      }
-      return rivals.allSatisfy { candidate.counter > $0.usedAt ?? .epoch }
-        && noted.allSatisfy { candidate.counter >= $0.usedAt ?? .epoch }
+      return isNewestAnonymousVolume(candidate, in: view)
     }
-    if candidate.counter > entry.usedAt ?? .epoch { return true }
-    guard copy.path.isEmpty, copy.name == entry.name, copy.dataID != entry.dataID, let node = entry.nodeID else {
-      return false
-    }
+    let entryCounter = entry.usedAt ?? .epoch
+    if candidate.counter > entryCounter { return true }
+    let isOtherCopyOfEntry = copy.path.isEmpty && copy.name == entry.name && copy.dataID != entry.dataID
+    guard isOtherCopyOfEntry, let node = entry.nodeID else { return false }
     // A move or a failover, even an interrupted one, gives its copy the counter of the original. So the copy wins only
     // if the original is gone, or if the slot would start empty instead of waiting for the original.
-    let isAway = survey.copies { $0.dataID == entry.dataID }.isEmpty
-    let isGone = survey.lacks(entry) || view.node(node) == nil || entry.kind == .anonymous && entry.standby == nil
-    return isAway && isGone
-      && candidate.counter >= (survey.copy(of: entry).map { $0.usedAt ?? .epoch } ?? entry.usedAt ?? .epoch)
+    let isOriginalFound = !survey.copies { $0.dataID == entry.dataID }.isEmpty
+    let isOriginalGone = survey.lacks(entry) || view.node(node) == nil
+    let wouldStartEmpty = entry.kind == .anonymous && entry.standby == nil
+    guard !isOriginalFound, isOriginalGone || wouldStartEmpty else { return false }
+    let originalCounter = survey.copy(of: entry).map { $0.usedAt ?? .epoch } ?? entryCounter
+    return candidate.counter >= originalCounter
+  }
+
+  private func isNewestAnonymousVolume(_ candidate: Candidate, in view: StoreView) -> Bool {
+    let hasKey = { (owner: ClusterVolume.Owner?, node: NodeID?) in
+      owner.map { DataKey.anonymous($0, on: node) } == candidate.key
+    }
+    let recorded = view.volumes.filter { hasKey($0.owner, $0.nodeID) }
+    let noted = survey.nodes.flatMap { node, data in
+      data.copies.filter { $0.dataID != candidate.found.copy.dataID && hasKey($0.owner, node) }
+    }
+    return recorded.allSatisfy { candidate.counter > $0.usedAt ?? .epoch }
+      && noted.allSatisfy { candidate.counter >= $0.usedAt ?? .epoch }
   }
 
   private func isDiscarded(_ candidate: Candidate, in view: StoreView) -> Bool {

@@ -117,30 +117,33 @@ struct PathPlacement {
     if slot.number > 1, view.commonVolume(of: service) != nil {
       return home ?? resolver.home(of: service, slot: 1).node
     }
+    let isUsable = { (node: NodeID) in view.node(node) != nil && isAllowed(node, for: slot, in: view) }
+    let isEntryWithData = { (record: ClusterVolume) in
+      record.hasData && resolver.bindings.entry(of: record.path, for: slot)?.record.id == record.id
+    }
     // `tree` and `ofStack` override the node of the slot's other data, so that `HomeCheck` reports a conflict.
-    let tree = resolver.bindings.paths.overlapping(path).filter {
-      creates && $0.hasData && resolver.bindings.entry(of: $0.path, for: slot)?.record.id == $0.id
-    }.compactMap(\.nodeID).filter { view.node($0) != nil && isAllowed($0, for: slot, in: view) }
+    let overlapping = creates ? resolver.bindings.paths.overlapping(path) : []
+    let tree = overlapping.filter(isEntryWithData).compactMap(\.nodeID).filter(isUsable)
+    let isOfThisDeploy = { (user: ClusterVolume.User) in
+      user.stack == slot.stack || services.contains { $0.spec.name == user.service }
+    }
     let ofStack = recordedNodes(of: path, for: slot, in: view) { record in
-      record.origin.map { $0.project == slot.project } == true
-        || record.lastUsers.contains { user in
-          user.stack == slot.stack || services.contains { $0.spec.name == user.service }
-        }
+      let isRelativePathOfProject = record.origin.map { $0.project == slot.project } == true
+      return isRelativePathOfProject || record.lastUsers.contains(where: isOfThisDeploy)
     }
     // The node of the slot's deployed paths: the files may have been renamed there together with the path.
     let deployed = transaction.base.service(service.id)?.slots.first { $0.number == slot.number }
     let earlier = deployed?.task.createdPaths.compactMap { path in
       deployed.flatMap { resolver.bindings.entry(of: path, for: $0)?.record.nodeID }
-    }.first { view.node($0) != nil && isAllowed($0, for: slot, in: view) }
+    }.first(where: isUsable)
     if slot.number > 1 {
       // Further slots are meant to spread, so they only take a directory that already exists.
       if let first = tree.first, !tree.contains(home ?? "") { return first }
       return try home ?? earlier ?? ofStack.first ?? evidentNode(of: path, for: slot, in: view)
     }
-    let exact = resolver.bindings.paths[path].filter {
-      $0.lastUsers.contains { $0.stack == slot.stack && $0.slot <= 1 }
-    }
-    let shared = ofStack.filter { node in exact.contains { $0.nodeID == node && $0.hasData } }
+    let isFirstSlotOfStack = { (user: ClusterVolume.User) in user.stack == slot.stack && user.slot <= 1 }
+    let exact = resolver.bindings.paths[path].filter { $0.hasData && $0.lastUsers.contains(where: isFirstSlotOfStack) }
+    let shared = ofStack.filter { node in exact.contains { $0.nodeID == node } }
     let related = [shared, tree, ofStack].first { !$0.isEmpty } ?? []
     if let home, related.isEmpty || related.contains(home) { return home }
     if let first = related.first {

@@ -25,11 +25,13 @@ struct PathRelease {
       let recorded = bindings.paths.overlapping(record.path).compactMap(\.nodeID)
       let filled = survey.nodes(where: record.path, is: .hasContent).filter { service.spec.allows($0, in: view) }
       let isCopied = !filled.isEmpty && !filled.contains(where: recorded.contains)
-      return (record.hasData || record.bindings > 0) && !isCopied && homes.contains(record.nodeID)
+      let mayHaveData = record.hasData || record.bindings > 0
+      return mayHaveData && !isCopied && homes.contains(record.nodeID)
     }.map(\.nodeID)
     return try leave(service.slots, because: .deploy, in: &transaction) { key, record in
-      !service.spec.allows(record.nodeID ?? "", in: view) && !held.contains(record.nodeID) && record.hold != .lost
-        && view.cluster?.dataRecovery?.isOpen(key) != true
+      let isExcluded = !service.spec.allows(record.nodeID ?? "", in: view)
+      let awaitsRestore = record.hold == .lost || view.cluster?.dataRecovery?.isOpen(key) == true
+      return isExcluded && !held.contains(record.nodeID) && !awaitsRestore
     }
   }
 

@@ -57,20 +57,18 @@ struct RelativePathLookup {
       }
       let isOutside = [origin.path, use.origin.path].contains { $0.hasPrefix("..") || $0.hasPrefix("~") }
       let isSameDirectory = record.path == use.source && record.nodeID == localNode
-      guard origin.path.isEmpty || isOutside && isMounted || isSameDirectory, !record.name.contains("@"),
-        !uses.contains(where: { $0.origin == origin }),
-        !uses.contains(where: { $0.source == record.path && $0.origin != use.origin })
-      else { return false }
+      let mayBeThisPath = origin.path.isEmpty || isOutside && isMounted || isSameDirectory
+      guard mayBeThisPath, !record.name.contains("@") else { return false }
+      let isOriginInUse = uses.contains { $0.origin == origin }
+      let isSourceOfOtherPath = uses.contains { $0.source == record.path && $0.origin != use.origin }
+      if isOriginInUse || isSourceOfOtherPath { return false }
       guard record.isPath else { return isMounted && record.name.dropLast(8) == use.origin.name.dropLast(8) }
       if record.path == use.source { return true }
       if tail.isEmpty { return isMounted }
       return record.path.ends(with: origin.path.isEmpty ? tail : tail.suffix(1))
     }
-    return candidates.min {
-      ($0.path == mounted ? 0 : 1, $0.path.count, $0.placeText) < (
-        $1.path == mounted ? 0 : 1, $1.path.count, $1.placeText
-      )
-    }
+    let rank = { (record: ClusterVolume) in (record.path == mounted ? 0 : 1, record.path.count, record.placeText) }
+    return candidates.min { rank($0) < rank($1) }
   }
 
   /// A record for the deployed template's directory, if that has none: 0.2.0 made none for a path that is only read.

@@ -166,15 +166,19 @@ package struct RelativePaths {
     guard subpath.isEmpty else { return false }
     guard record.isPath else {
       let isUnused = !record.hasData && record.bindings == 0 && plan.survey.copy(of: record) == nil
-      return isUnused && (plan.localNode ?? stray(of: use, in: view)?.node) != nil
-        && view.volume(record.id)?.meta.version != 0 && view.volumeUsers()[record.id] == nil
+      guard isUnused else { return false }
+      let hasAlternative = plan.localNode != nil || stray(of: use, in: view) != nil
+      let isFromThisDeploy = view.volume(record.id)?.meta.version == 0
+      return hasAlternative && !isFromThisDeploy && view.volumeUsers()[record.id] == nil
     }
-    if record.nodeID == plan.localNode, record.path == use.source { return false }
+    let isLocal = record.nodeID == plan.localNode
+    if isLocal, record.path == use.source { return false }
     // A missing local directory means that the checkout was moved with its data, or was replaced by this one.
-    let isMoved = record.nodeID == plan.localNode && plan.survey.state(of: record.path, on: record.nodeID) == .missing
+    let isMoved = isLocal && plan.survey.state(of: record.path, on: record.nodeID) == .missing
     // The directory may also be missing because a service outside this deploy has yet to create it.
     let isAwaited = !record.hasData && !Set(record.lastUsers.map(\.service)).isSubset(of: uses.map(\.spec.name))
-    return use.mount.usesLocal || isMoved && !isAwaited && record.hold == nil
+    let isGoneForGood = isMoved && !isAwaited && record.hold == nil
+    return use.mount.usesLocal || isGoneForGood
   }
 
   private mutating func bind(_ use: Use, to record: ClusterVolume, in transaction: inout StoreTransaction) throws

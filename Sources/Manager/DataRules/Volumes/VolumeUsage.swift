@@ -94,11 +94,11 @@ extension StoreView {
 
   /// Whether a directory belongs to a volume or a task, or an operation is about to make it a volume's.
   package func knows(data: String, on node: NodeID, countsStoppingTasks: Bool = true) -> Bool {
-    volumes.contains { $0.dataID == data && $0.nodeID == node || $0.transfer?.dataID == data }
-      || operations.contains { !$0.isFinished && $0.copies.contains { $0.dataID == data } }
-      || tasks(onNode: node).contains {
-        !$0.status.state.isTerminal && $0.uses(data: data) && (countsStoppingTasks || $0.isMeantToRun)
-      }
+    let isRecorded = volumes.contains { $0.dataID == data && $0.nodeID == node || $0.transfer?.dataID == data }
+    if isRecorded { return true }
+    let isBeingWritten = operations.contains { !$0.isFinished && $0.copies.contains { $0.dataID == data } }
+    let counts = { (task: ClusterTask) in !task.status.state.isTerminal && (countsStoppingTasks || task.isMeantToRun) }
+    return isBeingWritten || tasks(onNode: node).contains { counts($0) && $0.uses(data: data) }
   }
 }
 
@@ -194,27 +194,27 @@ package enum VolumeUsage {
   private static func volumesMounted(
     _ report: TaskStatus, of task: ClusterTask, in view: StoreView
   ) -> [ClusterVolume] {
-    guard report.hasMountedVolumes, !task.status.hasMountedVolumes || task.status.state != report.state,
-      view.supports(.volumes)
-    else { return [] }
+    let isFirstMount = !task.status.hasMountedVolumes
+    let hasNewState = task.status.state != report.state
+    guard report.hasMountedVolumes, isFirstMount || hasNewState, view.supports(.volumes) else { return [] }
     var changed: [ClusterVolume] = []
-    let isSlots = task.isMeantToRun && report.state == .running
+    let servesSlot = task.isMeantToRun && report.state == .running
     for binding in task.allVolumes(imageVolumes: report.bounded.anonymousVolumes) {
       let stored = view.volume(binding.volumeID)
-      let isNew =
-        stored == nil && binding.isAnonymous && !task.status.hasMountedVolumes
-        && view.volume(named: binding.name) == nil
+      let isUnrecorded = stored == nil && view.volume(named: binding.name) == nil
+      let isNew = binding.isAnonymous && isFirstMount && isUnrecorded
       guard var own = isNew ? task.newAnonymousVolume(at: binding.target) : stored, own.dataID == binding.dataID else {
         continue
       }
       own.hasData = true
       own.usedAt = [own.usedAt, binding.boundAt].compactMap(\.self).max()
       if isNew, let service = view.service(task.serviceID) { own.addUser(ClusterVolume.User(service.spec)) }
-      if binding.isAnonymous, task.slot > 0, isNew || isSlots && own.owner?.isSuperseded == true {
+      let isBackInUse = servesSlot && own.owner?.isSuperseded == true
+      if binding.isAnonymous, task.slot > 0, isNew || isBackInUse {
         var bindings = DataBindings(view)
         guard let key = own.owner.map({ DataKey.anonymous($0, on: own.nodeID) }) else { continue }
         own.owner?.isSuperseded = true
-        if isSlots || bindings[key] == nil {
+        if servesSlot || bindings[key] == nil {
           changed += bindings.rebind(key, to: own, counter: bindings.nextCounter(of: key, at: own.usedAt ?? .epoch))
           continue
         }
