@@ -28,9 +28,8 @@ struct ServiceSlots {
     let wanted = history.filter(\.isMeantToRun)
     guard let task = wanted.last else { return }
     desired += 1
-    let isFilled = wanted.contains {
-      $0.status.state == .complete || ($0.status.isUp || $0.isBetweenCleanRuns) && !view.isOnDownNode($0)
-    }
+    let isWorking = { (task: ClusterTask) in (task.status.isUp || task.isBetweenCleanRuns) && !view.isOnDownNode(task) }
+    let isFilled = wanted.contains { $0.status.state == .complete || isWorking($0) }
     if isFilled {
       ready += 1
       return
@@ -38,14 +37,16 @@ struct ServiceSlots {
     let data = Self.awaitedData(of: task, in: view)
     // The node that the slot had to leave explains the gap only until the replacement fails by itself.
     let hasFailed = task.status.lastExit != nil || task.status.health?.state == .unhealthy
-    let former = hasFailed || task.provenAt != nil ? nil : history.last { $0.id != task.id && $0.isPlaced }
+    let isStillStarting = !hasFailed && task.provenAt == nil
+    let former = isStillStarting ? history.last { $0.id != task.id && $0.isPlaced } : nil
     let left = former?.nodeID.flatMap(view.node)
     // A node that died before its drain had stopped the task is an outage.
     let isDrained = left?.availability == .drain && (left?.state == .ready || former?.status.state == .shutdown)
+    let isPlanned = isDrained || data.contains { $0.transfer != nil }
     let needed = ([task.nodeID] + data.map(\.nodeID)).compactMap { $0.flatMap(view.node) }
     if let node = needed.first(where: { $0.state == .down }) {
       downNodes.insert(node.id)
-    } else if isDrained || data.contains(where: { $0.transfer != nil }) {
+    } else if isPlanned {
       return
     } else if let left, left.state == .down {
       downNodes.insert(left.id)

@@ -29,8 +29,9 @@ enum BackupPruning {
   ) throws(WarrenError) -> [BackupSnapshot] {
     guard let keep = view.backupDestinations[destination]?.keep else { return [] }
     let retention = try BackupRetention(keep)
-    let own = snapshots.markingSuperseded(record: view.volume).filter { !$0.isDamaged }.filter {
-      $0.kind != .image && $0.cluster == view.cluster?.id && $0.generation == view.cluster?.backupGeneration
+    let own = snapshots.markingSuperseded(record: view.volume).filter { snapshot in
+      let isSinceRestore = snapshot.cluster == view.cluster?.id && snapshot.generation == view.cluster?.backupGeneration
+      return isSinceRestore && !snapshot.isDamaged && snapshot.kind != .image
     }
     let expired = Dictionary(grouping: own) { $0.volumeID?.rawValue ?? BackupRecord.state }.flatMap { subject, series in
       retention.expired(of: series, lastGood: view.backupRecord(subject, at: destination).snapshotID, now: now)
@@ -44,9 +45,10 @@ enum BackupPruning {
     let removedIDs = Set(removed.map(\.id))
     let needed = Set(snapshots.filter { !removedIDs.contains($0.id) }.flatMap(\.images))
     // Unneeded images are kept for a day, because an image is saved before the state that refers to it.
-    let images = snapshots.filter {
-      $0.kind == .image && $0.cluster == view.cluster?.id && now - $0.time > .seconds(86_400)
-        && !needed.contains($0.shortID) && !lastGood.contains($0.id) && !removedIDs.contains($0.id)
+    let images = snapshots.filter { $0.kind == .image && $0.cluster == view.cluster?.id }.filter { image in
+      let isOld = now - image.time > .seconds(86_400)
+      let isInUse = needed.contains(image.shortID) || lastGood.contains(image.id)
+      return isOld && !isInUse && !removedIDs.contains(image.id)
     }
     return removed + images
   }

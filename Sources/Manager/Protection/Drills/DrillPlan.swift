@@ -294,7 +294,8 @@ struct DrillPlan: Sendable {
     let path = mount.dataPath ?? record?.hostPath
     let isWritten = path.map { path in view.services.flatMap(\.spec.task.writtenPaths).contains(where: path.isWithin) }
     let saved = savedRecord(for: record, path: path, on: service.node)
-    guard mount.kind == .volume || saved != nil || isWritten == true else {
+    let needsScratchVolume = mount.kind == .volume || saved != nil || isWritten == true
+    guard needsScratchVolume else {
       var kept = mount
       kept.readOnly = kept.readOnly || mount.kind == .bind
       kept.createsSource = false
@@ -305,7 +306,8 @@ struct DrillPlan: Sendable {
     var copy = Mount(kind: .volume, target: mount.target, readOnly: mount.readOnly)
     copy.noCopy = mount.noCopy || mount.kind == .bind
     let source = record?.backupName ?? path ?? "\(service.original.spec.name):\(mount.target)"
-    if let saved, isRehearsal || snapshots[saved.id].map({ $0.kind != .dump }) == true {
+    let hasSnapshotOfFiles = saved.flatMap { snapshots[$0.id] }.map { $0.kind != .dump } == true
+    if let saved, isRehearsal || hasSnapshotOfFiles {
       let fileName = saved.hostPath == nil ? "" : "files"
       let inner = saved.hostPath.flatMap { path?.dropFirst($0.count) } ?? ""
       copy.source = volume(

@@ -45,15 +45,15 @@ package struct RestorePlan: Sendable {
         records += choice.records(savedWith: record).filter { !graph.isWritten($0) }
       }
       // If this data is lost, take only what is lost too: the rest has been restored or released already.
-      records = (isLeaving ? graph.sameNode(as: records).records : graph.sameMoment(as: records).records).filter {
-        !isLost || $0.hold == .lost
-      }
+      let tied = isLeaving ? graph.sameNode(as: records).records : graph.sameMoment(as: records).records
+      records = isLost ? tied.filter { $0.hold == .lost } : tied
     }
     let named = request.scope == .volume ? try view.volumeIfAny(request.name) : nil
     // Data that has opted out may still have old snapshots, which replace it only on request.
-    records.removeAll {
-      ($0.backup ?? $0.inheritedBackup)?.method == .off && $0.id != named?.id && $0.hold == nil
-        && view.isReady($0.nodeID)
+    records.removeAll { record in
+      let hasOptedOut = (record.backup ?? record.inheritedBackup)?.method == .off
+      let isAvailable = record.hold == nil && view.isReady(record.nodeID)
+      return hasOptedOut && isAvailable && record.id != named?.id
     }
     try self.init(records, for: request, choice, from: listing, graph, in: view)
     let skipped = warnings.first { $0.kind == .dataMissing && (items.isEmpty || $0.object.name == named?.name) }
@@ -62,13 +62,13 @@ package struct RestorePlan: Sendable {
         skipped?.text ?? "\(request.scope) \(request.name.quoted) has no backup; see: warren backup snapshots"
       throw listing.errors.first ?? WarrenError(.notFound, reason)
     }
-    guard request.choices.isEmpty || request.choices == choices else {
+    let isConfirmed = !request.choices.isEmpty
+    if isConfirmed, request.choices != choices {
       throw listing.errors.first
         ?? WarrenError(.failedPrecondition, "the volumes or their snapshots have changed; run the restore again")
     }
-    if let error = listing.errors.first, request.choices.isEmpty, request.at == nil, request.newName.isEmpty {
-      try requireNewest(in: view, unread: error)
-    }
+    let expectsNewest = !isConfirmed && request.at == nil && request.newName.isEmpty
+    if expectsNewest, let error = listing.errors.first { try requireNewest(in: view, unread: error) }
     warnings += listing.warnings
   }
 

@@ -64,7 +64,7 @@ package struct DeployVerdict {
     self.view = view
     self.since = since
     self.now = now
-    self.waitsForNodes = waitsForNodes || watch?.isLenient == true || view.mayMakeRoom
+    self.waitsForNodes = waitsForNodes || isLenient || view.mayMakeRoom
     if untilStarted {
       let awaited = services.flatMap { StartGate.blockers(of: $0, in: view) }
       onlyStarting = Set(services.map(\.spec.name)).subtracting(awaited)
@@ -83,7 +83,8 @@ package struct DeployVerdict {
       if failures.count > before.failures { failed.insert(service.spec.name) }
       // `untilStarted` shows progress only for a rollout or a wait for health or completion, which can take minutes.
       let mayWaitLong = !Set(service.spec.startsAfter).isSubset(of: service.spec.startsAfterStart)
-      guard watch != nil, !untilStarted || outcome != nil || mayWaitLong else { continue }
+      let showsProgress = !untilStarted || outcome != nil || mayWaitLong
+      guard watch != nil, showsProgress else { continue }
       let tasks = awaitsOnlyReplicas ? replicaTasks(of: service) : currentTasks(of: service)
       let settled = tasks.filter { settledAt($0, of: service) != nil }
       let hasSucceeded = before == (failures.count, waiting.count)
@@ -95,7 +96,8 @@ package struct DeployVerdict {
     }
     for server in (watch?.servers ?? [:]).keys.sorted().compactMap(view.service) { judgeRecovery(of: server) }
     let blockers = (services + others).flatMap { StartGate.blockers(of: $0, in: view) }
-    keepsWaiting = isLenient && !waiting.isEmpty && failed.isDisjoint(with: blockers)
+    let canOthersSucceed = !waiting.isEmpty && failed.isDisjoint(with: blockers)
+    keepsWaiting = isLenient && canOthersSucceed
   }
 
   private func rolloutOutcome(of service: ClusterService, awaiting awaited: Rollout?) -> RolloutOutcome? {

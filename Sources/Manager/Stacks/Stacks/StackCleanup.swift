@@ -139,10 +139,12 @@ struct StackCleanup {
     let users = view.volumeUsers()
     let unwanted = volumes.filter { volume in
       // As in Compose, the files of a path belong to the user, even where a volume holds them.
-      disposal != nil && !volume.isPath && volume.origin == nil
-        && (users[volume.id] ?? []).allSatisfy { view.service(named: $0)?.deleting != false }
+      let holdsUsersFiles = volume.isPath || volume.origin != nil
+      let hasStayingUser = users[volume.id, default: []].contains { view.service(named: $0)?.deleting == false }
+      return disposal != nil && !holdsUsersFiles && !hasStayingUser
     }
-    if unwanted.contains(where: { $0.transfer != nil || users[$0.id] != nil }) { return .waitsForStore }
+    let isAnyBusy = unwanted.contains { $0.transfer != nil || users[$0.id] != nil }
+    if isAnyBusy { return .waitsForStore }
     let unreachable = unwanted.filter { $0.hasData && $0.nodeID.map(isConnected) == false }
     if unreachable.contains(where: { $0.nodeID.flatMap(view.node)?.state == .ready }) { return .waitsForNode }
     for volume in volumes {
