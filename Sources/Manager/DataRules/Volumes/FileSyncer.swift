@@ -94,7 +94,7 @@ package struct FileSyncer: Sendable {
 }
 
 extension VolumeOperations {
-  /// Copies the record of what was last synced. Failures (0.2.0 has none) only turn each difference into a conflict.
+  /// Copies the base of the last sync. Errors, as from 0.2.0, are ignored: without a base, differences are conflicts.
   func copySyncBase(of data: String, to target: any VolumeOperations, as copy: String) async {
     if let base = try? await syncBase(of: data) { try? await target.setSyncBase(base, of: copy) }
   }

@@ -58,7 +58,7 @@ import Testing
     #expect(check.damage != nil)
   }
 
-  @Test mutating func snapshotsFromASupersededNodeAreNotRestoredAndExpireFirst() throws {
+  @Test mutating func snapshotsFromASupersededNodeAreNotRestoredAndDisplaceNoOthers() throws {
     site.save("rows", day: 1)
     let old = try #require(site.view.volume("rows"))
     var lost = PlanFixture.node("n1")
