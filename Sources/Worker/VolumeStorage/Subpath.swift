@@ -2,6 +2,7 @@ import CLinux
 import ClusterModel
 import FileCopy
 import Foundation
+import SystemPackage
 
 /// A file or directory in a volume, whose other users may replace any part of its path with a symbolic link at any time
 /// (CVE-2017-1002101). So it is opened beneath the volume, and the descriptor is mounted. All methods block.
@@ -108,11 +109,30 @@ struct Subpath: Sendable {
     Array(path).split(separator: UInt8(ascii: "/")).map(Array.init)
   }
 
+  /// The names from `/` to the target of `names`. As with realpath(3), every step must exist, or the result is nil.
   private func realNames(_ names: [[UInt8]]) -> [[UInt8]]? {
-    let path = Array(root.utf8) + names.flatMap { [UInt8(ascii: "/")] + $0 }
-    guard let real = realpath(path.cString, nil) else { return nil }
-    defer { free(real) }
-    return Self.names(in: UnsafeRawBufferPointer(start: real, count: strlen(real)))
+    let bytes = Array(root.utf8) + names.flatMap { [UInt8(ascii: "/")] + $0 }
+    let path = FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(platformString: bytes.cString))
+    guard let resolved = ResolvedPath(path, linkTarget: Self.linkTarget), Self.type(at: resolved.path) != nil,
+      resolved.searched.allSatisfy({ Self.type(at: $0) == S_IFDIR })
+    else { return nil }
+    return resolved.path.withPlatformString { Self.names(in: UnsafeRawBufferPointer(start: $0, count: strlen($0))) }
+  }
+
+  /// Reads a link as bytes, because a name need not be UTF-8.
+  private static func linkTarget(of link: FilePath) -> FilePath? {
+    var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
+    let count = link.withPlatformString { readlink($0, &buffer, Int(PATH_MAX)) }
+    guard count > 0 else { return nil }
+    var target = Array(buffer.prefix(count))
+    // `FilePath` would drop a trailing slash, which requires the target to be a directory.
+    if target.last == UInt8(ascii: "/") { target.append(UInt8(ascii: ".")) }
+    return FilePath(platformString: target.cString)
+  }
+
+  private static func type(at path: FilePath) -> mode_t? {
+    var file = clinux_file()
+    return path.withPlatformString { clinux_lstat($0, &file) } ? file.mode & S_IFMT : nil
   }
 
   private static func type(of descriptor: Int32) -> mode_t {

@@ -18,8 +18,6 @@ struct WritablePaths: Sendable {
 
   /// The limit of `directories`, and of `targets`. Only an administrator can add an entry.
   private static let mostEntries = 4096
-  /// As in path_resolution(7).
-  private static let mostLinks = 40
   /// Directories that are never listed: the system's links lead out of them, and a writer there is root anyway.
   private static let systemDirectories = [
     "/", "/bin", "/etc", "/home", "/lib", "/root", "/run", "/sbin", "/usr", "/var",
@@ -70,33 +68,23 @@ struct WritablePaths: Sendable {
     _ path: String, to verb: String, alsoWritable others: [String] = []
   ) throws(WarrenError) -> (path: String, isExposed: Bool) {
     let stored = stored
-    var rest = Array(FilePath(path).components)[...]
-    var current = FilePath("/")
-    var links: [FilePath] = []
-    var isExposed = false
-    let roots = (stored.directories + others).map { FilePath($0) }
-    while let part = rest.popFirst() {
-      if roots.contains(where: current.starts(with:)) { isExposed = true }
-      let next = current.appending(part).lexicallyNormalized()
-      guard let target = try? FileManager.default.destinationOfSymbolicLink(atPath: next.string) else {
-        current = next
-        continue
-      }
-      guard links.count < Self.mostLinks else {
-        throw WarrenError(.failedPrecondition, "cannot \(verb) \(path); its links form a loop; remove one of them")
-      }
-      links.append(next)
-      if FilePath(target).isAbsolute { current = "/" }
-      rest.insert(contentsOf: FilePath(target).components, at: rest.startIndex)
+    let resolved = ResolvedPath(FilePath(path)) { link in
+      (try? FileManager.default.destinationOfSymbolicLink(atPath: link.string)).map { FilePath($0) }
     }
-    if stored.targets[path.normalisedPath] == current.string { return (current.string, isExposed) }
-    for root in roots where !current.starts(with: root) {
-      guard let link = links.first(where: { $0.removingLastComponent().starts(with: root) }) else { continue }
+    guard let resolved else {
+      throw WarrenError(.failedPrecondition, "cannot \(verb) \(path); its links form a loop; remove one of them")
+    }
+    let roots = (stored.directories + others).map { FilePath($0) }
+    let isExposed = resolved.searched.contains { directory in roots.contains(where: directory.starts(with:)) }
+    let target = resolved.path
+    if stored.targets[path.normalisedPath] == target.string { return (target.string, isExposed) }
+    for root in roots where !target.starts(with: root) {
+      guard let link = resolved.links.first(where: { $0.removingLastComponent().starts(with: root) }) else { continue }
       throw WarrenError(
         .failedPrecondition,
         "cannot \(verb) \(path); the link \(link.string.quoted) leads out of \(root), where a container could have "
           + "made it; if the link is yours, mount its target in its place")
     }
-    return (current.string, isExposed)
+    return (target.string, isExposed)
   }
 }

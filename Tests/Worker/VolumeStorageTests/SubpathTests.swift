@@ -68,6 +68,17 @@ import Testing
     try await waitUntilNothingIsMounted()
   }
 
+  @Test(arguments: ["in/file/", "in/file/.", "in/file/..", "missing/../in"])
+  func aSubpathLinkThroughAFileOrAMissingDirectoryIsRefused(target: String) async throws {
+    try await shell("ln -s \(target) link")
+    await #expect(throws: WarrenError.self) { try await self.mounting("link") }
+  }
+
+  @Test func aSubpathLinkToANameThatIsNotUTF8IsFollowed() async throws {
+    try await shell(#"name=$(printf 'n\377'); mv in "$name"; ln -s "$name" link"#)
+    #expect(try await mounting("link", "cat $source/file") == "inside\n")
+  }
+
   @Test func aLinkThatAppearsBeforeTheRuntimeMountsChangesNothing() async throws {
     #expect(try await mounting("in", "mv in moved; ln -s \(base)/outside in; cat $source/file") == "inside\n")
     await #expect(throws: WarrenError.self, "a restart opens it again") { try await self.mounting("in") }
