@@ -39,12 +39,16 @@ struct Zone {
     let service = matches(.address(address)).first { $0.tasks.contains { $0.address == address } }
     let asker = service?.tasks.first { $0.address == address }
     let networks = asker?.networks ?? []
-    // A node that has lost its journal knows no task.
-    let mayForward = hasOwnServers || !(asker?.isInternal ?? (range != nil))
-    if let address = Self.reversed(name), range?.contains(address) == true || owner(of: address, networks) != nil {
+    // An unknown asker counts as internal, except on a node that has lost its journal and so knows no task or range.
+    let isInternal = asker?.isInternal ?? (range != nil)
+    let mayForward = hasOwnServers || !isInternal
+    func asks(for wanted: UInt16) -> Bool { type == wanted || type == DNSQuery.RecordType.any }
+    func isInCluster(_ address: IPv4Address) -> Bool {
+      range?.contains(address) == true || owner(of: address, networks) != nil
+    }
+    if let address = Self.reversed(name), isInCluster(address) {
       guard let owner = owner(of: address, networks) else { return .noSuchName }
-      let isWanted = type == DNSQuery.RecordType.pointer || type == DNSQuery.RecordType.any
-      return .records(isWanted ? [.pointer("\(owner).\(ClusterResolver.domain)")] : [])
+      return .records(asks(for: DNSQuery.RecordType.pointer) ? [.pointer("\(owner).\(ClusterResolver.domain)")] : [])
     }
     let suffix = ".\(ClusterResolver.domain)"
     let isOurs = name.hasSuffix(suffix)
@@ -54,12 +58,11 @@ struct Zone {
         ?? addresses(ofQualified: shortName, for: asker, of: service)
     {
       // An alias such as `example.com` replaces the name's addresses, not its zone: ACME clients look for its SOA.
-      let isDomain = !isOurs && name.contains(".") && index[.name(name)] != nil
-      if isDomain, mayForward, !DNSQuery.RecordType.locatingHost.contains(type) { return .forward }
-      let isWanted = type == DNSQuery.RecordType.address || type == DNSQuery.RecordType.any
+      let isDomainAlias = !isOurs && name.contains(".") && index[.name(name)] != nil
+      if isDomainAlias, mayForward, !DNSQuery.RecordType.locatingHost.contains(type) { return .forward }
       // Put the asker's own address first, because a program that binds to a name takes the first address.
       let addresses = Set(found).shuffled().sorted { $0 == asker.ownAddress && $1 != asker.ownAddress }
-      return .records(isWanted ? addresses.map(DNSQuery.Record.address) : [])
+      return .records(asks(for: DNSQuery.RecordType.address) ? addresses.map(DNSQuery.Record.address) : [])
     }
     if isOurs { return .noSuchName }
     if name == ClusterResolver.domain { return .records([]) }
