@@ -107,20 +107,23 @@ struct PeerPath {
     if let since = unansweredSince {
       let deadline = deadline(ofProbeAt: since)
       isSilent = isSilent || now >= deadline
-      if now >= search?.until ?? (wasHeard ? deadline : since + .seconds(1)) {
-        return tryNext(candidates, now: now) + [probe(now: now)]
-      }
-      let pause = isSilent || dropsProbes(now: now) ? interval.busy : Self.tickInterval / 2
-      return now - (lastProbe ?? since) >= pause ? [probe(now: now)] : []
+      let nextPathAt = search?.until ?? (wasHeard ? deadline : since + .seconds(1))
+      if now >= nextPathAt { return tryNext(candidates, now: now) + [probe(now: now)] }
+      let isReplyUnlikely = isSilent || dropsProbes(now: now)
+      let pause = isReplyUnlikely ? interval.busy : Self.tickInterval / 2
+      let isRetryDue = now - (lastProbe ?? since) >= pause
+      return isRetryDue ? [probe(now: now)] : []
     }
     if leads, let proposal = proposal(candidates, now: now) { return [proposal] }
     let isBusy = now < busyUntil || unconfirmedSince != nil
     let isQuiet = !isBusy && now - busyUntil >= Self.quietAfter && !dropsLargePackets
     let idle = isQuiet ? max(interval.idle, Self.quietInterval) : interval.idle
-    let large = wasHeard ? checkSize(every: .seconds(isBusy ? 5 : isQuiet ? 600 : 60), now: now) : []
+    let sizeInterval = Duration.seconds(isBusy ? 5 : isQuiet ? 600 : 60)
+    let large = wasHeard ? checkSize(every: sizeInterval, now: now) : []
     // Probe a little early, since ticks are never exactly on time.
     let isDue = lastProbe.map { now - $0 >= (isBusy ? interval.busy : idle) - Self.tickInterval / 4 } ?? true
-    return large + (isDue || !large.isEmpty ? [probe(now: now)] : [])
+    let needsSmallProbe = isDue || !large.isEmpty
+    return large + (needsSmallProbe ? [probe(now: now)] : [])
   }
 
   mutating func probe(trial: UInt8? = nil, now: Duration) -> Action {

@@ -184,9 +184,8 @@ package struct ServiceRouter: Sendable {
     route.endpoints = (byService[service] ?? [:]).values.filter { health[$0.node]?.tasks?.hasReplaced($0) != true }
       .sorted { ($0.address, $0.id) < ($1.address, $1.id) }
     for endpoint in route.endpoints { route.nodeAddresses[endpoint.node] = peers[endpoint.node]?.address }
-    route.confined = Set(
-      route.endpoints.filter { $0.node == node && internalNetworks.isSuperset(of: $0.networks) }.map(\.id))
-    let reachable = route.endpoints.filter { health[$0.node]?.isSilent != true }
+    route.confined = Set(route.endpoints.filter(isConfined).map(\.id))
+    let reachable = route.endpoints.filter(isReachable)
     // Prefer tasks that their own node confirms, then the managers' view: a peer's report may be late or lost.
     let choices = [
       reachable.filter { (health[$0.node] ?? PeerHealth()).confirms($0) },
@@ -195,16 +194,31 @@ package struct ServiceRouter: Sendable {
     ]
     route.backends = choices.first { !$0.isEmpty } ?? []
     let inStack = reachable.filter(\.isInStack)
-    route.absent = Set(inStack.filter { hasLocalLink($0) && !attached.contains($0.address) }.map(\.id))
-    route.absent.formUnion(route.endpoints.filter { lost.contains($0.node) && !$0.hasHostNetwork }.map(\.id))
-    if route.backends.contains(where: { health[$0.node]?.isSilent != true }) { return route }
-    let candidates = inStack.filter {
-      [.notReady, .serving].contains($0.state) && !$0.isStandby && !route.absent.contains($0.id)
-    }
+    route.absent = Set((inStack.filter(lacksContainer) + route.endpoints.filter(isOnLostNode)).map(\.id))
+    if route.backends.contains(where: isReachable) { return route }
+    let candidates = inStack.filter { mayBeFallback($0) && !route.absent.contains($0.id) }
     route.fallback = candidates.filter { $0.isRunning || hasLocalLink($0) }
     // With no manager in reach, a peer's task may have started unreported. If it has not, its node refuses.
     if route.targets.isEmpty { route.fallback = candidates.filter { !$0.hasHostNetwork } }
     return route
+  }
+
+  private func isConfined(_ endpoint: TaskEndpoint) -> Bool {
+    endpoint.node == node && internalNetworks.isSuperset(of: endpoint.networks)
+  }
+
+  private func isReachable(_ endpoint: TaskEndpoint) -> Bool { health[endpoint.node]?.isSilent != true }
+
+  private func lacksContainer(_ endpoint: TaskEndpoint) -> Bool {
+    hasLocalLink(endpoint) && !attached.contains(endpoint.address)
+  }
+
+  private func isOnLostNode(_ endpoint: TaskEndpoint) -> Bool {
+    lost.contains(endpoint.node) && !endpoint.hasHostNetwork
+  }
+
+  private func mayBeFallback(_ endpoint: TaskEndpoint) -> Bool {
+    [.notReady, .serving].contains(endpoint.state) && !endpoint.isStandby
   }
 
   /// Whether a remote task serves according to the managers, and its own node has not contradicted them.
