@@ -2,7 +2,7 @@ import CommandKit
 import NodeDaemon
 import SwiftProtobuf
 
-/// The checks as they are printed.
+/// Formats the checks for output.
 enum DoctorReport {
   private struct Row: ListDisplayable {
     static let header = ["CHECK", "STATUS", "DETAIL"]
@@ -14,12 +14,12 @@ enum DoctorReport {
     var identifier: String { check.name }
   }
 
-  /// - Parameter quiet: the names of the checks that did not pass, only.
+  /// - Parameter quiet: whether to print only the names of the checks that did not pass.
   static func render(_ checks: [DoctorCheck], format: OutputFormat, quiet: Bool, bold: Bool = false) throws -> String {
     let shown = quiet ? checks.filter { $0.outcome != .ok } : checks
     let list = try Output.render(
       shown.map(message), rows: shown.map(Row.init), format: format, quiet: quiet, bold: bold)
-    // Below the table: as a column, one long detail would push every fix off the screen.
+    // Fixes go below the table: in a column, one long detail would push every fix off the screen.
     let fixes = checks.filter { !$0.fix.isEmpty }.map { "  \(TextTable.singleLine("\($0.name): \($0.fix)"))\n" }
     return format != .table || quiet || fixes.isEmpty ? list : list + "\nTo fix:\n" + fixes.joined()
   }

@@ -3,7 +3,7 @@ import ClusterModel
 import CommandKit
 import NodeDaemon
 
-/// What a manager's daemon takes, which may run containers too.
+/// The options of a manager's daemon, which may also run containers.
 struct DaemonOptions: ParsableArguments {
   enum RaftProfile: String, Choice { case lan, wan }
 

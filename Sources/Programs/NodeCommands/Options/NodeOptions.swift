@@ -6,8 +6,7 @@ import Manifests
 import NodeDaemon
 import ProgramSupport
 
-/// What a daemon takes, be it a manager or a worker. Everything that describes the node is kept in its data directory,
-/// so that `warren start` needs none of it.
+/// The options of any daemon. The node's settings are stored in its data directory, so `warren start` needs none.
 struct NodeOptions: ParsableArguments {
   enum LogFormat: String, Choice { case text, json }
   enum LogDriver: String, Choice { case local, journald }

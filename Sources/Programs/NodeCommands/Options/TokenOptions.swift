@@ -6,7 +6,7 @@ import Glibc
 import Manifests
 import ProgramSupport
 
-/// Where a joining node takes its token from.
+/// The options that give a joining node its token.
 struct TokenOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
@@ -23,8 +23,8 @@ struct TokenOptions: ParsableArguments {
     }
   }
 
-  /// Nil when none was given.
-  /// - Throws: `invalidArgument` for what is no token, without showing it.
+  /// Returns the join token, or nil if none was given.
+  /// - Throws: `invalidArgument` for a malformed token. The message does not show the token.
   func secret(environment: Environment = .process) throws -> JoinSecret? {
     if let token {
       Self.hide(token)
@@ -34,8 +34,7 @@ struct TokenOptions: ParsableArguments {
     return try environment["WARREN_TOKEN"].map { try JoinSecret($0) }
   }
 
-  /// Everybody on the machine can read what a process was started with, for as long as it runs (proc(5),
-  /// `/proc/PID/cmdline`).
+  /// Overwrites the token in the arguments, which every local user can read in `/proc/PID/cmdline`; see proc(5).
   private static func hide(_ token: String) {
     guard !token.isEmpty else { return }
     for index in 0..<Int(CommandLine.argc) {

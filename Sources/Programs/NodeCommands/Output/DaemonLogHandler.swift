@@ -3,7 +3,7 @@ import Logging
 import NodeDaemon
 import WarrenAPI
 
-/// One line an event on standard error: `2026-03-01T09:00:00.250Z info task.started task=3kq9`, or the same as JSON.
+/// Logs a line per event to standard error, as `2026-03-01T09:00:00.250Z info task.started task=3kq9` or as JSON.
 struct DaemonLogHandler: LogHandler {
   var metadata: Logger.Metadata = [:]
   var logLevel: Logger.Level
@@ -33,7 +33,7 @@ struct DaemonLogHandler: LogHandler {
       to: .error)
   }
 
-  /// The prefix from which the journal, which has its own timestamps, takes a line's priority: sd-daemon(3).
+  /// Returns the prefix from which systemd's journal takes a line's priority; see sd-daemon(3).
   static func priority(of level: Logger.Level) -> String {
     switch level {
     case .critical: "<2>"
@@ -60,7 +60,7 @@ struct DaemonLogHandler: LogHandler {
     return "\(time) \(level.rawValue) \(message)\(tail.joined())\n"
   }
 
-  /// A JSON string.
+  /// Quotes the text as a JSON string.
   private static func quoted(_ text: String) -> String {
     var quoted = "\""
     for scalar in text.unicodeScalars {
