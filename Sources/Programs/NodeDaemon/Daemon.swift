@@ -16,7 +16,7 @@ package enum Daemon {
   /// Reads the join token. Not called when the node has changed its role since it joined.
   package typealias TokenSource = () throws -> JoinSecret?
 
-  /// The command that started the daemon. Each resumes a data directory that already holds a node.
+  /// The command that started the daemon. Every command resumes a data directory that already holds a node.
   package enum Command {
     case initCluster
     case joinManager(leaders: [String], token: TokenSource)
@@ -34,7 +34,7 @@ package enum Daemon {
     Memory.prepare()
     OpenFiles.raiseLimit()
     SystemdNotifier.prepare()
-    // systemd sets none, and credential helpers keep their state there.
+    // systemd does not set HOME, and credential helpers keep their state there.
     if let user = getpwuid(geteuid()) { setenv("HOME", user.pointee.pw_dir, 0) }
     // One node needs few event loops; each costs a thread and its memory.
     NIOSingletons.groupLoopCountSuggestion = 2
@@ -58,11 +58,11 @@ package enum Daemon {
       metricsAddress = nil
     }
     let worker = configuration.runsContainers ? try await makeWorker(role, doubts, metrics, logger: logger) : nil
-    // `SupersededWriters` opens it next.
+    // `SupersededWriters` opens the journal next.
     defer { if SupersededMark(configuration.dataDirectory).exists { worker?.journal.close() } }
     let parts = try role.parts(worker: worker, doubts: doubts)
 
-    // Started in this order, stopped in the opposite one: the log outlives whatever writes to it.
+    // Services start in this order and stop in reverse, so the Raft log outlives everything that writes to it.
     var services = parts.foundation
     if let worker { services += [worker, FaultWatch(role, worker: worker)] }
     if let address = metricsAddress {
@@ -95,7 +95,7 @@ package enum Daemon {
     if Detachment.hasBegun { return try await Detachment.finish(invocation) }
     let directory = DataDirectory(invocation.dataDir)
     try await SystemdUnit.checkUsable(for: directory)
-    // It may be failing and starting over, and would take the node before it is whole.
+    // The unit may be in a restart loop, and would start the node before its data directory is complete.
     if await SystemdUnit.runs(directory) {
       try await Tool.check("systemctl", ["stop", SystemdUnit.name], timeout: SystemdUnit.jobTimeout)
     }
@@ -136,12 +136,12 @@ package enum Daemon {
     }
   }
 
-  /// A promoted worker whose first start as a manager fails goes on as a worker.
+  /// Resumes a manager. If a promoted worker fails in its first start as a manager, the promotion is reverted.
   private static func resumeManager(_ invocation: DaemonInvocation, logger: Logger) async throws -> any NodeRole {
     let directory = DataDirectory(invocation.dataDir)
     let prepared = try directory.preparedNode()
     do { return try await ManagerRole(invocation, as: .resume, logger: logger) } catch {
-      // A bad option is the command's fault, and a directory in use another daemon's.
+      // Do not revert if the cause may be a bad option, lost data or another daemon that uses the directory.
       guard let prepared, let settings = try directory.settings(), settings.changedRole == true,
         invocation.settings == DaemonSettings(), (error as? WarrenError)?.code != .dataLoss, try !directory.isInUse()
       else { throw error }

@@ -6,16 +6,15 @@ import ProgramSupport
 
 /// `--detach`: hands the node of a data directory to systemd.
 ///
-/// The command that makes the node goes on as `warren start --detach`. The exec releases its locks and ports for the
-/// unit.
+/// The command that creates the node execs `warren start --detach`, which releases its locks and ports for the unit.
 package enum Detachment {
-  /// Tells that second command that the node is new, and which kind. Only a manager that joins is kept if it
-  /// does not start.
+  /// The environment variable that tells `warren start --detach` which kind of node was just created. A new node that
+  /// fails to start is removed again, unless it is a joining manager.
   private static let marker = "WARREN_NEW_NODE"
   private static let contactTimeout = Duration.seconds(60)
   private static let cleanupTimeout = Duration.seconds(20)
 
-  /// - Returns: only what went wrong.
+  /// Execs `warren start --detach`. Returns only if the exec fails.
   static func goOn(_ invocation: DaemonInvocation, created: Daemon.Command?) -> WarrenError {
     switch created {
     case .initCluster: setenv(marker, "cluster", 1)
@@ -26,7 +25,7 @@ package enum Detachment {
     return Succession.restart(invocation, adding: ["--detach"])
   }
 
-  /// Whether this process is that second command.
+  /// Whether this process is the `warren start --detach` that `goOn` executed.
   static var hasBegun: Bool { getenv(marker) != nil }
 
   static func finish(_ invocation: DaemonInvocation) async throws {
@@ -36,7 +35,7 @@ package enum Detachment {
         for: directory, logArguments: invocation.logArguments, program: try WorkerNode.ownProgram())
       if !created.isEmpty { try await awaitContact() }
     } catch let error as WarrenError where created == "manager" {
-      // It may have been given a vote by now, and the other managers would then need it for their quorum.
+      // The manager is kept: it may be a voter by now, and the other managers would then need it for their quorum.
       throw WarrenError(
         error.code,
         "\(error.message); the manager has joined and stays, and finishes by itself once that is fixed "
@@ -72,7 +71,7 @@ package enum Detachment {
       guard try !directory.isInUse() else { throw WarrenError(.failedPrecondition, "its daemon did not stop") }
       guard let credentials = try directory.credentials() else { return outcome[0] }
       do {
-        // The images may be those of an earlier node, on a site without a registry.
+        // Images are kept: they may belong to an earlier node, on a site without a registry to pull them from.
         try await NodeReset(dataDir: directory.path, deletesVolumes: false, console: silent)
           .removeRunningParts(of: credentials, keepsImages: true, timeout: cleanupTimeout)
       } catch {

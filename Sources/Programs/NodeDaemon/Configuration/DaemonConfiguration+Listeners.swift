@@ -17,19 +17,19 @@ extension DaemonConfiguration {
     canYield(port) && YieldRecord(dataDirectory: dataDirectory).read().contains { $0.use == port.use }
   }
 
-  /// The address, with the second port while the first is yielded.
+  /// Returns `address`, with the second port in place of the first while the first is yielded to a task.
   func current(_ address: HostPort, of port: OwnPort) -> HostPort {
     hasYielded(port) ? HostPort(host: address.host, port: Int(port.secondPort)) : address
   }
 
-  /// Listens on both ports of a default address, or on the second while the first is yielded.
-  /// - Returns: nil when the address cannot be yielded; its server listens by itself then.
+  /// Listens on both ports of a default address, or only on the second while the first is yielded.
+  /// - Returns: nil if the port cannot be yielded. The port's server then opens its own listener.
   func listen(on port: OwnPort, for purpose: TCPListener.Purpose, logger: Logger) throws -> YieldingListener? {
     guard canYield(port) else { return nil }
     let isYielded = hasYielded(port)
     let listener: YieldingListener
     do { listener = try YieldingListener(port, host: port.firstListener.hostIP, for: purpose) } catch {
-      // Metrics are optional. Their second port is most likely another daemon's, and so is the first.
+      // Metrics are optional. If their second port is taken, another daemon probably has both ports.
       if isYielded || !port.isClusterPort { throw error }
       logger.warning("port.no-second", metadata: ["port": "\(port.port)", "reason": "\(error.message)"])
       return nil
@@ -41,11 +41,11 @@ extension DaemonConfiguration {
     return listener
   }
 
-  /// Makes sure that the node can listen where it was told to, before anything is made or anybody is told of it.
-  /// - Throws: `failedPrecondition` when another program listens there, or this machine has no such address.
+  /// Checks that the node can listen on its addresses, before anything is created or announced.
+  /// - Throws: `failedPrecondition` if another program listens there, or this machine has no such address.
   func checkListeners() throws {
     var wanted = isManager ? managerListeners : []
-    // A name is looked up when it is bound to.
+    // A host name is skipped here, because it is resolved only when the server binds.
     if metricsAddressIsRequired, let metricsAddress, IPAddressText.isValid(metricsAddress.host) {
       wanted.append((metricsAddress, .metrics))
     }
@@ -61,9 +61,9 @@ extension DaemonConfiguration {
         + "stop that one, or choose another path with --socket")
   }
 
-  /// Checks the ports of a worker that runs, and is to become a manager.
+  /// Checks that a running worker could listen on a manager's ports after its promotion.
   func checkManagerListeners() throws {
-    // The worker's reservations end with it, and the manager then yields the port.
+    // Ports that are only reserved for tasks are skipped: the reservation ends with the worker, and the manager yields.
     try TCPListener.check(managerListeners.filter { address, _ in !HostPorts.isOnlyReserved(address.port) })
   }
 }

@@ -16,10 +16,10 @@ extension DaemonConfiguration {
     return underlay
   }
 
-  /// This node with its routes, so that the manager can name a clash with the cluster's range.
+  /// Returns this node with its routes, so that the manager can report a clash with the cluster's range.
   func joiningNode() throws -> ClusterNode {
     var node = try node()
-    // The manager stores none of it. The real key comes with the first session.
+    // The key is a placeholder, which the manager does not store. The real key is sent with the first session.
     node.description.underlay = try underlay(publicKey: [UInt8](repeating: 0, count: 32))
     return node
   }
@@ -44,15 +44,15 @@ extension DaemonConfiguration {
       "--cluster-range \(range) overlaps \(route), which this machine uses; choose another, or leave the option out")
   }
 
-  /// Makes sure that the containers' network can be as it is to be, before that is written down: its addresses must be
-  /// free on this machine, and a network laid out otherwise goes, if no container is on it.
+  /// Prepares the containers' network before its settings are stored. The subnet must be free on this machine, and an
+  /// earlier network with other settings is removed if no container uses it.
   ///
-  /// - Parameter earlier: what the node was until now; nil for a new one.
+  /// - Parameter earlier: the node's previous configuration; nil for a new node.
   func takeNetwork(after earlier: DaemonConfiguration?, logger: Logger) async throws {
     guard runsContainers else { return }
     let wanted = try network()
     let before = try earlier.flatMap { $0.runsContainers ? try $0.network() : nil }
-    // A route that came later keeps no node from starting: what it ran would be gone, too. The log says so.
+    // An unchanged network is not checked: a route that was added later is only logged, so that the node still starts.
     if before?.bridge != wanted.bridge || before?.subnet != wanted.subnet {
       try HostRoutes.check(wanted, ignoring: Set([earlier?.bridge].compactMap { $0 }))
     }

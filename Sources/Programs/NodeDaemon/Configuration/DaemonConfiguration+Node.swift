@@ -4,14 +4,14 @@ import ProgramSupport
 import Worker
 
 extension DaemonConfiguration {
-  /// This node as it registers; what people changed about the stored one is kept.
+  /// Returns the record with which this node registers. Changes that users made to the `stored` record are kept.
   func node(stored: ClusterNode? = nil) throws -> ClusterNode {
     var system = utsname()
     guard uname(&system) == 0 else {
       throw WarrenError(.internalError, "cannot read the kernel's version (uname); \(String(cString: strerror(errno)))")
     }
     let machine = Self.text(&system.machine)
-    // Its worker knows, and tells.
+    // The worker reports containerd's version, so the stored value is kept.
     let runtimeVersion = runsContainers ? stored?.description.runtimeVersion ?? "" : ""
     var description = NodeDescription(
       hostname: Self.hostname(), architecture: machine == "x86_64" ? "amd64" : machine == "aarch64" ? "arm64" : machine,

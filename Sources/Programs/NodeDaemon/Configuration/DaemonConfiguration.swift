@@ -4,43 +4,43 @@ import Consensus
 import Glibc
 import ProgramSupport
 
-/// Everything a daemon was told, checked once; passed down from here.
+/// A daemon's settings, validated once and completed with defaults.
 struct DaemonConfiguration: Sendable {
   let nodeID: NodeID
   let dataDirectory: String
   let isManager: Bool
   let runsContainers: Bool
-  /// As others dial them.
+  /// The addresses that other nodes dial.
   let raftAddress: HostPort
   let apiAddress: HostPort
-  /// What is listened on; an empty host means every address of the machine.
+  /// The addresses to listen on. An empty host means every address of the machine.
   let raftListener: HostPort
   let apiListener: HostPort
-  /// Those whose address no flag has set. Only they are yielded to tasks.
+  /// The ports whose address was not set by an option. Only these ports can be yielded to tasks.
   let defaultPorts: [OwnPort]
   let socket: String
   let labels: [String: String]
-  /// Nil: the machine's.
+  /// The CPU and memory that containers may use. Nil means all that the machine has.
   let nanoCPUs: Int64?
   let memoryBytes: Int64?
   let containerdAddress: String?
   let containerdNamespace: String
-  /// Nil: 51820, or the next free one.
+  /// WireGuard's UDP port. Nil means 51820, or the next free port.
   let meshPort: UInt16?
   let subnet: String
   let bridge: String
-  /// Empty: what the machine asks itself.
+  /// The DNS servers for containers. Empty means the machine's own resolvers.
   let nameServers: [String]
-  /// Nil: nothing is served.
+  /// Nil if metrics and health are not served.
   let metricsAddress: HostPort?
-  /// The address was asked for: without it the daemon must not run.
+  /// Whether `--metrics-addr` was given. The daemon then fails if it cannot listen there.
   let metricsAddressIsRequired: Bool
-  /// `lan` or `wan`.
+  /// The name of the Raft timing profile: `lan` or `wan`.
   let raftProfile: String
   let raftTiming: RaftTiming
   /// How long a node may be silent before it counts as down.
   let nodeDownAfter: Duration
-  /// Before the daemon ends, what the node runs is moved to others.
+  /// Whether the node's tasks are moved to other nodes before the daemon stops.
   let drainsOnStop: Bool
   let logDriver: ContainerOptions.LogDriver
   let keepsUsageHistory: Bool
@@ -99,7 +99,7 @@ struct DaemonConfiguration: Sendable {
       settings.containerdNamespace ?? "warren", option: "--containerd-namespace", longest: 76)
     meshPort = settings.meshPort
     if meshPort == 0 { throw WarrenError(.invalidArgument, "--mesh-port 0 is not a port; use 1 to 65535") }
-    // Nodes made by 0.2.0 or earlier have stored none; see `chooseSubnet`.
+    // Nodes created by 0.2.0 or earlier have no stored subnet; see `chooseSubnet`.
     subnet = settings.subnet ?? "10.88.0.0/16"
     try Self.check(subnet: subnet)
     bridge = try Self.name(settings.bridge ?? "warren0", option: "--bridge", longest: 15)
@@ -116,7 +116,7 @@ struct DaemonConfiguration: Sendable {
       ? nil : try HostPort(parsing: settings.metricsAddress ?? "127.0.0.1:9090", option: "--metrics-addr")
   }
 
-  /// The host under which others find what is bound to this address.
+  /// Returns the host that other nodes dial to reach a listener on `address`.
   private static func advertised(_ settings: DaemonSettings, _ address: HostPort, _ hostname: String) throws -> String {
     guard let host = settings.advertiseAddress else { return address.isWildcard ? hostname : address.host }
     if host.count(where: { $0 == ":" }) == 1 {

@@ -1,20 +1,20 @@
 package import ClusterModel
 
-/// What the command line says about a daemon. Settings that it leaves out come from the data directory.
+/// A daemon's command-line options. Settings that are not given come from the data directory.
 package struct DaemonInvocation: Sendable {
   package var dataDir: String
   package var console: Console
   package var nodeID: String?
-  /// For a node of any role.
+  /// The settings that apply to a node of any role.
   package var nodeSettings = DaemonSettings()
-  /// A manager's addresses. A worker keeps them for when it is promoted.
+  /// The addresses of a manager. A worker stores them in case it is promoted.
   package var addresses = DaemonSettings()
   package var managerSettings = DaemonSettings()
-  /// From `--cluster-range`. It belongs to the cluster, so it is not among the settings.
+  /// The value of `--cluster-range`, which is not a node setting because it belongs to the cluster.
   package var clusterRange: ClusterRange?
   /// The logging options, to be repeated when the daemon restarts itself in another role.
   package var logArguments: [String] = []
-  /// Hand the node to systemd instead of running it.
+  /// Whether to hand the node to systemd instead of running it in this process.
   package var detaches = false
 
   package init(dataDir: String, console: Console) {

@@ -11,7 +11,7 @@ extension DaemonSettings {
   }
 
   mutating func chooseSubnet(avoiding used: [IPv4Subnet]) {
-    // If none is free, the check of the first names the route that is in the way.
+    // If no subnet is free, take the first, so that the later check reports the conflicting route.
     let chosen = HostRoutes.freeSubnet(avoiding: used) ?? HostRoutes.bridgeSubnets.first
     subnet = subnet ?? chosen?.description
   }

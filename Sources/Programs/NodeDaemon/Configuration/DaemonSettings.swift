@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// What was said on the command line about a node, kept in its data directory. Nil: not said, so the default holds.
+/// A node's command-line options, as stored in its data directory. Nil means not given, so the default applies.
 package struct DaemonSettings: Codable, Sendable, Equatable {
   package var managerOnly: Bool?
   package var bindAddress: String?
@@ -12,7 +12,7 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
   package var labels: [String: String]?
   package var containerdAddress: String?
   package var containerdNamespace: String?
-  /// Has no effect. It stays in the file for a return to Warren 0.1.0.
+  /// Unused, but kept in the file so that a downgrade to Warren 0.1.0 works.
   package var cniPaths: [String]?
   package var meshPort: UInt16?
   package var subnet: String?
@@ -24,15 +24,15 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
   package var drainsOnStop: Bool?
   package var logDriver: ContainerOptions.LogDriver?
   package var keepsUsageHistory: Bool?
-  /// Of a worker: the managers it was told of, `host:port`.
+  /// The managers that a worker was given, as `host:port`.
   var managers: [String]?
-  /// The node was promoted or demoted: the command that it was made with runs what it is now.
+  /// Whether the node was promoted or demoted. Its original command then starts it in its current role.
   var changedRole: Bool?
-  /// Hash of the token that the node was last started with: it resumes the node also when the authority that it names
-  /// has been replaced.
+  /// The hash of the join token that the node was last started with. That token still resumes the node after the
+  /// certificate authority that it pins has been replaced.
   var joined: String?
 
-  /// What is said now, completed by what was said before.
+  /// Returns these settings, with each missing value taken from `earlier`.
   func completed(by earlier: DaemonSettings) -> DaemonSettings {
     DaemonSettings(
       managerOnly: managerOnly ?? earlier.managerOnly, bindAddress: bindAddress ?? earlier.bindAddress,
@@ -54,6 +54,5 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
 }
 
 extension DaemonSettings {
-  /// Nothing was said.
   package static let empty = DaemonSettings()
 }

@@ -3,8 +3,8 @@ import ClusterModel
 extension HostPort {
   var isWildcard: Bool { ["", "0.0.0.0", "::"].contains(host) }
 
-  /// What a listener of this address binds to: an IP address is meant as it is; a name is for others, whose address of
-  /// this machine may be another tomorrow, so it stands for all of them, but for the loopback's.
+  /// The address to bind to. An IP address is used as it is, and `localhost` becomes 127.0.0.1. Any other name means
+  /// all interfaces, because the address that it resolves to may change.
   var listened: HostPort {
     if host == "localhost" { return HostPort(host: "127.0.0.1", port: port) }
     return HostPort(host: host == "0.0.0.0" || (IPAddressText.isValid(host) && !isWildcard) ? host : "", port: port)

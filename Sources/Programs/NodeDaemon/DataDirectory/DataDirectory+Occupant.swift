@@ -3,10 +3,10 @@ import ClusterSecurity
 import RaftStorage
 
 extension DataDirectory {
-  /// Whose directory it is.
+  /// The kind of node that a data directory holds.
   enum Occupant {
     case nobody
-    /// It has a log, or is about to get one: a manager, be it that runs containers or not.
+    /// A manager, with or without containers. The ID is set only if the manager has a certificate but no log.
     case manager(NodeID?)
     /// A node that is only a worker.
     case worker(NodeCredentials)
@@ -14,12 +14,12 @@ extension DataDirectory {
 
   var security: SecurityDirectory { SecurityDirectory(dataDirectory: path) }
 
-  /// Nil when no node lives here.
+  /// Returns nil if the directory holds no node.
   func credentials() throws -> NodeCredentials? {
     try security.keptSealingKeys().flatMap(security.credentials(sealedWith:))
   }
 
-  /// Whether a daemon runs on it.
+  /// Returns whether a daemon holds one of the directory's locks.
   func isInUse() throws -> Bool {
     do {
       for name in ["raft.lock", "worker.lock"] {
@@ -31,14 +31,14 @@ extension DataDirectory {
     }
   }
 
-  /// - Throws: `dataLoss` and the like when what the node proves itself with is damaged.
+  /// - Throws: an error such as `dataLoss` if the node's credentials are damaged.
   func occupant() throws -> Occupant {
     if LogDatabase.exists(dataDirectory: path) { return .manager(nil) }
     guard let kept = try credentials() else { return .nobody }
     return kept.identity.role == .worker ? .worker(kept) : .manager(kept.identity.node)
   }
 
-  /// - Throws: `failedPrecondition` when the token is of another cluster than the node that lives here.
+  /// - Throws: `failedPrecondition` if the token belongs to another cluster than this directory's node.
   func check(_ token: JoinSecret, isOfClusterOf kept: NodeCredentials) throws {
     if try kept.trust.pins.contains(token.pin) || settings()?.joined == token.hash.rawValue { return }
     throw WarrenError(
@@ -47,7 +47,7 @@ extension DataDirectory {
         + "or use another directory with --data-dir")
   }
 
-  /// - Throws: `failedPrecondition` when `--node-id` names another node than the one that lives here.
+  /// - Throws: `failedPrecondition` if `--node-id` differs from the ID of this directory's node.
   func check(_ wanted: NodeID?, is node: NodeID) throws {
     guard let wanted, wanted != node else { return }
     throw WarrenError(
@@ -55,7 +55,7 @@ extension DataDirectory {
       "\(path) belongs to node \(node), not \(wanted); leave --node-id out, or use another directory with --data-dir")
   }
 
-  /// - Throws: `failedPrecondition` when a worker lives here.
+  /// - Throws: `failedPrecondition` if the directory holds a worker.
   func refuseWorker() throws {
     guard case .worker(let credentials) = try occupant() else { return }
     throw WarrenError(

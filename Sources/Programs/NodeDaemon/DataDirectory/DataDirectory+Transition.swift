@@ -6,14 +6,13 @@ import NodeMembership
 import RaftStorage
 import WarrenAPI
 
-/// What a directory becomes when its node is promoted, demoted or removed. Each step leaves what the next start goes on
-/// with.
+/// Changes to the directory when its node is promoted, demoted or removed. The next start finishes an interrupted one.
 extension DataDirectory {
   private var departure: PrivateFile { PrivateFile("\(path)/departed") }
 
-  /// Of a worker that was promoted: everything a manager has but its log and its certificate, which comes next and
-  /// decides.
-  /// - Parameter told: by another manager.
+  /// Stores what a promoted worker needs as a manager, except the log and the certificate. The caller stores the
+  /// certificate next, which commits the promotion.
+  /// - Parameter told: another manager's answer to the certificate renewal.
   func prepareForManager(_ node: NodeID, as told: CertificateCalls.Renewed, keys: SealingKeyring) throws {
     let managers = told.managers
     guard managers.contains(where: { $0.node == node && $0.memberID != 0 }) else {
@@ -28,12 +27,12 @@ extension DataDirectory {
     try security.keep(keys.adopting(try security.sealingKeys()))
   }
 
-  /// Of a manager that was demoted and promoted again before it noticed, or while it was off: the member that runs here
-  /// was given up, its log is of no use. Nothing is done for the member that the others know.
-  /// - Parameter told: by another manager.
-  /// - Throws: `memberReplaced` when everything is ready for the next member to begin.
+  /// Prepares a manager to rejoin as a new Raft member if it was demoted and promoted again without noticing, which
+  /// makes its log useless. Does nothing if the cluster still knows the manager by its current member ID.
+  /// - Parameter told: another manager's answer to the certificate renewal.
+  /// - Throws: `memberReplaced` once the directory is ready for the new member.
   func prepareForSuccessor(of identity: LogIdentity, as told: CertificateCalls.Renewed) throws {
-    // Numbers only grow: a lower one is of a manager that is behind.
+    // Member IDs only grow, so a lower ID means that the answering manager is behind.
     guard let keys = told.sealingKeys, let own = told.managers.first(where: { $0.node == identity.nodeID }),
       own.memberID > identity.memberID
     else { return }
@@ -45,15 +44,15 @@ extension DataDirectory {
       reason: .memberReplaced)
   }
 
-  /// Everything that made this machine a node goes, so that it can join again as a new one.
+  /// Deletes the node's identity and state, so that the machine can join again as a new node.
   func depart() throws {
     try departure.write([])
     try finishTransition(isOurs: true)
   }
 
-  /// Ends what a demotion, a removal or a member's replacement has begun. Does nothing otherwise.
-  /// - Parameter isOurs: this process is the one that uses the directory.
-  /// - Throws: `failedPrecondition` when another process uses it.
+  /// Finishes a pending demotion, removal or member replacement, if there is one.
+  /// - Parameter isOurs: whether this process already holds the directory's locks.
+  /// - Throws: `failedPrecondition` if another process uses the directory.
   func finishTransition(isOurs: Bool = false) throws {
     let hasDeparted = try departure.read() != nil
     let demoted = hasDeparted ? nil : try demotedCredentials()
@@ -66,7 +65,7 @@ extension DataDirectory {
     if let demoted {
       try becomeWorker(demoted)
     } else if isReplaced, !hasDeparted {
-      // Also one that was made a moment before a crash, and was never used.
+      // This also removes an unused log that was created just before a crash.
       try remove(Self.isLog)
     } else {
       try remove {
@@ -77,7 +76,7 @@ extension DataDirectory {
     }
   }
 
-  /// A worker's, where there is a manager's log yet.
+  /// Returns the credentials if they are a worker's while a manager's log still exists, as after a demotion.
   func demotedCredentials() throws -> NodeCredentials? {
     guard LogDatabase.exists(dataDirectory: path), let keys = try security.keptSealingKeys(),
       let kept = try? security.credentials(sealedWith: keys), kept.identity.role == .worker
@@ -85,7 +84,7 @@ extension DataDirectory {
     return kept
   }
 
-  /// A worker knows other managers, and none of the cluster's keys.
+  /// Turns a manager's directory into a worker's: keeps the other managers' addresses, and drops the cluster's keys.
   func becomeWorker(_ credentials: NodeCredentials) throws {
     let book = try? PeerBook(dataDirectory: path, logger: .silent)
     let others = book?.apiAddresses(except: credentials.identity.node) ?? []
@@ -98,7 +97,7 @@ extension DataDirectory {
     security.hasJoined()
   }
 
-  /// Damaged ones that were kept aside among them; but not its lock, which somebody may hold.
+  /// Matches the Raft log and damaged logs that were set aside, but not the lock file, which may be held.
   private static func isLog(_ name: String) -> Bool { name == "raft" || name.hasPrefix("raft.") && name != "raft.lock" }
 
   private func markRoleChange(_ change: (inout DaemonSettings) -> Void) throws {
@@ -115,24 +114,23 @@ extension DataDirectory {
   }
 }
 
-/// Which kind of node lives here after all.
 extension DataDirectory {
-  /// It was made as a manager and is a worker now.
+  /// Returns whether the node is a worker that was once a manager.
   func wasDemoted() throws -> Bool {
     try finishTransition()
     guard case .worker = try occupant() else { return false }
     return try settings()?.changedRole == true
   }
 
-  /// It was made as a worker and is a manager now.
+  /// Returns whether the node is a manager that was once a worker.
   func wasPromoted() throws -> Bool {
     try finishTransition()
     guard case .manager = try occupant() else { return false }
     return try settings()?.changedRole == true
   }
 
-  /// Whether this is a manager that never had a log.
-  /// - Throws: `dataLoss` for one that had.
+  /// Returns whether this is a manager that has a certificate but has not created its log yet.
+  /// - Throws: `dataLoss` if the manager had a log and lost it.
   func isPreparedManager() throws -> Bool {
     guard let node = try preparedNode() else { return false }
     if try security.isJoining() { return true }
@@ -142,7 +140,7 @@ extension DataDirectory {
         + "under its number; rejoin it as a new member: warren manager rejoin --data-dir \(path)")
   }
 
-  /// The manager whose certificate is here while there is no log; nil when there is none.
+  /// Returns the manager's ID if the directory has a manager's certificate but no log.
   func preparedNode() throws -> NodeID? {
     guard case .manager(let node?) = try occupant() else { return nil }
     return node

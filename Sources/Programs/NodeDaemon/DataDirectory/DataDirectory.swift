@@ -29,7 +29,7 @@ struct DataDirectory: Sendable {
     self.path = path.hasPrefix("/") ? path : "\(FileManager.default.currentDirectoryPath)/\(path)"
   }
 
-  /// What a start that got no further than making the log may have left here, and what a file system has of its own.
+  /// The names that Warren or the file system creates here, and that an interrupted first start may have left behind.
   private static let harmless = [
     "settings.json", "managers.json", "superseded", "drained", "departed", "raft", "security", "worker.sqlite",
     "worker.lock", "containerd",
@@ -37,18 +37,17 @@ struct DataDirectory: Sendable {
     "lost+found",
   ]
 
-  /// What is in it, sorted.
+  /// The names of the directory's entries, sorted.
   var names: [String] { ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).sorted() }
 
-  /// What Warren did not put here.
+  /// The entries that Warren did not create.
   var foreignNames: [String] {
     names.filter { name in
       !Self.harmless.contains { name == $0 || name.hasPrefix("\($0).") || name.hasPrefix("\($0)-") }
     }
   }
 
-  /// A new node closes its directory to others and removes files there that it does not know: never in a directory of
-  /// something else.
+  /// Refuses a directory with foreign files, because a new node restricts access to it and deletes unknown files.
   func checkVacant() throws {
     guard let foreign = foreignNames.first else { return }
     throw WarrenError(
@@ -57,7 +56,7 @@ struct DataDirectory: Sendable {
     )
   }
 
-  /// Makes the directory, for its owner only. One that others may enter is closed to them.
+  /// Creates the directory with mode 0700, or restricts an existing one to that mode.
   func prepare() throws {
     var made = ""
     for component in self.path.split(separator: "/") {
@@ -78,8 +77,8 @@ struct DataDirectory: Sendable {
     if info.st_mode & 0o077 != 0, chmod(self.path, 0o700) != 0 { throw Self.failure("close", self.path) }
   }
 
-  /// Of an attempt to join that the cluster refused nothing stays in a directory that was empty. Elsewhere there may be
-  /// the key of an earlier one, whose answer was lost: with it the node is known again.
+  /// Runs a join attempt, and deletes its files if the cluster refuses it and the directory was empty. A directory that
+  /// was not empty may hold the key of an earlier attempt whose answer was lost, by which the cluster knows the node.
   func emptied<Result>(afterRefusalOf attempt: () async throws -> Result) async throws -> Result {
     let (wasThere, wasEmpty) = (FileManager.default.fileExists(atPath: path), names.isEmpty)
     do { return try await attempt() } catch let error as WarrenError where error.reason == .notTakenIn && wasEmpty {
@@ -91,7 +90,7 @@ struct DataDirectory: Sendable {
     }
   }
 
-  /// Nil when nothing was kept.
+  /// Returns nil if no settings are stored.
   func settings() throws -> DaemonSettings? {
     guard let data = FileManager.default.contents(atPath: settingsFile) else { return nil }
     do { return try JSONDecoder().decode(DaemonSettings.self, from: data) } catch {
@@ -102,7 +101,7 @@ struct DataDirectory: Sendable {
     }
   }
 
-  /// Durable before it returns, and never half written.
+  /// Writes the settings atomically and durably.
   func keep(_ settings: DaemonSettings) throws {
     if let kept = try? self.settings(), kept == settings { return }
     let data = try PrivateFile.json(settings)

@@ -4,8 +4,8 @@ import Glibc
 import NIOConcurrencyHelpers
 import RaftStorage
 
-/// Says in a manager's data directory that its cluster was recovered or restored without it: it must not run any more,
-/// not even with others of its time, who could elect a leader together.
+/// A file that marks a manager whose cluster was recovered or restored without it. Such a manager must never run again,
+/// because it could elect a leader together with other superseded managers.
 struct SupersededMark {
   private let dataDirectory: String
   private var file: PrivateFile { PrivateFile("\(dataDirectory)/\(Self.name)") }
@@ -17,15 +17,15 @@ struct SupersededMark {
 
   var exists: Bool { (try? file.read()) != nil || Self.unwritten.withLockedValue { $0.contains(dataDirectory) } }
 
-  /// - Throws: `notFound` when it is there, as of a directory without a node: after that exit code the systemd unit
-  ///   does not try again.
+  /// - Throws: `notFound` if the mark exists, as for a directory without a node. The systemd unit does not restart
+  ///   after that exit code.
   func check() throws(WarrenError) {
     guard let bytes = try file.read() else { return }
     throw WarrenError(.notFound, error(by: String(decoding: bytes, as: UTF8.self)).message)
   }
 
-  /// Durable when this returns.
-  /// - Parameter manager: where one of the new group is reached.
+  /// Writes the mark durably.
+  /// - Parameter manager: the address of a manager of the recovered cluster.
   func write(by manager: String) throws(WarrenError) {
     do { try file.write(Array(manager.utf8)) } catch {
       Self.unwritten.withLockedValue { _ = $0.insert(dataDirectory) }
@@ -33,13 +33,13 @@ struct SupersededMark {
     }
   }
 
-  /// For a machine that joins anew: its log is kept aside, its identity is forgotten, and what it runs stays. Nothing
-  /// is done when there is no mark; what was interrupted is done by the next attempt.
+  /// Lets a superseded manager join again: sets its log aside and deletes its identity, but leaves its containers. Does
+  /// nothing without a mark, and can be repeated after an interruption.
   /// - Throws: `failedPrecondition` while a daemon uses the directory.
   func setAside() throws {
     guard try file.read() != nil else { return }
     try LogDatabase.giveUp(dataDirectory: dataDirectory)
-    // The last one is durable with the log that is made next.
+    // The mark is removed last. Its removal becomes durable when the new log is created.
     for name in ["security/identity", "managers.json", Self.name] { unlink("\(dataDirectory)/\(name)") }
   }
 

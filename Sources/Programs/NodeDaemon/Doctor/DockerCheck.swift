@@ -7,7 +7,7 @@ import WarrenProto
 
 /// Finds Docker's containers that would compete with this node's tasks after a boot.
 enum DockerCheck {
-  /// Empty on a machine without Docker.
+  /// Returns no checks on a machine without Docker.
   static func checks(containerdSocket: String, dataDirectory: String) async -> [DoctorCheck] {
     let records = (try? FileManager.default.contentsOfDirectory(atPath: "\(dataDirectory)/takeovers")) ?? []
     if let project = records.sorted().first(where: { $0.hasSuffix(".json") })?.dropLast(".json".count) {
@@ -20,7 +20,7 @@ enum DockerCheck {
       docker.storedContainers.filter { $0.startsAtBoot || $0.isRunning && docker.socket != nil }
     }
     if containers.isEmpty { return [check([], beside: [])] }
-    // Without a containerd no task runs.
+    // If containerd does not answer, assume that no task runs.
     let memos = try? await withDeadline(.seconds(5)) { try await ContainerdProbe.memos(containerdSocket) }
     let tasks = (memos ?? []).compactMap { try? ClusterTask(wire: Warren_V1_Task(serializedBytes: $0)) }
     return [check(containers, beside: tasks)]
@@ -42,7 +42,7 @@ enum DockerCheck {
     if let port = task.spec.ports.first(where: { container.ports.contains(where: $0.conflicts) }) {
       return "port \(port.hostPort) of \(task.serviceName)"
     }
-    // A file manager or a backup program has all of / or /srv.
+    // A mount of all of / or /srv, as file managers and backup programs have, does not count as an overlap.
     let written = container.mounts.compactMap(\.writtenPath).map(\.realPath)
     let paths = task.spec.writtenPaths + task.volumes.compactMap(\.options.boundPath)
     let path = paths.map(\.realPath).first { path in

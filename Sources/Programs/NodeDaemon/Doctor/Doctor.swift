@@ -4,7 +4,7 @@ import HostNetwork
 
 /// Checks whether this machine can run a node.
 package enum Doctor {
-  /// - Parameter settings: those on the command line; the others come from the data directory.
+  /// - Parameter settings: the settings from the command line. The data directory supplies the rest.
   package static func checks(dataDir: String, settings: DaemonSettings) async throws -> [DoctorCheck] {
     let probe = try probe(dataDir, settings)
     guard probe.runsContainers else { return DoctorRules.managerOnlyChecks(await probe.facts()) }
@@ -13,7 +13,7 @@ package enum Doctor {
   }
 
   private static func probe(_ dataDir: String, _ said: DaemonSettings) throws -> DoctorProbe {
-    // Whoever may not read the directory is told about the defaults, and that root is needed.
+    // A user who cannot read the directory gets the checks for the default settings, and is told that root is needed.
     let stored = try? DataDirectory(dataDir).settings()
     var settings = said.completed(by: stored ?? DaemonSettings())
     if stored == nil { settings.chooseSubnet() }

@@ -2,12 +2,12 @@
 package struct DoctorCheck: Sendable, Equatable {
   package enum Outcome: String, Sendable { case ok, warning, failure }
 
-  /// A word or two: `containerd`.
+  /// A short name, such as `containerd`.
   package var name: String
   package var outcome: Outcome
-  /// What was found.
+  /// A description of what the check found.
   package var detail: String
-  /// What to do about it; empty when all is well.
+  /// How to fix the problem; empty if the check passed.
   package var fix = ""
 
   static func ok(_ name: String, _ detail: String) -> Self { .init(name: name, outcome: .ok, detail: detail) }

@@ -1,21 +1,21 @@
 import ClusterModel
 import HostNetwork
 
-/// What was found on a machine: all that the checks decide from.
+/// The facts about a machine from which `DoctorRules` decides.
 struct DoctorFacts: Sendable, Equatable {
-  /// Something that was tried.
+  /// The result of trying out a feature.
   enum Trial: Sendable, Equatable {
-    /// With what it said, such as a version.
+    /// The value is the trial's output, such as a version.
     case works(String = "")
     case fails(String)
-    /// It could not be tried, for this reason.
+    /// The trial could not be run, for the given reason.
     case untried(String)
   }
 
   struct Cgroups: Sendable, Equatable {
-    /// 1 or 2; 0 when none are mounted.
+    /// The cgroup version, 1 or 2; 0 if no cgroups are mounted.
     var version: Int
-    /// Version 1 with a tree of version 2 beside it.
+    /// Whether a cgroup v2 tree is mounted beside the v1 controllers.
     var isHybrid = false
     var controllers: Set<String>
   }
@@ -24,14 +24,14 @@ struct DoctorFacts: Sendable, Equatable {
     var binary: String?
     var socket: String
     var answer: Trial
-    /// The node starts it itself.
+    /// Whether Warren starts this containerd itself.
     var isOwn = false
   }
 
   struct Port: Sendable, Equatable {
     var number: UInt16
     var use: String
-    /// The program that listens on it.
+    /// The program that listens on the port, if any.
     var holder: String?
   }
 
@@ -39,15 +39,15 @@ struct DoctorFacts: Sendable, Equatable {
     /// The data directory, or the nearest folder above it that exists.
     var path: String
     var freeBytes: Int64
-    /// Nil: the file system does not count them.
+    /// The number of free inodes; nil if the file system does not count them.
     var freeFiles: Int64?
     var isReadOnly = false
   }
 
   struct Clock: Sendable, Equatable {
-    /// Seconds since 1970.
+    /// The machine's time, in seconds since 1970.
     var now: Int64
-    /// Whether the kernel was told that its time is good; nil when it does not say.
+    /// Whether the kernel regards the clock as synchronised; nil if the kernel cannot be asked.
     var isSynchronised: Bool?
     /// Whether the machine knows the time at boot, from a hardware clock, its hypervisor or a file.
     var survivesBoot = true
@@ -65,50 +65,49 @@ struct DoctorFacts: Sendable, Equatable {
   var overlay: Trial
   var links: Trial
   var packetRules: Trial
-  /// Kinds of namespace the kernel has, as in `/proc/self/ns`.
+  /// The kinds of namespace that the kernel supports, as listed in `/proc/self/ns`.
   var namespaces: Set<String>
   var hasSeccomp: Bool
   var cgroups: Cgroups
   var containerd: Containerd
-  /// Those of `runc` and `crun` that are installed.
+  /// The installed OCI runtimes: `runc`, `crun` or both.
   var runtimes: [String]
-  /// Programs that are installed, of those looked for.
+  /// The helper programs that are installed.
   var tools: Set<String>
-  /// Whether the kernel passes packets on; warren turns it on when it starts.
+  /// Whether IP forwarding is on. Warren turns it on when it starts.
   var forwards: Bool
-  /// The bridge of containers is there.
+  /// Whether the containers' bridge exists.
   var hasBridge: Bool
-  /// Why the addresses for containers cannot be used here; nil when they can.
+  /// Why the container subnet cannot be used on this machine; nil if it can.
   var subnetProblem: String?
-  /// Podman is here, whose network has the addresses that are Warren's by default; it takes them when its first
-  /// container starts.
+  /// Whether Podman or Buildah is installed and its default subnet, 10.88.0.0/16, overlaps the node's.
   var sharesSubnetWithPodman: Bool
   /// Where other programs' rules drop containers' packets; nil when that cannot be found out.
   var forwardFilters: [ForwardFilter]?
-  /// This machine, or `--dns`, names a DNS server.
+  /// Whether this machine's resolver configuration or `--dns` names a DNS server.
   var hasNameServer: Bool
   var ports: [Port]
-  /// Nil: it cannot be found out.
+  /// Nil if the data directory's file system cannot be examined.
   var disk: Disk?
   var clock: Clock
-  /// Firewall chains that keep other nodes from this one.
+  /// The firewall chains that block the API and Raft ports for other nodes.
   var inputFilters: [InputFilter] = []
-  /// The same for WireGuard's UDP port.
+  /// The firewall chains that block WireGuard's UDP port.
   var meshFilters: [InputFilter] = []
   var probeFilter: ProbeFilter?
   var ipv4OnlyFilter: IPv4OnlyFilter?
   var kernelWireGuard = Trial.untried("needs root")
-  /// From the daemon; nil when none has run since the machine started.
+  /// The daemon's network report; nil if no daemon has run since the machine booted.
   var network: NetworkReport?
   /// The routes of this machine that are not Warren's.
   var routes: [IPv4Subnet] = []
   var yieldedPorts: [OwnPort] = []
-  /// The chain that closes a second port.
+  /// The firewall chain that blocks each second port, if one does.
   var secondPortFilters: [OwnPort: InputFilter] = [:]
-  /// Set while keepalived runs for the floating address.
+  /// The VRRP instance, if keepalived is running for the floating address.
   var vrrp: VRRPInstance?
   var vrrpFilter: VRRPFilter?
-  /// Nil outside a user namespace.
+  /// The facts about the surrounding container; nil outside a user namespace.
   var guest: Guest?
   /// The version of restic, if it is too old for backups.
   var outdatedRestic: String?

@@ -30,7 +30,7 @@ extension DoctorProbe {
   static func clock() -> DoctorFacts.Clock {
     var state = timex()
     let answer = adjtimex(&state)
-    // TIME_ERROR is what an unsynchronised clock answers: adjtimex(2).
+    // adjtimex(2) returns TIME_ERROR for an unsynchronised clock.
     var clock = DoctorFacts.Clock(now: Int64(time(nil)), isSynchronised: answer < 0 ? nil : answer != TIME_ERROR)
     let sources = ["/sys/class/rtc/rtc0", "/etc/fake-hwclock.data", "/var/lib/systemd/timesync/clock"]
     clock.survivesBoot = sources.contains { access($0, F_OK) == 0 } || text("/proc/cpuinfo").contains(" hypervisor")

@@ -6,18 +6,18 @@ import Foundation
 import HostNetwork
 import Restic
 
-/// Looks at this machine. It changes nothing: what has to be tried out is tried in namespaces that end with the trial.
+/// Collects `DoctorFacts` without changing the machine: trials run in temporary namespaces.
 struct DoctorProbe: Sendable {
   var dataDirectory: String
   var containerdSocket: String
   var hasOwnContainerd = false
   var network: NetworkConfiguration
-  /// Addresses the daemon will listen on, with what for.
+  /// The addresses that the daemon will listen on, each with its purpose.
   var ports: [(port: PublishedPort, use: String)]
-  /// Where other nodes connect to this one; none for a worker.
+  /// The TCP ports that other nodes connect to; empty for a worker.
   var clusterPorts: [Int] = []
   var meshPort = Underlay.defaultPort
-  /// Those that other nodes have to reach before the first port is yielded.
+  /// The ports whose second port other nodes must be able to reach before the first can be yielded.
   var secondPorts: [OwnPort] = []
   var yieldedPorts: [OwnPort] = []
   var runsContainers = true
@@ -70,7 +70,7 @@ struct DoctorProbe: Sendable {
   private func guest(_ isRoot: Bool) async -> DoctorFacts.Guest? {
     let ids = IDMap(Self.text("/proc/self/uid_map"))
     if ids.isComplete { return nil }
-    // A runtime mounts both for each container.
+    // A container runtime mounts proc and sysfs for each container.
     let mounts = ["--mount-proc", "--pid", "--fork", "--net", "mount", "-t", "sysfs", "none", "/sys"]
     return DoctorFacts.Guest(
       idCount: ids.count, nesting: await trial(isRoot, "unshare", mounts),

@@ -8,7 +8,7 @@ extension DoctorRules {
       if check.name == "WireGuard" { return wireGuard(inGuest: guest, facts) ?? check }
       var check = check
       if check.outcome != .ok, ofHost.contains(check.name) { check.fix = "on the host of this container: \(check.fix)" }
-      // Without nesting the trial's mounts are refused, whatever the kernel has.
+      // Without nesting, the overlayfs trial fails even if the kernel supports overlayfs.
       if check.outcome != .ok, check.name == "overlayfs", nesting.outcome == .failure { check.fix = nesting.fix }
       return check
     }
@@ -28,7 +28,7 @@ extension DoctorRules {
     }
   }
 
-  /// Nil if the usual check is right. wireguard-go needs a device that such guests lack by default.
+  /// Returns a warning if the guest lacks both kernel WireGuard and the TUN device that wireguard-go needs.
   private static func wireGuard(inGuest guest: DoctorFacts.Guest, _ facts: DoctorFacts) -> DoctorCheck? {
     guard case .fails = facts.kernelWireGuard, !guest.hasTunDevice else { return nil }
     return .warning(

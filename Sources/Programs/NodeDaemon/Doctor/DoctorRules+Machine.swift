@@ -2,16 +2,16 @@ import ClusterModel
 import Restic
 
 extension DoctorRules {
-  /// Less than this and images cannot be unpacked, nor the log compacted.
+  /// The free space below which images cannot be unpacked and the Raft log cannot be compacted.
   private static let leastFree: Int64 = 256 << 20
   private static let comfortablyFree: Int64 = 2 << 30
-  /// 2026-01-01: no clock that is right shows less to this program.
+  /// 2026-01-01. A clock that shows an earlier time is certainly wrong.
   private static let earliest: Int64 = 1_767_225_600
 
   static func port(_ port: DoctorFacts.Port) -> DoctorCheck {
     let name = "port \(port.number)"
     guard let holder = port.holder else { return .ok(name, "free (\(port.use))") }
-    // The daemon that runs already has its own ports.
+    // A running Warren daemon holds its own ports, which is no conflict.
     if holder.hasPrefix("warren ") { return .ok(name, "used by \(holder) (\(port.use))") }
     return .warning(
       name, "used by \(holder) (\(port.use))", fix: "stop that program, or choose another address with --metrics-addr")

@@ -106,7 +106,7 @@ extension DoctorRules {
         + (report.relayed.isEmpty ? "" : "; through a relay: \(report.relayed.joined(separator: ", "))"))
   }
 
-  /// Never a warning: most clusters need none of them, and the other checks cover a second port that is in use.
+  /// Never warns: most clusters need no second port, and the other checks cover a second port that is in use.
   static func secondPorts(_ facts: DoctorFacts) -> DoctorCheck {
     let yields = facts.yieldedPorts.map { "\($0.port) is yielded to a task, \($0.secondPort) serves \($0.purpose)" }
     let hints = facts.secondPortFilters.sorted(on: \.key.secondPort).map { port, filter in
@@ -148,7 +148,7 @@ extension DoctorRules {
     }.joined(separator: "; ")
   }
 
-  /// In the table that drops: what Warren's own accepts does not count there.
+  /// Returns commands that accept the packets in the table that drops them. Warren's own table cannot override a drop.
   private static func remedy(_ filter: ForwardFilter) -> String {
     // iptables and firewalld write a wildcard as a plus.
     let names = filter.interfaces.map { $0.hasSuffix("*") ? "\($0.dropLast())+" : $0 }

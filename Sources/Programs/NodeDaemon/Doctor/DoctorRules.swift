@@ -1,12 +1,12 @@
-/// Decides what the facts about a machine mean for running Warren on it.
+/// Turns the facts about a machine into checks.
 enum DoctorRules {
   static func checks(_ facts: DoctorFacts) -> [DoctorCheck] {
     let general = generalChecks(facts)
     return facts.guest.map { checks(general, inGuest: $0, facts) } ?? general
   }
 
-  /// For a manager that runs no containers. It uses the mesh only to relay between workers, and has no peers of its
-  /// own.
+  /// Returns the checks for a manager that runs no containers. Such a manager uses the mesh only as a relay for
+  /// workers.
   static func managerOnlyChecks(_ facts: DoctorFacts) -> [DoctorCheck] {
     let relay = [wireGuard(facts)] + (facts.meshFilters.isEmpty ? [] : [mesh(facts)])
     return [clusterPorts(facts)] + relay + [backups(facts), lego(facts)] + facts.ports.map(port)
@@ -112,7 +112,7 @@ enum DoctorRules {
     }
   }
 
-  /// Versions look like `1.6.20~ds1` and `v2.1.4`. One that cannot be read is taken as new.
+  /// Compares a version such as `1.6.20~ds1` or `v2.1.4`. A version that cannot be parsed counts as new enough.
   static func isAtLeast(_ major: Int, _ minor: Int, _ version: String) -> Bool {
     let numbers = version.drop { !$0.isNumber }.split(separator: ".").prefix(2).compactMap {
       Int($0.prefix { $0.isNumber })

@@ -15,7 +15,7 @@ struct KernelLimit: Sendable, Equatable {
   /// Reads the limits that are visible to this process. A container hides some of them.
   static func all() -> [KernelLimit] {
     let processes = names(in: "/proc").filter { Int($0) != nil }.map { "/proc/\($0)" }
-    // Both count the whole machine. The fourth field of loadavg is "RUNNABLE/ALL".
+    // The thread and neighbour counts cover the whole machine. The fourth field of loadavg is "RUNNABLE/ALL".
     let threads = fields(of: "/proc/loadavg").dropFirst(3).first?.split(separator: "/").last.flatMap { Int($0) }
     let neighbours = KernelFile.text("/proc/net/stat/arp_cache").split(separator: "\n").dropFirst().first
       .flatMap { Int($0.prefix(while: \.isHexDigit), radix: 16) }
@@ -34,7 +34,7 @@ struct KernelLimit: Sendable, Equatable {
       }
   }
 
-  /// On cgroup v2, the shim of each container has one.
+  /// Counts root's inotify instances. On cgroup v2, each container's shim uses one.
   private static func inotifyInstancesOfRoot(among processes: [String]) -> Int {
     let files = FileManager.default
     return processes.filter { row("Uid:", of: "\($0)/status") == 0 }.reduce(0) { sum, process in
@@ -45,7 +45,7 @@ struct KernelLimit: Sendable, Equatable {
     }
   }
 
-  /// Nil for a process of another program than Warren or containerd.
+  /// Returns the open-files limit of a Warren or containerd process, and nil for any other process.
   private static func openFiles(ofDaemon process: String) -> KernelLimit? {
     guard let name = fields(of: "\(process)/comm").first, ["warren", "containerd"].contains(name),
       let limit = row("Max open files", of: "\(process)/limits")

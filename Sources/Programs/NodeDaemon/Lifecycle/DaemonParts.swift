@@ -2,19 +2,17 @@ import Logging
 import NIOConcurrencyHelpers
 import ServiceLifecycle
 
-/// What a daemon is made of, while it runs.
+/// Runs and stops the services that make up a daemon.
 enum DaemonParts {
-  /// Runs them, in the order in which they start, until they have stopped: in the opposite one, at a signal, or when
-  /// the node is something else.
+  /// Starts the parts in order, and stops them in reverse on a signal or a change of the node's role.
   ///
-  /// One that does not stop is left behind. What matters is on disk as soon as it is so, and whoever stops a daemon, or
-  /// has made something else of its node, waits for what comes next.
-  /// - Parameter patience: from when they were asked to stop; longer while a node that was removed stops its
-  ///   containers.
-  /// - Throws: what the first of them to fail has failed with.
+  /// A part that does not stop in time is abandoned. That is safe because important state is written to disk at once,
+  /// and it keeps a stop or a role change from hanging.
+  /// - Parameter patience: how long the parts may take to stop. A removed node gets longer, to stop its containers.
+  /// - Throws: the error of the first part that failed.
   static func run(_ parts: [any Service], patience: Duration = .seconds(15), logger: Logger) async throws {
     let state = NIOLockedValueBox(State())
-    // Nil when the time is up.
+    // The stream yields the group's result, or nil if the parts did not stop in time.
     let (ends, end) = AsyncStream.makeStream(of: Result<Void, any Error>?.self)
     let watch = parts.lazy.compactMap { $0 as? RoleWatch }.first
     let asked = WhenAsked {
@@ -25,7 +23,7 @@ enum DaemonParts {
         end.yield(nil)
       }
     }
-    // Below this level the group prints whole values of services.
+    // Below the info level, `ServiceGroup` logs the complete values of its services.
     var groupLogger = logger
     groupLogger.logLevel = max(logger.logLevel, .info)
     let group = ServiceGroup(
@@ -35,7 +33,7 @@ enum DaemonParts {
             service: Part(service: $0, state: state),
             successTerminationBehavior: $0 is RoleWatch || $0 is StopOnSignal ? .gracefullyShutdownGroup : .cancelGroup)
         }, logger: groupLogger))
-    // Not a child, which would be waited for.
+    // An unstructured task, because a child task would be awaited even if a part never stops.
     let life = Task { try await group.run() }
     Task { end.yield(await life.result) }
     for await result in ends {
@@ -53,7 +51,7 @@ enum DaemonParts {
     var failure: (any Error)?
   }
 
-  /// One of them, which is known by its name.
+  /// Wraps a service to record whether it is still running and whether it has failed.
   private struct Part: Service {
     let service: any Service
     let state: NIOLockedValueBox<State>
@@ -71,7 +69,7 @@ enum DaemonParts {
     }
   }
 
-  /// The first to be told to stop, since it started last.
+  /// Calls `then` when the shutdown begins. This service starts last, so it is the first to be told.
   private struct WhenAsked: Service {
     let then: @Sendable () -> Void
 

@@ -1,6 +1,6 @@
-/// Whether this node is still what it was started as: raised by whoever sees a reason to ask.
+/// A signal that this node's role or membership may have changed, which makes `RoleWatch` ask a manager.
 final class Doubts: Sendable {
-  /// For one reader.
+  /// The signals, coalesced. The stream supports only one reader.
   let raised: AsyncStream<Void>
   private let sink: AsyncStream<Void>.Continuation
 

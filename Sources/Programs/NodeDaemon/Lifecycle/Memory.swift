@@ -1,23 +1,22 @@
 import CLinux
 import ServiceLifecycle
 
-/// Keeps the process small. glibc keeps what was freed, and a part of memory for each thread, unless it is told
-/// otherwise.
+/// Keeps the process small. By default, glibc holds on to freed memory and creates an arena for each thread.
 struct Memory: Service {
   private static let interval = Duration.seconds(60)
 
-  /// Few threads allocate at the same time here, so two arenas do; and what is large, like a snapshot, stays apart, and
-  /// goes back when it is freed: glibc would take the next one from an arena, where what is small is left in the gaps.
-  /// To be called before there are threads.
+  /// Limits malloc to two arenas, which is enough for the few threads that allocate at once. Also fixes the mmap
+  /// threshold, so that large blocks such as snapshots return to the system when freed and do not fragment an arena.
+  /// Must be called before any thread is started.
   static func prepare() {
     mallopt(M_ARENA_MAX, 2)
     mallopt(M_MMAP_THRESHOLD, 128 << 10)
   }
 
-  /// Gives what was used and freed back to the system.
+  /// Returns freed memory to the system.
   static func trim() { malloc_trim(0) }
 
-  /// After a burst the process is small again within a minute.
+  /// Trims periodically, so that the process shrinks within a minute of a burst.
   func run() async throws {
     try? await cancelWhenGracefulShutdown {
       while true {

@@ -2,7 +2,7 @@ import Glibc
 
 /// The daemon's limit of open files. Each container and published port takes some, and a shell's limit is 1,024.
 enum OpenFiles {
-  /// That of the systemd unit. Child processes inherit the limit, and some close every possible descriptor.
+  /// The systemd unit's limit. A higher one would slow down children that close every possible descriptor.
   private static let wanted: rlim_t = 1 << 20
 
   /// Raises the soft limit as far as the hard limit allows.

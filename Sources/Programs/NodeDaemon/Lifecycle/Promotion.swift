@@ -39,7 +39,7 @@ struct Promotion {
     try DiskRoom.check(configuration.dataDirectory)
   }
 
-  /// A worker may reach a manager at a NAT's public address. As a manager it would dial only that manager's own.
+  /// Checks that a manager answers at its own address. A worker may dial a NAT's public address, but a manager cannot.
   private func checkManagers(of renewed: CertificateCalls.Renewed) async throws {
     let own = renewed.managers.filter { $0.node != configuration.nodeID }.map(\.apiAddress).filter { !$0.isEmpty }
     if own.isEmpty { return }
@@ -56,8 +56,8 @@ struct Promotion {
     }
   }
 
-  /// Managers that advertise addresses may not resolve host names, so a node that was given no address advertises the
-  /// one from which it reaches them.
+  /// If this node was given no address and the other managers advertise IP addresses, advertises the source address of
+  /// the route to them, because those managers may be unable to resolve host names.
   private func adoptAddress(among managers: [ClusterJoin.Manager]) throws {
     var settings = try directory.settings() ?? DaemonSettings()
     guard settings.advertiseAddress == nil, settings.bindAddress == nil, settings.apiAddress == nil else { return }
@@ -72,7 +72,7 @@ struct Promotion {
     logger.error("node.not-promoted", metadata: ["node": "\(configuration.nodeID)", "error": "\(cause)"])
   }
 
-  /// Its answer says nothing, because the demotion cuts the connection. The next certificate shows the outcome.
+  /// Asks to be demoted. The demotion cuts the connection, so only the next certificate shows the outcome.
   private func decline(as manager: NodeCredentials, managers: [String]) async {
     let request = Warren_V1_ChangeNodeRoleRequest.with {
       $0.id = configuration.nodeID.rawValue
@@ -84,9 +84,9 @@ struct Promotion {
     }
   }
 
-  /// Makes a worker again of a node whose first start as a manager has failed. Its log is deleted only once the cluster
-  /// has issued a worker's certificate, which it does when the node is no longer a member of Raft.
-  /// - Throws: `cause` if the cluster does not confirm that.
+  /// Turns a node back into a worker after its first start as a manager has failed. The log is deleted only once the
+  /// cluster has issued a worker's certificate, which it does when the node is no longer a Raft member.
+  /// - Throws: `cause` if the cluster does not confirm the demotion.
   func revert(because cause: any Error) async throws {
     guard let own = try directory.credentials() else { throw cause }
     let managers = try PeerBook(dataDirectory: directory.path, logger: logger).apiAddresses(except: own.identity.node)

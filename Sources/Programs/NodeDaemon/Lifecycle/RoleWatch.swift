@@ -6,9 +6,8 @@ import NIOConcurrencyHelpers
 import ServiceLifecycle
 import Worker
 
-/// Finds out when the cluster has made something else of this node than what runs here, and ends the daemon then:
-/// returns when the node was removed, and its tasks have stopped, when it has another role, or when it is another
-/// member of Raft.
+/// Ends the daemon when the cluster has changed this node. `run` returns when the node has another role or another Raft
+/// member ID, or when it was removed and its tasks have stopped.
 struct RoleWatch: Service {
   enum Verdict: Sendable, Equatable, CustomStringConvertible {
     case asBefore
@@ -33,10 +32,10 @@ struct RoleWatch: Service {
   let logger: Logger
   private let outcome = NIOLockedValueBox(Verdict.asBefore)
 
-  /// For when it has returned.
+  /// The change that was found. Read this after `run` has returned.
   var verdict: Verdict { outcome.withLockedValue { $0 } }
 
-  /// Tasks that do not stop in this time are killed by what stops them; then the node goes all the same.
+  /// How long a removed node waits for its tasks to stop before it leaves anyway.
   static let patience = Duration.seconds(120)
 
   func run() async throws {
@@ -44,14 +43,14 @@ struct RoleWatch: Service {
       try await firstToEnd(
         decide,
         {
-          // The usual renewal may be the first to learn of another role.
+          // A routine certificate renewal may be the first to reveal a new role.
           for await renewed in credentials.replacements() where renewed.identity.role != identity.role {
             doubts.raise()
           }
         })
     }
     if verdict == .asBefore { try? await gracefulShutdown() }
-    // Also when the daemon is stopped meanwhile: afterwards nobody would know of the containers.
+    // Stop the containers even if the daemon is shutting down, because nothing would track them afterwards.
     if verdict == .removed, let agent, await !agent.dismiss(within: Self.patience) {
       logger.error("worker.tasks-left", metadata: ["node": "\(identity.node)"])
     }
@@ -62,7 +61,7 @@ struct RoleWatch: Service {
     for await _ in doubts.raised {
       let verdict = await look()
       if verdict == .asBefore {
-        // Doubts may be raised many times a second; each asks another manager.
+        // Back off: doubts may be raised many times a second, and each one causes a call to a manager.
         try await Task.sleep(for: backoff.next())
         continue
       }
@@ -74,7 +73,7 @@ struct RoleWatch: Service {
 
   func look() async -> Verdict {
     if let role = credentials.value?.identity.role, role != identity.role { return .becomes(role) }
-    // Only the next certificate says what the node is now.
+    // A renewed certificate is the only reliable source of the node's current role.
     do { try await renewal.renewNow() } catch let error as WarrenError where error.reason == .nodeRemoved {
       return .removed
     } catch let error as WarrenError where error.reason == .memberReplaced {

@@ -6,9 +6,9 @@ import WarrenProto
 /// Tells the leader that this machine is shutting down, and waits until traffic has left its tasks. Both waits are
 /// bounded, because the machine has to shut down without managers too.
 struct ShutdownAnnouncement {
-  /// Long enough for an election.
+  /// How long to wait for the leader's answer; long enough for an election.
   private static let answerTimeout = Duration.seconds(10)
-  /// For the replacements to start. A task whose replacement takes longer is stopped before that is up.
+  /// How long to wait for replacement tasks. After that, a task is stopped even though its replacement is not up.
   private static let handoverTimeout = Duration.seconds(30)
 
   let node: NodeID
@@ -36,7 +36,7 @@ struct ShutdownAnnouncement {
       $0.rebooting = true
     }
     let (answers, sink) = AsyncThrowingStream.makeStream(of: UInt32.self)
-    // Not a child task, which would be waited for: the look-up of a manager's name cannot be cancelled.
+    // An unstructured task, because a child task would be awaited and a DNS lookup cannot be cancelled.
     let call = Task { [connect] in
       do {
         try await connect { client in

@@ -9,30 +9,29 @@ import WarrenAPI
 import WarrenProto
 import Worker
 
-/// Ends the daemon when somebody asks for it, with SIGTERM or Ctrl-C. If `--drain` asked for that, everything moves
-/// away from the node first, while all of the daemon still runs, and the node takes tasks again when a daemon is back.
-/// Containers are stopped only when the machine shuts down, which is announced to the leader first.
+/// Ends the daemon on SIGTERM or Ctrl-C. With `--drain`, the node is drained first while the whole daemon still runs,
+/// and the next daemon activates it again. Containers are stopped only when the machine shuts down, which is announced
+/// to the leader first.
 struct StopOnSignal: Service {
   typealias Connect = @Sendable (_ body: @Sendable (WarrenClient) async throws -> Void) async throws -> Void
 
-  /// For tasks to run elsewhere. Then the daemon stops all the same, and what is still here runs on.
+  /// How long to wait for the drain. The daemon then stops anyway, and the remaining tasks keep running.
   private static let patience = Duration.seconds(300)
 
-  /// Held until the daemon has ended: a signal that nobody takes would kill it.
+  /// Held until the daemon has ended, because an untrapped signal would kill the process.
   private let signals: UnixSignalsSequence
   let node: NodeID
   let drains: Bool
-  /// There while the node drains because of this. Until when it may, as the cluster has it, tells that from a drain
-  /// that somebody asked for meanwhile; empty when the cluster's answer was lost.
+  /// A file that exists while the node is drained by a stop. The file holds the drain's deadline, which distinguishes
+  /// this drain from one that a user requested later, or is empty if the cluster's answer was lost.
   private let mark: PrivateFile
   private let logger: Logger
-  /// To a manager.
   private let connect: Connect
   /// Nil on a node that runs no containers.
   private let agent: Agent?
   private let asked = NIOLockedValueBox(false)
 
-  /// Whether somebody wants the daemon to end, whatever else its node becomes.
+  /// Whether a signal asked the daemon to stop. The daemon then does not restart, even if the node's role has changed.
   var wasAsked: Bool { asked.withLockedValue { $0 } }
 
   init(_ configuration: DaemonConfiguration, agent: Agent? = nil, logger: Logger, connect: @escaping Connect) async {
@@ -48,11 +47,10 @@ struct StopOnSignal: Service {
   static let markName = "drained"
 
   func run() async throws {
-    // Signals have one reader only.
+    // The signal sequence supports only one reader, so signals are passed on through a stream.
     let (requests, sink) = AsyncStream.makeStream(of: Void.self)
     @Sendable func request() async { for await _ in requests { return } }
-    // Outlives this service: who wants a daemon to stop that is ending for another reason wants no other one in its
-    // place.
+    // This task outlives the service, so that a signal during a role change still prevents the restart in the new role.
     Task {
       for await _ in signals {
         asked.withLockedValue { $0 = true }
@@ -60,7 +58,7 @@ struct StopOnSignal: Service {
       }
     }
     await cancelWhenGracefulShutdown {
-      // Nobody waits for its end: a look-up of a manager's name takes its time, also when it is cancelled.
+      // The activation is never awaited, because its DNS lookup goes on even after cancellation.
       let activation = Task { try await activate() }
       await request()
       activation.cancel()
@@ -73,7 +71,7 @@ struct StopOnSignal: Service {
           await ShutdownAnnouncement(node: node, connect: connect, logger: logger).run()
           await agent?.stopContainersForShutdown()
         },
-        // Whoever asks again does not want to wait.
+        // A second signal skips the waiting.
         { await request() })
     }
   }
@@ -87,18 +85,17 @@ struct StopOnSignal: Service {
             try await client.setAvailability(.active, of: node.rawValue)
           }
         }
-        // The mark may be that of the drain that has begun since.
+        // After a cancellation, the mark may belong to a new drain and must stay.
         try Task.checkCancellation()
         mark.remove()
         logger.info("node.activated", metadata: ["node": "\(node)"])
       } catch let error as WarrenError where error.code == .permissionDenied && !Task.isCancelled {
-        // Somebody has drained it meanwhile.
+        // A user has drained the node meanwhile.
         mark.remove()
         logger.notice("node.stays-drained", metadata: ["node": "\(node)", "reason": "\(error)"])
       } catch {
         logger.debug("node.not-activated", metadata: ["node": "\(node)", "error": "\(error)"])
-        // Nothing tells when a manager can be reached again. Only a node that this drained asks, and only until one
-        // answers.
+        // Poll, because no event says when a manager is reachable again. Only a node with the mark does this.
         try await Task.sleep(for: .seconds(1))
       }
     }
@@ -107,7 +104,7 @@ struct StopOnSignal: Service {
   private func leave() async {
     do {
       try await connect { client in
-        // Whoever drained it already will activate it.
+        // A node that a user has drained gets no mark, so the next start does not activate it.
         if try await client.node(node.rawValue).availability == .active {
           try mark.write([])
           let drained = try await client.setAvailability(.drain, of: node.rawValue)
@@ -136,7 +133,7 @@ extension WarrenClient {
     var request = Warren_V1_UpdateNodeRequest()
     request.id = node
     request.availability = availability
-    // Nothing is stopped that does not run elsewhere.
+    // A week's grace, so that the drain stops no task whose replacement is not running yet.
     if availability == .drain { request.drainGrace = Duration.seconds(7 * 86_400).wire }
     return try await call { [request] in try await $0.updateNode(request) }.node
   }

@@ -4,11 +4,10 @@ import FoundationEssentials
 import Glibc
 import ProgramSupport
 
-/// What comes after a daemon that ended because its node is something else now.
+/// Handles the end of a daemon whose node was removed or has changed its role.
 enum Succession {
-  /// Returns when nothing does; for another role does not return: the same process goes on as that, and containers do
-  /// not notice.
-  /// - Parameter isStopping: nobody wants a daemon here now; the next start goes on from there.
+  /// Cleans up after a removal, or execs the daemon in its new role, which leaves containers running.
+  /// - Parameter isStopping: whether the daemon was asked to stop. The new role then begins with the next start.
   static func run(
     after verdict: RoleWatch.Verdict, of identity: NodeIdentity, _ options: DaemonInvocation, isStopping: Bool
   ) throws {
@@ -34,18 +33,17 @@ enum Succession {
     """
   }
 
-  /// Becomes `warren start` on the same directory, in the same process, so that whoever watches over it sees nothing
-  /// end.
-  /// - Returns: only what went wrong.
+  /// Execs `warren start` on the same directory. The process ID stays the same, so a supervisor sees no exit.
+  /// - Returns: the error, if the exec fails.
   static func restart(_ options: DaemonInvocation, adding more: [String] = []) -> WarrenError {
     let directory = DataDirectory(options.dataDir)
     let arguments =
       [CommandLine.arguments.first ?? "warren", "start", "--data-dir", directory.path] + options.logArguments + more
-    // Of a program that was replaced on disk meanwhile only this name is left.
+    // If the binary was replaced on disk, it can be reached only through this link.
     let link = "/proc/self/exe"
     let program = DaemonSocket.target(of: link).flatMap { access($0, X_OK) == 0 ? $0 : nil } ?? link
     closeFilesOnStart()
-    // What a daemon ignores or blocks would stay ignored and blocked.
+    // Ignored and blocked signals would survive the exec.
     for number in [SIGTERM, SIGINT, SIGHUP, SIGPIPE] { signal(number, SIG_DFL) }
     var none = sigset_t()
     sigemptyset(&none)
@@ -59,7 +57,7 @@ enum Succession {
     )
   }
 
-  /// Sockets, logs and locks are this daemon's; the next one opens its own.
+  /// Marks all sockets, logs and locks close-on-exec, because the next daemon opens its own.
   private static func closeFilesOnStart() {
     for name in (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? [] {
       guard let descriptor = Int32(name), descriptor > 2 else { continue }

@@ -11,14 +11,14 @@ import ServiceLifecycle
 
 /// The Docker API for a manager's administrators, beside Warren's own socket and with its permissions.
 struct AdminDockerAPI: Service {
-  /// Warren's own.
+  /// The path of Warren's own API socket.
   let socket: String
   let routes: DockerRoutes
   let store: ClusterStore
   let logger: Logger
   private let cache = NIOLockedValueBox<(index: LogIndex, catalog: Catalog)?>(nil)
 
-  /// Daemons that share a directory have sockets with other names.
+  /// The Docker socket's path. It is derived from `socket`, so daemons that share a directory do not collide.
   private var path: String {
     socket.hasSuffix("/warren.sock") ? socket.dropLast("warren.sock".count) + "docker.sock" : socket + ".docker"
   }
@@ -34,7 +34,7 @@ struct AdminDockerAPI: Service {
     try await cancelWhenGracefulShutdown { try await server.run(on: listener.descriptor) }
   }
 
-  /// Nothing is projected until a client asks.
+  /// Projects the catalog on demand, and caches it until the store changes.
   private func catalog() -> Catalog? {
     let view = store.view
     guard view.cluster != nil else { return nil }

@@ -10,7 +10,7 @@ import NodeMembership
 import WarrenAPI
 
 extension CertificateRenewal {
-  /// Of a manager: it signs its own next certificate while it leads, and asks the others otherwise.
+  /// Creates a manager's renewal. The leader signs its own next certificate, and a follower asks the other managers.
   init(
     _ membership: NodeMembership, _ credentials: CurrentCredentials, others: CertificateCalls, store: ClusterStore,
     log: RaftMember, book: PeerBook,
@@ -26,14 +26,14 @@ extension CertificateRenewal {
       return renewed.credentials
     }
     self.init(
-      // Only looks into its own memory.
+      // The check can be frequent, because it reads only local memory.
       credentials, look: .seconds(5), isNeverLost: true, now: { .now }, logger: logger,
       keep: { try directory.keep($0, sealedWith: try membership.sealingKeys()) },
       authority: { trust.trust.map { Authority(pin: $0.pins[0].text, isBeingReplaced: $0.isRotating) } },
       ask: { request, key in
-        // By a wrong clock the certificate only looks expired, and no other manager would accept the next one.
+        // With a wrong clock the certificate only looks expired, and no other manager would accept the next one.
         try log.overview.requireCorrectClock(now: .now)
-        // What it is by now the others know.
+        // If the local store does not list this node as a manager, only the other managers know its current role.
         let isKnown = store.view.node(own)?.isLastingManager ?? !book.entries.contains { $0.nodeID != own }
         if !isKnown { return try await askOthers(request, key) }
         guard let shown = credentials.value, let verifier = trust.verifier else {
@@ -55,11 +55,11 @@ extension CertificateRenewal {
 }
 
 extension NodeMembership {
-  /// A certificate that ran out while this manager was off, or was made while its clock was wrong, is of no use to ask
-  /// the others for the next, and they may be no better off. A manager has the authority's key: it signs another for
-  /// the same key, which everybody knows.
-  /// - Parameter view: where the authority is.
-  /// - Returns: nil when the certificate is of this time.
+  /// Re-signs this manager's certificate, for the same key, if it has expired or was issued under a wrong clock. The
+  /// other managers would refuse such a certificate, and theirs may be invalid too, so the manager uses the authority's
+  /// key itself.
+  /// - Parameter view: the state that holds the authority.
+  /// - Returns: nil if the certificate is currently valid.
   func resigned(_ own: NodeCredentials, in view: @autoclosure () throws -> StoreView, logger: Logger) throws
     -> NodeCredentials?
   {
@@ -78,11 +78,11 @@ extension NodeMembership {
 }
 
 extension CertificateCalls {
-  /// Of a manager, to the others.
+  /// Creates the calls from a manager to the other managers.
   init(_ credentials: CurrentCredentials, ofManager own: NodeID, store: ClusterStore, book: PeerBook) {
     self.init(credentials, now: { .now }) {
       let stored = store.view.managerAddresses.filter { $0.node != own }.map(\.address).sorted()
-      // A manager that has not caught up yet was told when it became one.
+      // Until the store has caught up, use the addresses that this manager was given when it joined.
       return stored.isEmpty ? book.apiAddresses(except: own) : stored
     }
   }

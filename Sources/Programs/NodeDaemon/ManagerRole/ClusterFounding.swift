@@ -5,11 +5,10 @@ import Crypto
 import Logging
 import RaftStorage
 
-/// What there has to be for a cluster to be in a store: the cluster itself, its authority, and a certificate of that
-/// for this node.
+/// Creates what a new cluster needs: its record in the store, its certificate authority and this node's certificate.
 ///
-/// Repeatable: a crash on the way is made good by the next start, and a start that finds all of it writes nothing. A
-/// store of a version that had no authority gets one.
+/// Idempotent: the next start finishes after a crash, and writes nothing if everything exists. A store from a version
+/// without an authority gets one.
 struct ClusterFounding {
   let membership: NodeMembership
   let store: ClusterStore
@@ -19,8 +18,8 @@ struct ClusterFounding {
   private var cluster: ClusterID { membership.storage.identity.clusterID }
   private var directory: SecurityDirectory { configuration.security }
 
-  /// - Returns: nil when the node's keys cannot be used. It runs without them then: containers do not wait for what can
-  ///   be repaired later.
+  /// - Returns: nil if the node's keys are unusable. The node then runs without them, so that containers start before
+  ///   the keys are repaired.
   func run() async throws -> NodeCredentials? {
     let hadAuthority = store.view.cluster?.authority != nil
     try await storeCluster(authority: hadAuthority ? nil : newAuthority())
@@ -53,7 +52,7 @@ struct ClusterFounding {
     }
   }
 
-  /// What is kept, while it is of this cluster and not due for renewal; else a new certificate, for a new key.
+  /// Returns the stored credentials if they match this cluster and are not due for renewal, or else issues new ones.
   private func ownCredentials() throws -> NodeCredentials? {
     guard let record = store.view.cluster?.authority else { return nil }
     guard let keys = try directory.keptSealingKeys() else {

@@ -13,20 +13,20 @@ import RaftStorage
 import RaftTransport
 import ServiceLifecycle
 
-/// The store with everything that acts on it: what makes a node a manager.
+/// A manager's core: the store, the Raft member and the leader's duties.
 struct ControlPlane: Sendable {
   let store: ClusterStore
   let log: RaftMember
   let duties: LeaderDuties
   let book: PeerBook
   let events: EventLog
-  /// To the other managers. Nil when this node has no usable credentials: it can only be alone then.
+  /// The transport to the other managers. Nil if this node has no usable credentials, and so can only run alone.
   let transport: NetworkTransport?
-  /// Nil when this node has none, which the log says the reason of.
+  /// Nil if this node has no usable credentials. The reason is logged.
   let credentials: NodeCredentials?
   private let announcement: NodeAnnouncement
 
-  /// Brings the store to where the log is, or begins to; makes a cluster of it when it is none yet.
+  /// Starts the Raft member, which replays the log into the store. A single manager also founds the cluster if needed.
   static func start(
     _ membership: NodeMembership, range: ClusterRange?, ports: YieldingListener?, logger: Logger
   ) async throws -> ControlPlane {
@@ -45,7 +45,7 @@ struct ControlPlane: Sendable {
         credentials = signed
       }
     } catch {
-      // Alone it can do without until that is repaired; among others it cannot say a word.
+      // A single manager can run without credentials, but a manager with peers could not talk to them.
       guard storage.isAlone else { throw error }
       logger.error("security.unusable", metadata: ["error": "\(error)"])
     }
@@ -88,7 +88,7 @@ struct ControlPlane: Sendable {
       book: book, events: events, transport: transport, credentials: credentials, announcement: announcement)
   }
 
-  /// In the order in which they start; they stop in the opposite one.
+  /// The services in start order. They stop in reverse.
   var services: [any Service] {
     let base: [any Service] = [log, duties, PeerBookKeeper(book: book, store: store, log: log), announcement]
     return [events] + (transport.map { [$0] } ?? []) + base
@@ -117,6 +117,6 @@ struct ControlPlane: Sendable {
 }
 
 extension LogDatabase {
-  /// As far as its newest snapshot knows, no other member takes part.
+  /// Whether this manager is the only Raft member, according to its newest snapshot.
   var isAlone: Bool { snapshot.configuration == ConfigurationState(voters: [MemberID(rawValue: identity.memberID)]) }
 }

@@ -28,7 +28,7 @@ struct HTTPAlertTransport: AlertTransport {
     }
   }
 
-  /// Any status will do, because webhooks accept only their own method.
+  /// Checks that the server answers. Any status counts, because a webhook accepts only its own method.
   func probe(_ url: AlertURL) async throws {
     if let mail = url.mail { return try await MailSender(server: url.target, mail: mail).probe() }
     var request = HTTPClientRequest(url: url.target)
@@ -51,7 +51,7 @@ struct HTTPAlertTransport: AlertTransport {
     }
   }
 
-  /// In fixed words, because a library's may contain the URL.
+  /// Describes the error with fixed texts, because a library's message may contain the secret URL.
   private static func reason(for error: any Error) -> String {
     if error is NIOSSLError || error is NIOSSLExtraError || error is BoringSSLError {
       return "the TLS connection failed, or the server's certificate is not trusted"

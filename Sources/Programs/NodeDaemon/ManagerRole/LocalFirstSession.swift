@@ -3,15 +3,14 @@ import Dispatching
 import NIOConcurrencyHelpers
 import Worker
 
-/// The session of a worker whose node is a manager, too: within the process while that manager leads, else over the
-/// network with another.
+/// The session of a worker that is also a manager: in-process while this manager leads, otherwise over the network.
 struct LocalFirstSession: ManagerSession {
-  /// This manager's, while it leads.
+  /// Returns this manager's dispatcher while it leads.
   let local: @Sendable () -> Dispatcher?
   /// The other managers, as this one knows them.
   let others: @Sendable () -> [ManagerAddress]
   let network: NetworkSession
-  /// Of the session that there is; nil when that is over the network.
+  /// The dispatcher of the open session; nil if the session goes over the network.
   private let current = NIOLockedValueBox<Dispatcher?>(nil)
 
   func open(_ node: ClusterNode) async throws -> AsyncThrowingStream<Assignment, any Error> {

@@ -24,8 +24,8 @@ struct MailSender {
     try await run(curl, input: nil)
   }
 
-  /// False only without a login on this machine, where nothing can intercept the connection. Debian's Postfix offers
-  /// TLS with a self-signed certificate.
+  /// False only for a server on loopback without a login, where nothing can intercept the connection. Debian's Postfix
+  /// offers TLS with a self-signed certificate.
   var verifiesCertificate: Bool {
     let isLoopback = #/smtps?://(?:localhost|127\.0\.0\.1|\[::1\])(?::[0-9]+)?/#.ignoresCase()
     return mail.login != nil || server.wholeMatch(of: isLoopback) == nil
@@ -40,7 +40,7 @@ struct MailSender {
     return curl
   }
 
-  /// RFC 5322. In base64 (RFC 2045 and 2047) no text can become a header.
+  /// Formats the mail as in RFC 5322. Base64 (RFC 2045 and 2047) keeps text from being read as a header.
   private func text(of message: AlertMessage) -> String {
     let subject = Array((message.headers["Subject"] ?? "").unicodeScalars)
     let words = stride(from: 0, to: subject.count, by: 11).map { start in
@@ -71,7 +71,7 @@ struct MailSender {
     return String(decoding: text.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 
-  /// The reasons are in fixed words, because curl's may repeat the URL. Its statuses are in curl(1).
+  /// Runs curl, and maps its exit statuses (see curl(1)) to fixed texts, because curl's messages may contain the URL.
   private func run(_ curl: Curl, input: String?) async throws {
     let status: Int32?
     do { status = try await curl.run(input: input, timeout: .seconds(60)).status } catch let error as WarrenError {

@@ -5,16 +5,15 @@ import Logging
 import NodeMembership
 import WarrenAPI
 
-/// For a manager that was off while all the managers that it knew were replaced or moved: it is told of one that there
-/// is now, and asks that one for all of them.
+/// Asks a given manager for the list of all managers. A manager needs this if all the peers that it knew were replaced
+/// or moved while it was off.
 struct ManagerHints {
-  /// `HOST:PORT` of APIs.
+  /// The API addresses to ask, as `HOST:PORT`.
   let addresses: [String]
   let credentials: NodeCredentials
   let logger: Logger
 
-  /// What the first says that answers. Nil when none does: whoever resumes must not depend on it, so what goes wrong is
-  /// logged.
+  /// Returns the first answer, or nil if no manager answers. Failures are only logged, so that the node still resumes.
   func ask() async -> [PeerBook.Entry]? {
     if addresses.isEmpty { return nil }
     do {

@@ -7,10 +7,10 @@ import Raft
 import RaftStorage
 import WarrenAPI
 
-/// How a machine becomes a manager of a cluster that there is: it gets its certificate, the cluster's sealing keys and
-/// a number among the members of Raft, and begins with an empty log. The others bring that up to date before it counts.
+/// Joins an existing cluster as a manager. The machine gets its certificate, the cluster's sealing keys and a Raft
+/// member ID, and starts with an empty log, which the leader fills before the member may vote.
 ///
-/// After a crash in the middle the same command goes on where it was.
+/// After a crash, the same command continues the join.
 struct ManagerJoining {
   let configuration: DaemonConfiguration
   let leaders: [String]
@@ -20,7 +20,7 @@ struct ManagerJoining {
 
   private var directory: SecurityDirectory { configuration.security }
 
-  /// - Throws: why no manager takes it in.
+  /// - Throws: the reason why no manager admitted this node.
   func run() async throws -> LogDatabase {
     let credentials: NodeCredentials
     if let kept = try keptCredentials() { credentials = kept } else { credentials = try await exchange() }
@@ -39,7 +39,7 @@ struct ManagerJoining {
     return log
   }
 
-  /// What an earlier run got as far as.
+  /// Returns the credentials that an interrupted attempt has already stored.
   private func keptCredentials() throws -> NodeCredentials? {
     guard let kept = try configuration.directory.credentials() else { return nil }
     guard kept.identity.node == configuration.nodeID, kept.identity.role == .manager else {
@@ -69,9 +69,9 @@ struct ManagerJoining {
       throw WarrenError(
         .failedPrecondition, "\(member.through) is too old to admit managers; upgrade it, then join again")
     }
-    // The identity is the last of the three: with it a next run takes what is kept.
+    // The credentials are stored after the peers and keys, because the next run skips the exchange if they exist.
     try PeerBook.write(member.managers.map(PeerBook.Entry.init), dataDirectory: configuration.dataDirectory)
-    // What it asks with again, if this is cut short, is sealed with its own.
+    // The node's own keys stay for now: they seal the joining key, which a retry after a crash needs.
     try directory.keep(try directory.sealingKeys().adopting(keys))
     try directory.keep(member.credentials, sealedWith: keys)
     try directory.keep(keys)

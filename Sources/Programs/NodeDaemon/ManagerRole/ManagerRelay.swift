@@ -15,7 +15,7 @@ struct ManagerRelay: Service {
   let mesh: Mesh
   private let rules: RelayRules
 
-  /// Nil without root, or without a key.
+  /// Fails if the daemon does not run as root or has no mesh key.
   init?(configuration: DaemonConfiguration, store: ClusterStore, logger: Logger) {
     guard geteuid() == 0, let key = try? MeshKey(dataDirectory: configuration.dataDirectory) else { return nil }
     let settings = configuration.meshSettings(key)
@@ -33,7 +33,7 @@ struct ManagerRelay: Service {
         group.addTask { await mesh.run() }
         group.addTask { for await _ in mesh.changes { await announce(port: mesh.report.port) } }
         group.addTask { await store.follow([.node]) { _ in wake.yield() } }
-        // A firewall may have been reloaded.
+        // Reconcile periodically too, because a firewall reload may have removed the rules.
         group.addTask { while (try? await Task.sleep(for: .seconds(30))) != nil { wake.yield() } }
         var isRelaying = false
         for await _ in wakeUps { isRelaying = await reconcile(wasRelaying: isRelaying) }
@@ -41,11 +41,11 @@ struct ManagerRelay: Service {
     }
   }
 
-  /// - Returns: whether it relays now.
+  /// - Returns: whether this manager is now relaying.
   private func reconcile(wasRelaying: Bool) async -> Bool {
     let view = store.view
     let workers = view.nodes.filter(\.isWorker).compactMap(MeshPeer.init)
-    // One worker has nobody to be relayed to.
+    // A relay is needed only between two or more workers.
     guard let range = view.cluster?.range, let own = view.node(configuration.nodeID).flatMap(MeshPeer.init),
       own.relayLane != nil, workers.count > 1
     else {

@@ -21,7 +21,7 @@ import Worker
 
 /// A manager: the control plane and the API.
 struct ManagerRole: NodeRole {
-  /// What is made of a data directory that holds nothing yet.
+  /// What to do if the data directory holds no node yet.
   enum Purpose: Sendable {
     case initialise
     case join(leaders: [String], JoinSecret?)
@@ -111,16 +111,16 @@ struct ManagerRole: NodeRole {
         socket: configuration.socket, message: readyMessage, raftAddress: configuration.raftAddress, console: console,
         logger: logger
       ) { await worker?.agent.isConnected ?? true },
-      // Stopped first, so that another manager leads before anything else ends here.
+      // Stopped first, so that another manager leads before this one's other services end.
       HandOver(log: log),
     ]
     return parts
   }
 
-  /// The API as others reach it: the port, what it shows there, and whom it believes.
-  /// - Throws: when something else listens there.
+  /// Creates the API's TCP listener, and the gate that presents this node's certificate and verifies clients.
+  /// - Throws: if another program listens on the port.
   private func apiNetwork() throws -> APIServer.Network? {
-    // No client is accepted without a certificate; the log says why it is missing.
+    // Without a certificate, this node cannot serve TLS. The reason has been logged.
     if credentials.value == nil { return nil }
     let address = configuration.apiListener
     let listener = try apiPorts?.second ?? TCPListener(host: address.host, port: address.port)

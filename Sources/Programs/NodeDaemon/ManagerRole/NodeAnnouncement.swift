@@ -6,8 +6,7 @@ import ManagerCore
 import NodeMembership
 import ServiceLifecycle
 
-/// Keeps what the store says of this manager true: where it is reached, what machine it is on, which member of Raft it
-/// is.
+/// Keeps this manager's record in the store up to date: its addresses, its machine and its Raft member ID.
 struct NodeAnnouncement: Service {
   let configuration: DaemonConfiguration
   let member: UInt64
@@ -15,20 +14,20 @@ struct NodeAnnouncement: Service {
   let store: ClusterStore
   let logger: Logger
 
-  /// Writes nothing when nothing has changed.
-  /// - Parameter keys: of the certificates this node uses; nil when it does not know better than the store.
+  /// Writes this node's record if it has changed.
+  /// - Parameter keys: the fingerprints of this node's certificate keys; nil leaves the stored ones.
   func store(keys: [String]? = nil) async throws {
     let key = try? MeshKey(dataDirectory: configuration.dataDirectory)
     try await store.update { transaction in
       let stored = transaction.view.node(configuration.nodeID)
-      // One that is no manager any more, or another member by now, has nothing to say; it finds out soon.
+      // A manager that was demoted or replaced must not overwrite the record. `RoleWatch` will soon end it.
       if let stored, !stored.isLastingManager || stored.memberID > member { return }
       var node = try configuration.node(stored: stored)
-      // One that runs containers is there once its worker has a session.
+      // A node that runs containers becomes ready only when its worker has a session.
       if configuration.runsContainers { (node.state, node.message) = (stored?.state ?? .down, stored?.message ?? "") }
       if !configuration.runsContainers, node.isRebooting { node.orderedRestart = nil }
       node.memberID = member
-      // A worker reports its own. The first is needed before that, to choose the cluster's range.
+      // A worker reports its own underlay, but the first node's is needed earlier, to choose the cluster's range.
       if let key, !configuration.runsContainers || node.description.underlay == nil && transaction.view.nodes.count <= 1
       {
         let port = configuration.meshPort ?? node.description.underlay?.port ?? Underlay.defaultPort
@@ -48,12 +47,12 @@ struct NodeAnnouncement: Service {
     }
   }
 
-  /// The same at the start of a manager that is alone. A full disk does not keep its containers from coming up, as long
-  /// as the node is known by its keys: what else has changed is stored by `run` once there is room.
+  /// Stores the record when a single manager starts. A full disk does not keep containers from starting, provided that
+  /// the store already has the node's keys. `run` stores the other changes once there is room.
   func begin(keys: [String]?) async throws {
     do {
       try await store(keys: keys)
-      // Before the first service can be created.
+      // The node must be in the cluster network before the first service can be created.
       try await store.update { try AddressRules.admitNodesToNetwork(in: &$0) }
     } catch let error as WarrenError where error.code == .resourceExhausted {
       guard let known = store.view.node(configuration.nodeID), (keys ?? []).allSatisfy(known.keys.contains) else {
@@ -63,7 +62,7 @@ struct NodeAnnouncement: Service {
     }
   }
 
-  /// Until it is stored, which takes a leader.
+  /// Retries until the record is stored, which needs a leader.
   func run() async throws {
     try? await cancelWhenGracefulShutdown {
       while true {
@@ -74,7 +73,7 @@ struct NodeAnnouncement: Service {
           throw CancellationError()
         } catch {
           logger.debug("node.not-announced", metadata: ["reason": "\(error)"])
-          // What is stored waits for a leader by itself; this is for what is refused at once.
+          // `store` itself waits for a leader. This pause keeps immediate refusals from causing a busy loop.
           try await Task.sleep(for: .seconds(1))
         }
       }

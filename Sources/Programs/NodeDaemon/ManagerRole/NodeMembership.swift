@@ -5,22 +5,22 @@ import Logging
 import NodeMembership
 import RaftStorage
 
-/// What a data directory is: the member of one cluster under one node id. Holds the directory's lock.
+/// A manager's opened data directory, with its log and configuration. Holds the directory's lock.
 struct NodeMembership: Sendable {
   let storage: LogDatabase
   let configuration: DaemonConfiguration
   /// Nil for a node that runs no containers.
   let bridge: BridgeClaim?
-  /// What was done, for the log.
+  /// The log event that says whether the node was created, joined or resumed.
   let event: String
-  /// Where a manager that resumes may ask where the others are.
+  /// The addresses at which a resuming manager can ask for the current list of managers.
   var hints: [String] = []
-  /// Made just now, not resumed.
+  /// Whether the node was just created rather than resumed.
   var isNew: Bool { event != "node.resumed" }
 
-  /// Resumes what the directory holds; of an empty one it makes what `purpose` says.
-  /// - Throws: when a different node id is asked for than the directory has, when it is empty and must not be, when
-  ///   another process uses it.
+  /// Resumes the directory's node, or creates one as `purpose` says if the directory is empty.
+  /// - Throws: if the requested node ID differs from the stored one, if there is no node to resume, or if another
+  ///   process uses the directory.
   static func open(_ options: DaemonInvocation, as purpose: ManagerRole.Purpose, logger: Logger) async throws
     -> NodeMembership
   {
@@ -28,7 +28,7 @@ struct NodeMembership: Sendable {
     let exists = LogDatabase.exists(dataDirectory: options.dataDir)
     let directory = DataDirectory(options.dataDir)
     try directory.refuseWorker()
-    // It has a manager's certificate, and gets its log now.
+    // A prepared manager has its certificate already, and gets its log now.
     let isPrepared = try !exists && directory.isPreparedManager()
     try check(directory, for: purpose, exists: exists, isPrepared: isPrepared)
     let wanted = try options.nodeID.map { try DaemonConfiguration.nodeID($0) }
@@ -36,7 +36,7 @@ struct NodeMembership: Sendable {
     var settings = options.settings.completed(by: earlier ?? DaemonSettings())
     if !exists, !isPrepared { settings.chooseSubnet(beside: options.clusterRange) }
     if case .join(_, let token?) = purpose { settings.joined = token.hash.rawValue }
-    // Before anything is made: bad options must change nothing.
+    // The options are validated before anything is created, so that bad options change nothing.
     let configured = { try DaemonConfiguration(nodeID: $0, dataDirectory: directory.path, settings: $1) }
     guard exists else {
       let nodeID = try wanted ?? directory.preparedNode() ?? DaemonConfiguration.nodeID(nil)
@@ -46,8 +46,8 @@ struct NodeMembership: Sendable {
       let bridge = try claims(configuration)
       try await configuration.takeNetwork(after: earlier.flatMap { try? configured(nodeID, $0) }, logger: logger)
       try directory.prepare()
-      // Before the log, so that a crash between the two cannot leave a node that forgot its options; after it again,
-      // because only then the directory is ours alone.
+      // The settings are written before the log, so that a crash cannot leave a node without its options. They are
+      // written again afterwards, because only then does this process hold the directory's lock.
       try directory.keep(settings)
       let storage = try await makeLog(configuration, purpose, options.console, logger)
       try directory.keep(settings)
@@ -104,8 +104,7 @@ struct NodeMembership: Sendable {
     }
   }
 
-  /// Of a directory that has none: by itself for a cluster that begins, as its cluster says for one that joins or was
-  /// promoted.
+  /// Creates the log: with a new identity for a new cluster, or with the assigned one after a join or a promotion.
   private static func makeLog(
     _ configuration: DaemonConfiguration, _ purpose: ManagerRole.Purpose, _ console: Console, _ logger: Logger
   ) async throws
@@ -122,14 +121,14 @@ struct NodeMembership: Sendable {
       ).run()
     case .initialise:
       let identity = LogIdentity(clusterID: .random(), nodeID: configuration.nodeID)
-      // An attempt to join that failed would have the next start take the log for one that was given up.
+      // Clear a failed join attempt's mark, or the next start would delete this log as a replaced member's.
       configuration.security.hasJoined()
       return try LogDatabase.create(dataDirectory: configuration.dataDirectory, identity: identity, logger: logger)
     }
   }
 
-  /// What opens the keys in the store.
-  /// - Throws: `failedPrecondition` when the file is gone.
+  /// Returns the keys that unseal the private keys and secrets in the store.
+  /// - Throws: `failedPrecondition` if the key file is missing.
   @Sendable func sealingKeys() throws -> SealingKeyring {
     let directory = configuration.security
     if let keys = try directory.keptSealingKeys() { return keys }
@@ -138,7 +137,7 @@ struct NodeMembership: Sendable {
       "\(directory.sealingKeysFile) is missing on node \(configuration.nodeID); restore a copy of it")
   }
 
-  /// What only one daemon of a machine can have, asked for before anything is made.
+  /// Checks the socket and ports and claims the bridge, which daemons cannot share, before anything is created.
   private static func claims(_ configuration: DaemonConfiguration) throws -> BridgeClaim? {
     try configuration.checkSocket()
     try configuration.checkListeners()

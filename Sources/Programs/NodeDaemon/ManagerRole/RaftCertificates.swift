@@ -5,7 +5,7 @@ import NodeMembership
 import RaftTransport
 import ServiceLifecycle
 
-/// Gives the connections between managers each certificate that replaces this one's.
+/// Passes each renewed certificate of this manager to the Raft transport.
 struct RaftCertificates: Service {
   let credentials: CurrentCredentials
   let transport: NetworkTransport

@@ -3,7 +3,7 @@ import Logging
 import ServiceLifecycle
 import WarrenAPI
 
-/// Says that the daemon serves once it really does: when a call over its own socket was answered.
+/// Reports that the daemon is ready, once a call over its own socket has been answered.
 struct Readiness: Service {
   let socket: String
   let message: String
@@ -11,8 +11,7 @@ struct Readiness: Service {
   let raftAddress: HostPort
   let console: Console
   let logger: Logger
-  /// Whether the worker knows what it runs and holds a session. Not waited for long: without containerd a manager still
-  /// serves.
+  /// Returns whether the worker has a session. The wait for it is short, because a manager serves without containerd.
   let workerIsConnected: @Sendable () async -> Bool
 
   func run() async throws {
@@ -28,20 +27,20 @@ struct Readiness: Service {
     try? await gracefulShutdown()
   }
 
-  /// Makes `call` until it is answered. That other managers did not answer in time is no reason to end: they may the
-  /// next time. Nor is it that they do not know this one any more: `RoleWatch` finds out what it has become.
+  /// Repeats `call` until it is answered. A timeout is retried because the other managers may answer next time. An
+  /// authentication failure is retried because `RoleWatch` handles a node that was demoted or removed.
   static func untilAnswered(_ call: () async throws -> Void) async throws {
     while true {
       do { return try await call() } catch let error as WarrenError
         where [.deadlineExceeded, .unauthenticated].contains(error.code)
       {
-        // The call itself has waited for a leader; this is for what is refused at once.
+        // The call itself waits for a leader. This pause keeps immediate refusals from causing a busy loop.
         try await Task.sleep(for: .milliseconds(100))
       }
     }
   }
 
-  /// A manager that joins serves once the leader has reached it.
+  /// Reports after ten seconds that the other managers have not reached this one, which a joining manager waits for.
   private func sayWhatIsMissing() async {
     guard (try? await Task.sleep(for: .seconds(10))) != nil else { return }
     SystemdNotifier.ready("started, but the other managers have not reached it at \(raftAddress)")
@@ -54,7 +53,7 @@ struct Readiness: Service {
     try await WarrenClient.connected(to: socket, patience: .seconds(3600)) { client in
       try await Self.untilAnswered { _ = try await client.call { try await $0.getClusterInfo(.init()) } }
     }
-    // Looked at instead of waited for: it is over in a few rounds, once in the life of a process.
+    // Polling is good enough here: it takes a few rounds, once in the life of the process.
     let patience = ContinuousClock.now + .milliseconds(700)
     while ContinuousClock.now < patience, await !workerIsConnected() { try await Task.sleep(for: .milliseconds(10)) }
   }

@@ -5,18 +5,18 @@ import NodeMembership
 import Raft
 import ServiceLifecycle
 
-/// Sees when a manager is perhaps none any more: the store says so, or no manager speaks to it.
+/// Raises a doubt when this node may no longer be a manager: the store says so, or no leader has been heard from.
 struct RecordWatch: Service {
   let node: NodeID
   let store: ClusterStore
   let log: RaftMember
   let doubts: Doubts
 
-  /// Only looks into its own memory: that a leader has been missing for some time is no event that could be waited for.
+  /// The polling interval. A leader's absence is not an event, and each check reads only local memory.
   private static let interval = Duration.milliseconds(500)
-  /// Without a leader for so long: an election is over much sooner.
+  /// How long there must be no leader before a doubt is raised. An election takes much less.
   private static let silence = Duration.seconds(3)
-  /// Between questions while there is none, which others may have no answer to either.
+  /// The pause between doubts while there is no leader, since the other managers may be unable to answer too.
   private static let patience = Duration.seconds(30)
 
   func run() async throws {

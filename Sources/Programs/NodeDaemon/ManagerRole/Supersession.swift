@@ -3,8 +3,8 @@ import Consensus
 import Logging
 import NIOConcurrencyHelpers
 
-/// What a manager does that hears that its cluster was recovered or restored without it: it notes that for ever, and
-/// ends. `Daemon` then stops its `SupersededWriters`.
+/// Handles the news that the cluster was recovered or restored without this manager: writes a `SupersededMark` and
+/// withdraws from Raft. `Daemon` then stops the `SupersededWriters`.
 final class Supersession: Sendable {
   private struct State {
     var log: RaftMember?
@@ -20,7 +20,7 @@ final class Supersession: Sendable {
     self.logger = logger
   }
 
-  /// - Parameter manager: where one of the new group is reached; may be empty.
+  /// - Parameter manager: the address of a manager of the recovered cluster; may be empty.
   func heard(from manager: String) {
     let log: RaftMember? = state.withLockedValue { state in
       if state.reason != nil { return nil }
@@ -31,7 +31,7 @@ final class Supersession: Sendable {
     log?.withdraw(because: mark.error(by: manager))
   }
 
-  /// The member that must not take part any more then.
+  /// Sets the Raft member to withdraw, and withdraws it at once if the news has already arrived.
   func attach(to log: RaftMember) {
     let reason = state.withLockedValue { state in
       state.log = log

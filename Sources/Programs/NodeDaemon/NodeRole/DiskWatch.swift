@@ -15,7 +15,7 @@ struct DiskWatch {
   }
 
   private static let query = DiskQuery(timeLimit: .seconds(6))
-  /// A full disk does not show that one item has shrunk and another has grown.
+  /// A full disk is measured this often anyway, because its free space hides that one item shrank and another grew.
   private static let longestPauseWhileFull = Duration.seconds(60)
 
   private let dataDirectory: String
@@ -29,8 +29,8 @@ struct DiskWatch {
     self.worker = worker
   }
 
-  /// Fills in the faults of the disks.
-  /// - Parameter services: those that have tasks on the node.
+  /// Fills in the disk fields of `faults`.
+  /// - Parameter services: the services that have tasks on this node.
   mutating func check(_ faults: inout NodeFaults, services: Set<String>) async {
     let directories = await worker?.directories() ?? [dataDirectory]
     let low = directories.compactMap(DiskSpace.init(of:)).filter(\.isLow)
@@ -44,7 +44,7 @@ struct DiskWatch {
       let report = await worker.measureDisks(Self.query)
       largest = Self.largest(in: report, byFiles: faults.lacksInodes)
       measuredAt = .now
-      // Just after a boot, containerd may not have answered.
+      // An incomplete report is repeated next time: just after a boot, containerd may not have answered.
       basis = report.notes.isEmpty ? now : nil
     }
     faults.largestItems = largest

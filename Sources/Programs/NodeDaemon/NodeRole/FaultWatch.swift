@@ -9,19 +9,19 @@ import ProgramSupport
 import ServiceLifecycle
 import Worker
 
-/// Checks what only this node can see: its disk, its certificate, its firewall, its paths in the mesh, and Docker.
-/// It also renews the node's reserves for a full disk.
+/// Checks what only this node can see: its disk, its certificate, its firewall, its paths in the mesh, and Docker. Also
+/// renews the node's reserves for a full disk.
 struct FaultWatch: Service {
   private static let interval = Duration.seconds(10)
 
   private let role: any NodeRole
   /// Nil on a manager that runs no containers.
   private let worker: WorkerOperations?
-  /// Nil when the mesh does not work on this node.
+  /// Returns the peers' statuses, or nil if the mesh does not work on this node.
   private let peers: @Sendable () async -> [MeshPeerStatus]?
   private let isFirewallClosed: @Sendable (_ hasPeers: Bool) async -> Bool
   private let serviceNames: @Sendable () async -> Set<String>
-  /// Called after every check. It passes on only changes.
+  /// Called after every check, and passes the faults on only if they have changed.
   private let report: @Sendable (NodeFaults) async -> Void
 
   init(_ role: any NodeRole, worker: WorkerNode) {
@@ -33,7 +33,7 @@ struct FaultWatch: Service {
     report = { await worker.agent.report($0) }
   }
 
-  /// For a manager that runs no containers, and so has no session.
+  /// Creates the watch of a manager that runs no containers, which has no session and so writes to the store directly.
   init(_ role: any NodeRole, store: ClusterStore) {
     let id = role.configuration.nodeID
     self.role = role
@@ -43,7 +43,7 @@ struct FaultWatch: Service {
     serviceNames = { [] }
     report = { faults in
       if faults == store.view.node(id)?.faults ?? NodeFaults() { return }
-      // The next check tries again.
+      // A failed write is retried by the next check.
       try? await store.update { try NodeReports.record(faults, of: id, in: &$0) }
     }
   }
@@ -54,7 +54,7 @@ struct FaultWatch: Service {
       // Nil at first, so that a restart does not withdraw the report of a path that is still broken.
       var suspects: Set<NodeID>?
       while true {
-        // The next round tries again.
+        // A failed renewal is retried in the next round.
         try? await role.renewReserve()
         try? await worker?.renewReserve()
         try await ContinuousClock().tick(every: Self.interval)
@@ -64,7 +64,7 @@ struct FaultWatch: Service {
         faults.certificateExpiresAt = role.credentials.value.flatMap {
           CertificateConditions.nearExpiry(of: $0.certificate, now: .now)
         }
-        // A path that is being opened is unreachable too, so it takes two checks in a row.
+        // A path that is still being opened also looks unreachable, so a peer must fail two checks in a row.
         let statuses = await peers()
         let unreachable = Set((statuses ?? []).filter { $0.path == .unreachable }.map(\.peer))
         let confirmed = unreachable.intersection(suspects ?? unreachable)

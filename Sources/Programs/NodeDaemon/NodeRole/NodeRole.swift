@@ -16,7 +16,7 @@ protocol NodeRole: Sendable {
   var member: UInt64 { get }
   /// `host:port` of managers to try besides those in the journal.
   var managerSeeds: [String] { get }
-  /// Its ports that tasks can have.
+  /// The listeners whose ports can be yielded to tasks.
   var yieldingListeners: [YieldingListener] { get }
 
   /// Keeps room on the disk for what the role has to write while the disk is full.
@@ -29,16 +29,16 @@ protocol NodeRole: Sendable {
 
 /// The services of one role, in the order in which they start.
 struct RoleParts {
-  /// Started before the worker, and stopped after it.
+  /// The services that start before the worker and stop after it.
   var foundation: [any Service] = []
   var checks: [SelfCheck] = []
-  /// Nil on a worker.
+  /// Returns the cluster's conditions. Nil on a worker.
   var conditions: (@Sendable () -> [Condition])?
   var standbyAges: @Sendable () -> [String: Duration?] = { [:] }
   var certificateExpiries: (@Sendable () -> [String: Timestamp])?
   /// Nil when the node has no usable certificate.
   var renewal: CertificateRenewal?
-  /// Started last, and stopped first.
+  /// The services that start last and stop first.
   var serving: [any Service] = []
   /// Connects to a manager, to drain this node.
   var connect: StopOnSignal.Connect

@@ -63,7 +63,7 @@ package struct ClusterRecovery: Sendable {
     console.line("  Start it with: warren start --data-dir \(dataDir)")
   }
 
-  /// As it was given, with the confirmation.
+  /// The command line that the user typed, with `--yes` added.
   private var recoverCommand: String {
     let options = [("--bind-addr", bindAddr), ("--api-addr", apiAddr), ("--advertise-addr", advertiseAddr)]
     return "warren cluster recover --data-dir \(dataDir)"

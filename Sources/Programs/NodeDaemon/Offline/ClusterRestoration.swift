@@ -64,16 +64,16 @@ package struct ClusterRestoration: Sendable {
       term: max(backup.header.term, 1))
     let givenUp = refounding.givenUp(in: before)
     try configuration.checkListeners()
-    // The one that had this machine's name, too: it may be another machine, and would be fenced. If it was this one its
-    // port is free.
+    // Also check the former manager with this node's name: it may be another machine, which would be fenced. If it was
+    // this machine, its port is free and the check passes.
     if !force { try await LastManager.refuseReachable(givenUp + [before.node(nodeID)].compactMap { $0 }) }
     try directory.prepare()
     try directory.keep(settings)
-    // A worker's journal is sealed with its own keys.
+    // A worker keeps its own keys too, because its journal is sealed with them.
     try directory.security.keep(worker == nil ? keys : keys.adopting(try directory.security.sealingKeys()))
-    // Of an attempt to join that failed: the next start would take the log for one that was given up.
+    // Clear a failed join attempt's mark, or the next start would delete this log as a replaced member's.
     directory.security.hasJoined()
-    // The last step: before it the directory holds no node, and the command can be given again.
+    // This step commits the restore. Until then the directory holds no manager, and the command can be repeated.
     try LogDatabase.found(beginning, dataDirectory: directory.path)
     // With a worker's certificate, the next start would remove the log again.
     if worker != nil { directory.security.removeCredentials() }
@@ -81,7 +81,7 @@ package struct ClusterRestoration: Sendable {
     options.console.write(text(backup, configuration, givenUp: givenUp.map(\.id), remarks: remarks, steps: steps))
   }
 
-  /// The worker of this cluster that has the directory. It becomes the manager, with its containers and its data.
+  /// Returns the directory's node if it is this cluster's worker, which becomes the manager with its tasks and data.
   private func worker(in directory: DataDirectory, of view: StoreView) throws -> NodeID? {
     try directory.finishTransition()
     guard case .worker(let credentials) = try directory.occupant(), credentials.identity.cluster == view.cluster?.id
@@ -130,12 +130,12 @@ package struct ClusterRestoration: Sendable {
     }
   }
 
-  /// What a restoration that was interrupted leaves behind.
+  /// The entries that an interrupted restore may leave behind.
   private static let leftovers = [
     "settings.json", "settings.json.new", "security", "raft.lock", "raft.unfinished", "lost+found",
   ]
 
-  /// - Throws: when somebody lives in the directory, or did.
+  /// - Throws: if the directory holds a node, or the remains of one.
   private static func check(_ directory: DataDirectory, takes keys: SealingKeyring) throws {
     let advice = "restore into an empty or a new one, with --data-dir"
     if LogDatabase.exists(dataDirectory: directory.path) {
@@ -146,7 +146,7 @@ package struct ClusterRestoration: Sendable {
     if let foreign = directory.names.first(where: { !leftovers.contains($0) }) {
       throw WarrenError(.failedPrecondition, "\(directory.path) is not empty (it has \(foreign) in it); \(advice)")
     }
-    // An attempt to join that failed leaves keys, too, but no certificate.
+    // Keys without a certificate are harmless: a failed join attempt leaves them.
     if let kept = try directory.security.keptSealingKeys(), kept != keys,
       try directory.security.credentials(sealedWith: kept) != nil
     {

@@ -2,16 +2,16 @@ import ClusterModel
 import NodeMembership
 import RaftStorage
 
-/// The one manager that is left of several, or the best of those: it goes on alone, with what its log holds.
+/// Recovers a cluster that has lost its quorum: one surviving manager continues alone, with the state in its log.
 struct LastManager {
   let directory: DataDirectory
   let recovery: LogRecovery
   let content: LogRecovery.Content
-  /// The new ones.
+  /// The manager's new addresses, if any were given.
   let addresses: DaemonSettings
   let console: Console
 
-  /// - Parameter command: which does it, for those who have not confirmed it.
+  /// - Parameter command: the command line to suggest if the recovery is not confirmed.
   func recover(confirmed: Bool, forced: Bool, command: String) async throws {
     let identity = content.report.identity
     let settings = addresses.completed(by: try directory.settings() ?? DaemonSettings())
@@ -66,7 +66,7 @@ struct LastManager {
       """
   }
 
-  /// Who can be reached may still have a quorum with this one, or with others.
+  /// Refuses if one of these managers answers, because it may still form a quorum, with or without this one.
   static func refuseReachable(_ others: [ClusterNode]) async throws {
     let reachable = await withTaskGroup(of: ClusterNode?.self) { group in
       for other in others { group.addTask { await answers(other) ? other : nil } }
@@ -86,7 +86,7 @@ struct LastManager {
     guard let place = HostPort(node.raftAddress) else { return false }
     if let own = node.description.ownPorts.first(where: { $0.use == .raft }) {
       if await HostPort(host: place.host, port: Int(own.secondPort)).acceptsConnections() { return true }
-      // What answers on the first port is an application.
+      // While the first port is yielded, an answer there comes from a task, not from Raft.
       if own.isYielded { return false }
     }
     return await place.acceptsConnections()

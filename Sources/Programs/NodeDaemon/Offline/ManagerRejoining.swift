@@ -55,7 +55,7 @@ package struct ManagerRejoining: Sendable {
     console.line("  Start it with: warren start --data-dir \(dataDir)")
   }
 
-  /// - Throws: `.failedPrecondition` when the manager can go on by its log.
+  /// - Throws: `.failedPrecondition` if the log is intact, so that the manager need not rejoin.
   static func checkDamaged(_ dataDir: String) throws {
     let found: LogRecovery.Report
     do { found = try LogRecovery(dataDirectory: dataDir).inspect() } catch let error as WarrenError

@@ -29,7 +29,7 @@ package struct NodeDeparture: Sendable {
     self.waitForDrain = waitForDrain
   }
 
-  /// For the daemon to stop its containers and end.
+  /// How long the daemon may take to stop its containers and exit.
   private static let patience = Duration.seconds(150)
 
   /// - Returns: whether the cluster was told.
@@ -70,10 +70,11 @@ package struct NodeDeparture: Sendable {
             + "remove the node there: warren node remove \(own.identity.node) --force")
       }
     } catch  where isServed && (try? hasKeys(directory)) == false {
-      // The answer was lost, and the daemon has left meanwhile.
+      // The removal succeeded although its answer was lost: the daemon has already deleted its keys.
     }
     if isServed {
-      // The drain has trapped these. After a failure they stay so, or a second Ctrl-C would leave the node drained.
+      // Restore the signals that the drain trapped. After a failure they stay trapped, because a second Ctrl-C would
+      // leave the node drained.
       if !force { for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_DFL) } }
       try await untilGone(directory, own)
     } else {
@@ -89,8 +90,8 @@ package struct NodeDeparture: Sendable {
     return wasTold
   }
 
-  /// A manager's log may be deleted only if the cluster has answered that it does not know the node. A refused
-  /// certificate does not say that: a wrong clock has the same effect.
+  /// Refuses to delete a manager's log unless the cluster has answered that it does not know the node. A refused
+  /// certificate is no such answer, because a wrong clock has the same effect.
   private func requireNoVote(_ own: NodeCredentials, in directory: DataDirectory, after error: any Error) throws {
     guard own.identity.role == .manager, LogDatabase.exists(dataDirectory: directory.path) else { return }
     let others = try? PeerBook(dataDirectory: directory.path, logger: .silent).apiAddresses(except: own.identity.node)
@@ -113,7 +114,7 @@ package struct NodeDeparture: Sendable {
   private func addresses(_ directory: DataDirectory, _ own: NodeCredentials) async throws -> [String] {
     var known: [String] = []
     if own.identity.role == .manager {
-      // Not this one, which will end.
+      // Only the other managers are asked, because this one ends during the removal.
       known = try PeerBook(dataDirectory: directory.path, logger: .silent).apiAddresses(except: own.identity.node)
     } else {
       if let journal = try? Worker.Journal(path: "\(directory.path)/worker.sqlite") {
@@ -149,11 +150,11 @@ package struct NodeDeparture: Sendable {
         let answer = try await client.call { try await $0.removeNode(request) }
         for note in answer.notes { console.note("Note: \(note)") }
       } catch let error as WarrenError where error.reason == .nodeRemoved {
-        // The answer was lost with the connection, which is cut as soon as it is so.
+        // The removal succeeded, and cut the connection before its answer arrived.
         return
       } catch {
-        // Nothing is to be changed by what was refused. With a certificate of now: the daemon may have renewed it
-        // meanwhile.
+        // Undo the drain, so that a refused removal changes nothing. The credentials are read again, because the daemon
+        // may have renewed them meanwhile.
         guard drains, before == .active else { throw error }
         do {
           try await WarrenClient.connected(to: ManagerReach(managers), tls: tls(credentials(directory))) { client in
@@ -191,7 +192,7 @@ package struct NodeDeparture: Sendable {
           "node \(own.identity.node) is out of the cluster, and its daemon has not ended yet; check its log, then stop it"
         )
       }
-      // Another process ends: its lock is all that can be seen of it.
+      // Poll, because the daemon is another process and only its lock shows whether it has ended.
       try await Task.sleep(for: .milliseconds(200))
     }
   }

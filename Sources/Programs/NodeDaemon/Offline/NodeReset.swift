@@ -26,7 +26,7 @@ package struct NodeReset {
     try directory.prepare()
   }
 
-  /// Set for a manager that has others, whose quorum may depend on it.
+  /// A warning if this node is one of several managers, whose quorum may depend on it.
   package var quorumWarning: String? {
     guard let own = try? directory.credentials()?.identity, own.role == .manager,
       (try? SupersededMark(directory.path).check()) != nil,
@@ -37,7 +37,7 @@ package struct NodeReset {
       + "if the cluster goes on, run 'warren leave' instead"
   }
 
-  /// It can be repeated: what says whose containers they are goes last.
+  /// Can be repeated after a failure, because the credentials that identify the node's containers are deleted last.
   package func run() async throws {
     if await SystemdUnit.runs(directory) { try await SystemdUnit.disable() }
     if try directory.isInUse() {
@@ -60,7 +60,7 @@ package struct NodeReset {
     console.line("✓ Node reset: this machine can make or join a cluster")
   }
 
-  /// The agent does it, as for a node that was removed.
+  /// Removes the node's containers and network by running an offline agent, which acts as if the node were removed.
   func removeRunningParts(
     of credentials: NodeCredentials, keepsImages: Bool = false, timeout: Duration = RoleWatch.patience
   ) async throws {

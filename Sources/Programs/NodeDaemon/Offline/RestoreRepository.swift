@@ -11,11 +11,11 @@ import WarrenAPI
 /// The repository that `cluster restore --from` reads.
 package struct RestoreRepository: Sendable {
   private let access: BackupAccess
-  /// Later snapshots are ignored.
+  /// The point in time to restore to. Later snapshots are ignored.
   package var at: Timestamp?
-  /// Needed if the repository has the backups of several.
+  /// The cluster to restore, needed if the repository holds the backups of several clusters.
   package var cluster: ClusterID?
-  /// The beginning of the id of the state's snapshot. Unlike `at`, it does not limit the snapshots of the data.
+  /// A prefix of the ID of the state snapshot to restore. Unlike `at`, this does not limit the data snapshots.
   package var state: String?
   package var keepsWorkers = false
 
@@ -40,8 +40,8 @@ package struct RestoreRepository: Sendable {
     return try reader.withLockedValue { try $0.finish() }
   }
 
-  /// Makes the refounded state restore its data from here when it starts.
-  /// - Returns: what happens next, and what the owner has to do.
+  /// Changes the refounded state so that the cluster restores its data from this repository when it starts.
+  /// - Returns: remarks for the user on what happens next, and what is left to do.
   func prepare(
     _ view: inout StoreView, before: StoreView, on node: ClusterNode, keys: SealingKeyring
   ) async throws -> [String] {
@@ -102,8 +102,8 @@ package struct RestoreRepository: Sendable {
         + "choose one with --cluster")
   }
 
-  /// The stored destination with this location and these credentials: the repository may have been moved, or given new
-  /// keys. The nodes' password identifies it, since that follows from its master key.
+  /// Returns the stored destination, updated with this location and these credentials, since the repository may have
+  /// moved or got new keys. Destinations are matched by the nodes' password, which is derived from the master key.
   private func destination(in view: StoreView, sealer: SecretSealer) async throws -> BackupDestination {
     var password = try await Restic(access, .cluster).derivedPassword()
     let same = view.backupDestinations.filter { (try? sealer.access(to: $0))?.node.password == password }
@@ -114,7 +114,7 @@ package struct RestoreRepository: Sendable {
     if known == nil { destination.meta.createdAt = .now }
     destination.repository = access.repository
     let credentials = BackupCredentials(owner: access, nodePassword: password)
-    // Fails now, and not after the start, if only the state has been copied here.
+    // Fail now, and not after the start, if only the state has been copied here.
     _ = try await Restic(credentials.node, .volumes).reachableListing()
     destination.sealedCredentials = try sealer.seal(credentials, in: view)
     return destination

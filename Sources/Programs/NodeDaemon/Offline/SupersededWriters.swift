@@ -11,7 +11,7 @@ import Worker
 enum SupersededWriters {
   private static let patience = Duration.seconds(30)
 
-  /// Stops them before a daemon starts, and after it has failed, as it does when it learns that it was replaced.
+  /// Stops the tasks before `daemon` runs, and again if it fails, as it does on learning that it was superseded.
   static func stop(in directory: DataDirectory, logger: Logger, around daemon: () async throws -> Void) async throws {
     try await stop(in: directory, logger: logger)
     do { try await daemon() } catch {
@@ -30,7 +30,7 @@ enum SupersededWriters {
     defer { lock.release() }
     let journal = try await WorkerNode.journal(configuration, logger: logger)
     defer { journal.close() }
-    // An empty journal may have been lost, so containerd is asked then too.
+    // An empty journal may mean that the journal was lost, so containerd is asked in that case too.
     let records = try await journal.load()
     guard records.isEmpty || records.contains(where: \.mountsData) else { return }
     do {

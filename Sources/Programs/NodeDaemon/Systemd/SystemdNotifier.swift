@@ -1,18 +1,18 @@
 import Glibc
 import Sockets
 
-/// Tells systemd that the daemon has started: sd_notify(3). It does nothing outside a unit.
+/// Tells systemd that the daemon has started; see sd_notify(3). Does nothing outside a unit.
 package enum SystemdNotifier {
   /// The unit's status once the node has reached the cluster. `--detach` waits for it.
   static let inContact = "started"
 
-  /// It leaves the environment, because runc would wait for each container to report there.
+  /// `NOTIFY_SOCKET`, which is removed from the environment because runc would wait for each container to report there.
   private static let address: String? = {
     defer { unsetenv("NOTIFY_SOCKET") }
     return getenv("NOTIFY_SOCKET").map { String(cString: $0) }
   }()
 
-  /// Call it before a child process is started.
+  /// Must be called before any child process is started.
   static func prepare() { _ = address }
 
   static func ready(_ status: String = inContact) {

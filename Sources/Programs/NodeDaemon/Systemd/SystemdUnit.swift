@@ -3,12 +3,12 @@ import FoundationEssentials
 import Glibc
 import HostNetwork
 
-/// `warren.service`, through systemctl(1).
+/// Controls `warren.service` through systemctl(1).
 enum SystemdUnit {
   static let name = "warren.service"
-  /// For a start or a stop. It exceeds the unit's own timeouts.
+  /// The timeout for starting or stopping the unit, longer than the unit's own timeouts.
   static let jobTimeout = Duration.seconds(30 * 60)
-  /// For the options that the data directory cannot keep.
+  /// A drop-in file for the options that cannot be stored in the data directory: its path and the logging options.
   private static let dropIn = "/etc/systemd/system/warren.service.d/detach.conf"
 
   static var isAvailable: Bool { access("/run/systemd/system", F_OK) == 0 }
@@ -31,7 +31,7 @@ enum SystemdUnit {
       ? command.contains("--data-dir \(directory.path) ") : directory.path == DataDirectory.defaultPath
   }
 
-  /// - Throws: why a node could not be handed to it.
+  /// - Throws: the reason why the node cannot be handed to systemd.
   static func checkUsable(for directory: DataDirectory) async throws {
     guard isAvailable else {
       throw WarrenError(.failedPrecondition, "--detach needs systemd, which does not run here; leave --detach out")
@@ -55,7 +55,7 @@ enum SystemdUnit {
     }
   }
 
-  /// Returns when the daemon has said that it has started.
+  /// Enables and starts the unit, and returns once the daemon has reported that it has started.
   static func enable(for directory: DataDirectory, logArguments: [String], program: String) async throws {
     if directory.path != DataDirectory.defaultPath || logArguments != ["--log-format", "text"] {
       let command = ([program, "start", "--data-dir", directory.path] + logArguments).joined(separator: " ")

@@ -2,13 +2,12 @@ import ClusterModel
 import Glibc
 import HostNetwork
 
-/// A bridge, and the network namespaces and the nftables table named after it, belong to one daemon of a machine: a
-/// second one would take them for leftovers and cut the first one's containers off. Held until `deinit`; the kernel
-/// releases it when the process dies.
+/// An exclusive lock on a bridge, and on the network namespaces and nftables table named after it. A second daemon
+/// would take them for leftovers and cut off the first one's containers. Held until `deinit` or the end of the process.
 final class BridgeClaim: Sendable {
   private let descriptor: Int32
 
-  /// - Throws: `failedPrecondition` when another daemon has it, `permissionDenied` when this one may not ask.
+  /// - Throws: `failedPrecondition` if another daemon holds the lock, or `permissionDenied` if it cannot be opened.
   init(_ bridge: String, directory: String = "/run/warren") throws {
     if mkdir(directory, 0o755) != 0, errno != EEXIST { throw Self.failure("make", directory) }
     let path = "\(directory)/\(NetworkConfiguration.table(of: bridge)).lock"
@@ -23,7 +22,7 @@ final class BridgeClaim: Sendable {
   }
 
   deinit {
-    // Closing alone would leave it locked while a child that is just being started still has the descriptor.
+    // Unlock explicitly, because a child process that is just starting may still share the descriptor.
     flock(descriptor, LOCK_UN)
     close(descriptor)
   }

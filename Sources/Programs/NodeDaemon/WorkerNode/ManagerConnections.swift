@@ -2,8 +2,7 @@ import ClusterModel
 import ClusterTLS
 import Worker
 
-/// How this node's worker connects to managers: each time with the certificate that it has then, and only to managers
-/// of its cluster.
+/// Dials managers for this node's worker, always with the current certificate, and only within the node's cluster.
 struct ManagerConnections: Sendable {
   let credentials: CurrentCredentials
 

@@ -5,7 +5,7 @@ import Logging
 import Worker
 
 extension WorkerNode {
-  /// A node that has no daemon and asks no manager, for removing containers.
+  /// Creates a node without a daemon or a connection to managers, which is used to remove containers.
   static func offline(
     _ configuration: DaemonConfiguration, _ credentials: NodeCredentials, bridge: BridgeClaim?,
     journal: Worker.Journal, logger: Logger

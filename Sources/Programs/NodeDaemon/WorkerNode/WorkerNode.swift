@@ -34,10 +34,9 @@ struct WorkerNode: Service {
   private let bridge: BridgeClaim?
 
   /// - Parameters:
-  ///   - keys: fingerprints of the node's own, for its registration.
-  ///   - member: its number among the members of Raft, if it is a manager, too.
-  ///   - session: the way to the managers.
-  /// - Throws: when no containerd is found and none can be started.
+  ///   - keys: the fingerprints of the node's certificate keys, for its registration.
+  ///   - member: the node's Raft member ID, or 0 if it is not a manager.
+  /// - Throws: if no containerd is found and none can be started.
   init(
     _ configuration: DaemonConfiguration, of cluster: ClusterID, bridge: BridgeClaim?, keys: [String],
     member: UInt64 = 0,
@@ -53,7 +52,7 @@ struct WorkerNode: Service {
     let searchPath = SearchPath(environment["PATH"]).directories
     var daemon = ContainerdDaemon.Configuration(directory: "\(data)/containerd", searchPath: searchPath)
     daemon.socketPath = configuration.containerdAddress
-    // By the data directory, because containers outlive the node's membership in a cluster.
+    // Named after the data directory, because containers outlive the node's membership in a cluster.
     daemon.runDirectory = "/run/warren/containerd/\("\(Digest(of: Array(data.utf8)))".suffix(12))"
     containerd = try await ContainerdDaemon.find(daemon, logger: logger)
     client = try ContainerdClient(
@@ -77,7 +76,7 @@ struct WorkerNode: Service {
     let mesh = Mesh(configuration.meshSettings(key, managers: managers), logger: logger)
     routing = ClusterRouting(
       node: nodeID, publicKey: key.publicKey, network: network, mesh: mesh, resolver: resolver, logger: logger)
-    // A port that another program had first is not Warren's to yield, or to take back.
+    // A port that another program took first is left out: Warren can neither yield it nor take it back.
     var holders: [any PortHolder] = listeners.filter { $0.isOpen || configuration.hasYielded($0.port) }
     if configuration.canYield(.mesh) { holders.append(mesh) }
     ownPorts = try await OwnPortReconciler(holders: holders, record: YieldRecord(dataDirectory: data), logger: logger) {
@@ -150,18 +149,18 @@ struct WorkerNode: Service {
     await catalog.measure { [operations] in await operations.usage(ofTask: $0) }
   }
 
-  /// What the worker remembers, opened before the node is made: its session looks into it, too.
+  /// Opens the worker's journal. This happens before the node is created, because the session reads the journal too.
   static func journal(_ configuration: DaemonConfiguration, logger: Logger) async throws -> Worker.Journal {
     try await Worker.Journal.recovering(path: "\(configuration.dataDirectory)/worker.sqlite", logger: logger)
   }
 
-  /// Until shut down. Containers live on; a containerd of our own is stopped, and started again with the next start.
+  /// Runs until shutdown. Containers keep running, but a containerd that Warren started is stopped.
   func run() async throws {
     containers.cleanUp()
     try await firstToEnd({ try await containerd.run() }, runAgent)
   }
 
-  /// In place of `run`. See `Agent.removeDataTasks`.
+  /// Runs instead of `run`, only to remove the tasks that have data. See `Agent.removeDataTasks`.
   func removeDataTasks(patience: Duration) async throws {
     try await firstToEnd({ try await containerd.run() }) {
       try await firstToEnd({ await client.run() }, { try await agent.removeDataTasks(patience: patience) })
@@ -186,7 +185,7 @@ struct WorkerNode: Service {
       })
   }
 
-  /// What must be well for this node to run containers.
+  /// The checks that must pass for this node to run containers.
   var healthChecks: [SelfCheck] {
     [
       SelfCheck("containerd") { [client] in _ = try await client.version() },
@@ -198,12 +197,12 @@ struct WorkerNode: Service {
     ]
   }
 
-  /// For containerd's shims, which start this program to write a container's log, and for the resolver.
+  /// Returns the path of this binary, which is also run as the log driver, the resolver and the port relay.
   static func ownProgram() throws -> String {
     guard let path = DaemonSocket.target(of: "/proc/self/exe") else {
       throw WarrenError(.failedPrecondition, "/proc/self/exe does not say where this program is; mount /proc")
     }
-    // Linux says so of a program that was replaced: its successor has the name now.
+    // Linux appends " (deleted)" if the binary was replaced. The new binary is at the same path.
     return path.hasSuffix(" (deleted)") ? String(path.dropLast(" (deleted)".count)) : path
   }
 

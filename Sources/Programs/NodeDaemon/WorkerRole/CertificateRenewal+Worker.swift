@@ -7,14 +7,14 @@ import WarrenAPI
 import Worker
 
 extension CertificateRenewal {
-  /// Of a node that is only a worker: it asks any manager that it knows of.
+  /// Creates the renewal of a node that is only a worker, which asks any manager that it knows.
   init(
     _ membership: WorkerMembership, _ credentials: CurrentCredentials, session: NetworkSession, logger: Logger,
     managers: @escaping @Sendable () async -> [String]
   ) {
     let calls = CertificateCalls(credentials, now: { .now }, managers: managers)
     let directory = membership.configuration.security
-    // Not by the certificate's own time: this machine's clock may be far off.
+    // A monotonic time rather than the certificate's, because this machine's wall clock may be far off.
     let renewedAt = NIOLockedValueBox(ContinuousClock.now)
     self.init(
       credentials, look: .seconds(60), now: { .now }, logger: logger,
@@ -23,7 +23,7 @@ extension CertificateRenewal {
         renewedAt.withLockedValue { $0 = .now }
       },
       authority: {
-        // Managers do not say when the replacement is over: it is looked for once an hour.
+        // Managers do not announce the end of an authority's rotation, so the worker checks for it once an hour.
         let isRecent = .now - renewedAt.withLockedValue { $0 } < .seconds(3600)
         // A new connection costs ten times the traffic, so it is made only if the session does not confirm the pin.
         if let pin = await session.authority(), pin == credentials.value?.trust.pins.first?.text {
@@ -33,7 +33,7 @@ extension CertificateRenewal {
       },
       ask: { request, key in
         let renewed = try await calls.renew(request, key)
-        // One that was promoted is given the keys of the cluster, and told of the other managers.
+        // Only a promoted worker is sent the cluster's sealing keys.
         if let keys = renewed.sealingKeys {
           try await Promotion(configuration: membership.configuration, logger: logger)
             .accept(renewed, keys: keys, managers: await managers())
@@ -44,7 +44,7 @@ extension CertificateRenewal {
 }
 
 extension WorkerMembership {
-  /// `HOST:PORT` of those that the cluster told of, then of those on the command line.
+  /// Returns the managers' addresses: first those that the cluster reported, then those from the command line.
   func knownManagers(_ journal: Worker.Journal) async -> [String] {
     let learned = ((try? await journal.managers()) ?? []).map(\.address)
     return learned + managers.filter { !learned.contains($0) }

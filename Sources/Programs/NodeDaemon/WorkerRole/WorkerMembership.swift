@@ -4,26 +4,24 @@ import Crypto
 import Logging
 import RaftStorage
 
-/// What the data directory of a node that is only a worker is: the member of one cluster under one node id. Holds the
-/// directory's lock.
+/// The opened data directory of a node that is only a worker, with its credentials. Holds the directory's lock.
 struct WorkerMembership: Sendable {
-  /// Brings back what one of the managers gives a new node for a token.
+  /// Exchanges a join token for the new node's credentials at one of the managers.
   typealias Join =
     @Sendable (ClusterNode, _ managers: [String], JoinSecret, P256.Signing.PrivateKey) async throws -> NodeCredentials
 
   let configuration: DaemonConfiguration
   let credentials: NodeCredentials
-  /// Those that people named.
+  /// The managers that were given on the command line.
   let managers: [String]
   let bridge: BridgeClaim
-  /// Joined just now, not resumed.
+  /// Whether the node has just joined rather than resumed.
   let isNew: Bool
   private let lock: DirectoryLock
 
-  /// Resumes what the directory holds, for which neither managers nor a token are needed; or joins a cluster with an
-  /// empty one.
-  /// - Throws: when the directory is of something else, when another node id or another cluster is asked for than it
-  ///   has, when another process uses it, and what `join` throws.
+  /// Resumes the directory's worker, which needs no managers or token, or joins a cluster if the directory is empty.
+  /// - Throws: if the directory holds something else, if the requested node ID or cluster differs from the stored one,
+  ///   if another process uses the directory, or if `join` fails.
   static func open(
     _ options: DaemonInvocation, managers: [String], token: JoinSecret?, logger: Logger, join: Join
   ) async throws -> WorkerMembership {
@@ -36,7 +34,7 @@ struct WorkerMembership: Sendable {
       if let token { try directory.check(token, isOfClusterOf: kept) }
     }
     let nodeID = try kept?.identity.node ?? wanted ?? DaemonConfiguration.nodeID(nil)
-    // What an attempt to join was told that failed does not count for the next.
+    // The settings of a failed join attempt are ignored.
     let earlier = kept == nil ? DaemonSettings() : try directory.settings() ?? DaemonSettings()
     var settings = options.settings.completed(by: earlier)
     if kept == nil { settings.chooseSubnet() }
@@ -55,7 +53,7 @@ struct WorkerMembership: Sendable {
     try await configuration.takeNetwork(after: kept == nil ? nil : try? configured(earlier), logger: logger)
     try directory.prepare()
     let lock = try DirectoryLock(path: "\(directory.path)/worker.lock", dataDirectory: directory.path)
-    // Before the exchange, so that a crash between the two cannot leave a node that forgot its options.
+    // The settings are written before the join, so that a crash cannot leave a node without its options.
     try directory.keep(settings)
     let credentials: NodeCredentials
     if let kept {
@@ -93,7 +91,7 @@ struct WorkerMembership: Sendable {
     _ join: Join
   ) async throws -> NodeCredentials {
     guard let token else { throw nothingToResume(directory, managers: managers) }
-    // This node's own keys, which no other has: a worker is given none of the cluster's.
+    // These sealing keys are this node's own. A worker is never given the cluster's.
     let keys = try directory.security.sealingKeys()
     let made = try await join(try configuration.joiningNode(), managers, token, try directory.security.joiningKey())
     guard made.identity.node == configuration.nodeID, made.identity.role == .worker else {

@@ -5,9 +5,9 @@ import ServiceLifecycle
 import WarrenAPI
 import Worker
 
-/// Says that the worker works: it knows what it runs and holds a session, or goes on without one.
+/// Reports that the worker is ready, once it has a session or has waited briefly for one.
 struct WorkerReadiness: Service {
-  /// How long a session is waited for: a worker whose managers are away works all the same.
+  /// How long to wait for a session. A worker also runs without reachable managers.
   private static let patience = Duration.seconds(3)
 
   let agent: Agent
@@ -44,7 +44,7 @@ struct WorkerReadiness: Service {
     """
   }
 
-  /// `systemctl status` shows them, and `--detach` quotes the last.
+  /// Puts connection failures into the unit's status, which `systemctl status` shows and `--detach` quotes.
   private func reportFailuresUntilConnected() async throws {
     while await !agent.isConnected {
       let failure = await session.lastFailure.map { " (last error: \(SafeText.singleLine($0).clipped(toBytes: 2048)))" }
@@ -54,7 +54,7 @@ struct WorkerReadiness: Service {
   }
 
   private func untilConnected() async throws {
-    // Looked at instead of waited for: it is over in a few rounds, once in the life of a process.
+    // Polling is good enough here: it takes a few rounds, once in the life of the process.
     let end = ContinuousClock.now + Self.patience
     while ContinuousClock.now < end, await !agent.isConnected { try await Task.sleep(for: .milliseconds(10)) }
   }
