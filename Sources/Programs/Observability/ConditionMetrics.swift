@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The conditions in Prometheus's text format. A series ends with its condition, which one in the registry cannot.
+/// The conditions in Prometheus's text format. They bypass the registry, whose series cannot disappear again.
 enum ConditionMetrics {
   static func render(_ conditions: [Condition]) -> String {
     let counts = Condition.Severity.allCases.map { severity in

@@ -1,13 +1,13 @@
 import ClusterModel
 import Glibc
 
-/// Whether the data directory can still be written: with a full disk every change is refused, however well reads go.
+/// Checks that the data directory has room. On a full disk every change is refused, although reads still work.
 package enum DiskRoom {
-  /// A few times of what one change and its write-ahead log may need.
+  /// The minimum free space: several times what one change and its write-ahead log may need.
   package static let least: Int64 = 16 << 20
 
-  /// - Throws: `resourceExhausted` with what is left, `failedPrecondition` when the file system is read-only or cannot
-  ///   be asked.
+  /// - Throws: `resourceExhausted` if too little is free, or `failedPrecondition` if the file system is read-only or
+  ///   cannot be examined.
   package static func check(_ directory: String, least: Int64 = least) throws {
     var status = statvfs()
     guard statvfs(directory, &status) == 0 else {
@@ -17,7 +17,7 @@ package enum DiskRoom {
     guard status.f_flag & UInt(ST_RDONLY) == 0 else {
       throw WarrenError(.failedPrecondition, "\(directory) is read-only; mount it writable")
     }
-    // What root may use, too: that is who writes here.
+    // Blocks reserved for root count as free, because the daemon runs as root.
     let free = Int64(clamping: UInt64(status.f_bfree) * UInt64(status.f_frsize))
     guard free >= least else {
       throw WarrenError(

@@ -7,7 +7,7 @@ final class MetricSeries: CounterHandler, RecorderHandler, TimerHandler, MeterHa
   enum Kind: String, Sendable { case counter, gauge, histogram }
 
   struct Values: Sendable, Equatable {
-    /// Of a counter or gauge.
+    /// The value of a counter or gauge.
     var current = 0.0
     var sum = 0.0
     var count: UInt64 = 0
@@ -18,7 +18,7 @@ final class MetricSeries: CounterHandler, RecorderHandler, TimerHandler, MeterHa
   let kind: Kind
   /// Upper bounds of a histogram's buckets, rising.
   let bounds: [Double]
-  /// From what is recorded to the unit of the metric: nanoseconds to seconds for timers.
+  /// The factor from recorded values to the metric's unit. Timers record nanoseconds and report seconds.
   private let scale: Double
   private let state: Mutex<Values>
 

@@ -1,7 +1,7 @@
 package import ClusterModel
 import HTTPTypes
 
-/// What is answered to which request; knows nothing of sockets.
+/// Answers the requests for metrics and health, independently of the HTTP server.
 package struct ObservabilityPages: Sendable {
   struct Answer: Sendable, Equatable {
     var status: HTTPResponse.Status
@@ -13,11 +13,11 @@ package struct ObservabilityPages: Sendable {
   let checks: [SelfCheck]
   /// How long one check may take.
   var patience: Duration
-  /// Read for each scrape, and not otherwise.
+  /// Returns the tasks' resource usage. Called only when `/metrics` is scraped.
   package var usage: @Sendable () async -> [ResourceUsage] = { [] }
-  /// Nil on a worker.
+  /// Returns the cluster's conditions. Nil on a worker.
   package var conditions: (@Sendable () -> [Condition])?
-  /// By volume. Only the leader has any.
+  /// Returns the age of each volume's standby. Empty except on the leader.
   package var standbyAges: @Sendable () -> [String: Duration?] = { [:] }
   package var certificateExpiries: (@Sendable () -> [String: Timestamp])?
 
@@ -46,14 +46,14 @@ package struct ObservabilityPages: Sendable {
     }
   }
 
-  /// Whether work can be given to this node; the body has the reasons against it only.
+  /// Answers whether this node can take work. The body lists only the failed checks.
   private func ready() async -> Answer {
     let reasons = await results().compactMap { result in result.reason.map { "\(result.name): \($0)\n" } }
     return reasons.isEmpty
       ? Answer(status: .ok, body: "ok\n") : Answer(status: .serviceUnavailable, body: reasons.joined())
   }
 
-  /// Every check with its result.
+  /// Answers with the result of every check.
   private func health() async -> Answer {
     let results = await results()
     let healthy = results.allSatisfy { $0.reason == nil }
@@ -61,7 +61,7 @@ package struct ObservabilityPages: Sendable {
       status: healthy ? .ok : .serviceUnavailable, body: results.map { "\($0.name): \($0.reason ?? "ok")\n" }.joined())
   }
 
-  /// All checks at once, in their order.
+  /// Runs all checks concurrently, and returns the results in the order of `checks`.
   private func results() async -> [(name: String, reason: String?)] {
     await withTaskGroup(of: (Int, String?).self) { group in
       for (index, check) in checks.enumerated() {

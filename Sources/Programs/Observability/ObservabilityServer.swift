@@ -12,17 +12,17 @@ package struct ObservabilityServer: Service {
   static let connectionLimit = 64
 
   let host: String
-  /// 0: any free one.
+  /// 0 means any free port.
   let port: Int
-  /// False: when the address is taken, the node runs without this server.
+  /// Whether a taken address is an error. Otherwise the node runs without this server.
   let isRequired: Bool
-  /// Set for the default address, which has a second port.
+  /// The listeners on the first and second port, if the default address is used.
   let ports: YieldingListener?
   let pages: ObservabilityPages
   let logger: Logger
   /// How long a connection may be idle, and an answer may take.
   let patience: Duration
-  /// Told the port once connections are accepted.
+  /// Called with the port once the server is listening.
   let onListening: @Sendable (Int) -> Void
 
   package init(

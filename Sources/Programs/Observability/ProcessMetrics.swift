@@ -1,6 +1,6 @@
 import Foundation
 
-/// What every Prometheus client says about its own process, under the usual names:
+/// The standard process metrics of a Prometheus client:
 /// https://prometheus.io/docs/instrumenting/writing_clientlibs/#process-metrics
 struct ProcessMetrics: Sendable, Equatable {
   var residentBytes = 0.0
@@ -24,7 +24,7 @@ struct ProcessMetrics: Sendable, Equatable {
     residentBytes = fields[21] * pageSize
   }
 
-  /// The page's lines about this process, read now.
+  /// Reads this process's metrics and returns them in Prometheus's text format.
   static func render() -> String {
     let read = { (path: String) in (try? String(contentsOfFile: path, encoding: .utf8)) ?? "" }
     var text = ""

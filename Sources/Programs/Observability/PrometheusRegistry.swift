@@ -1,16 +1,16 @@
 package import CoreMetrics
 import Synchronization
 
-/// Collects what swift-metrics is told, for Prometheus to read. Naming follows
+/// The swift-metrics backend that collects metrics for Prometheus. Naming follows
 /// https://prometheus.io/docs/practices/naming/: counters end in `_total`, timers are histograms in seconds.
 package final class PrometheusRegistry: MetricsFactory, Sendable {
   struct Family: Sendable {
     let kind: MetricSeries.Kind
-    /// By the labels as they are printed.
+    /// The series, keyed by their rendered labels.
     var series: [String: MetricSeries] = [:]
   }
 
-  /// A label whose values never end would otherwise fill the memory; what is above is counted together under no label.
+  /// The most series per metric, which bounds memory. Further label values share one series without labels.
   static let seriesLimit = 1000
   private static let secondBounds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
   private static let countBounds = [1.0, 10, 100, 1_000, 10_000, 100_000]
@@ -38,7 +38,7 @@ package final class PrometheusRegistry: MetricsFactory, Sendable {
     }
   }
 
-  // Series live as long as the process: one that came and went would look like a reset.
+  // Series are never destroyed, because one that disappeared and came back would look like a counter reset.
   package func destroyCounter(_ handler: any CounterHandler) {}
   package func destroyMeter(_ handler: any MeterHandler) {}
   package func destroyRecorder(_ handler: any RecorderHandler) {}
@@ -53,7 +53,7 @@ package final class PrometheusRegistry: MetricsFactory, Sendable {
     return state.withLock { families in
       let made = make()
       var family = families[name] ?? Family(kind: made.kind)
-      // One name has one type; a second use of it with another type is a mistake that must not spoil the page.
+      // A name that is reused with another type gets an unregistered series, so that the page stays valid.
       guard family.kind == made.kind else { return made }
       let key = family.series[labels] != nil || family.series.count < Self.seriesLimit ? labels : ""
       if let known = family.series[key] { return known }

@@ -14,7 +14,7 @@ enum PrometheusText {
     return text
   }
 
-  /// A gauge with these series; empty without any.
+  /// Renders a gauge with these series, or nothing if there are none.
   static func gauge(_ name: String, _ series: [(labels: [(String, String)], value: Double)]) -> String {
     series.isEmpty ? "" : "# TYPE \(name) gauge\n" + series.map { line(name, labels($0.labels), $0.value) }.joined()
   }
@@ -24,13 +24,13 @@ enum PrometheusText {
     "# TYPE \(name) \(kind.rawValue)\n" + line(name, "", value)
   }
 
-  /// What is not allowed in a name becomes `_`.
+  /// Replaces each character that a metric name may not contain with `_`.
   static func name(_ text: String) -> String {
     let clean = String(text.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_" || $0 == ":") ? $0 : "_" })
     return clean.first.map { $0.isNumber ? "_" + clean : clean } ?? "_"
   }
 
-  /// `a="1",b="2"`, sorted.
+  /// Renders labels as `a="1",b="2"`, sorted.
   static func labels(_ dimensions: [(String, String)]) -> String {
     dimensions.map { "\(name($0.0).filter { $0 != ":" })=\"\(escaped($0.1))\"" }.sorted().joined(separator: ",")
   }

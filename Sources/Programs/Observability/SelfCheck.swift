@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// One thing without which the node cannot do its work.
+/// A health check of something that the node cannot work without.
 package struct SelfCheck: Sendable {
-  /// A word: `store`, `containerd`.
+  /// A single word, such as `store` or `containerd`.
   let name: String
-  /// Throws what is wrong. It must end soon after its task is cancelled.
+  /// Throws if the check fails. The probe must end soon after its task is cancelled.
   let probe: @Sendable () async throws -> Void
 
   package init(_ name: String, probe: @escaping @Sendable () async throws -> Void) {
@@ -12,7 +12,7 @@ package struct SelfCheck: Sendable {
     self.probe = probe
   }
 
-  /// Nil: all is well; else the reason.
+  /// Runs the probe, and returns why it failed, or nil if it passed.
   func reason(patience: Duration) async -> String? {
     do {
       try await withDeadline(patience) { try await probe() }

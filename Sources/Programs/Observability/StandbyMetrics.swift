@@ -1,6 +1,6 @@
 /// The ages of standbys in Prometheus's text format.
 enum StandbyMetrics {
-  /// - Parameter ages: by volume. One without a copy is infinitely old, so one alerting rule covers both.
+  /// - Parameter ages: the age for each volume. A missing copy counts as infinitely old, so one alert rule covers both.
   static func render(_ ages: [String: Duration?]) -> String {
     let series = ages.sorted { $0.key < $1.key }.prefix(PrometheusRegistry.seriesLimit).map { volume, age in
       ([("volume", volume)], age.map { $0 / .seconds(1) } ?? Double.infinity)
