@@ -12,8 +12,8 @@ struct WarrenCommand: AsyncParsableCommand {
     guard let noun = ParseScope.arguments?.first,
       let named = whole.subcommands.first(where: { $0._commandName == noun })
     else { return whole }
-    // These arguments have no --help, and the parser would use reflection to derive --help-hidden from that name.
-    // With a super command, it does not first parse them twice as a request for a completion script.
+    // Two shortcuts for speed. Without the name --help, the parser does not derive --help-hidden by reflection. With a
+    // super command, it does not first parse the arguments twice as a request for a completion script.
     return CommandConfiguration(
       commandName: whole.commandName, _superCommandName: "", version: version, subcommands: [named], helpNames: .short)
   }

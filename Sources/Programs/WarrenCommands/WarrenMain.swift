@@ -6,12 +6,12 @@ import DockerCommands
 import Glibc
 import NodeCommands
 
-/// What the executable does: parse, run, and turn what went wrong into one line and an exit status.
+/// The entry point: parses and runs a command, and turns an error into one line and an exit status.
 package enum WarrenMain {
   package static func run(_ commandLine: [String]) async -> Never {
     let arguments = DockerCommandLine.arguments(of: commandLine)
-    // It ends with `_exit`: `exit` has libraries wait for their threads (swift-subprocess does), which may last.
-    // Nothing is left to be flushed. A reader that went away ends no work: see `Terminal.write`.
+    // The process ends with `_exit`, because `exit` lets libraries such as swift-subprocess wait for their threads, and
+    // no output is buffered. SIGPIPE is ignored so that a closed pipe does not abort the work; see `Terminal.write`.
     signal(SIGPIPE, SIG_IGN)
     if arguments == ["--version"] {
       Terminal.line(WarrenCommand.version)
