@@ -4,7 +4,7 @@ import Glibc
 import HostNetwork
 import WarrenCommands
 
-// Before anything else: one such process runs for each container and must stay small.
+// Helper processes are dispatched first: a log driver runs for each container and must stay small.
 if let code = LogDriver.run(CommandLine.arguments) { exit(code) }
 if let code = ClusterResolver.run(CommandLine.arguments) { exit(code) }
 if let code = PortRelay.run(CommandLine.arguments) { exit(code) }
