@@ -87,7 +87,7 @@ void clinux_preallocate(const char *path, int64_t bytes) {
 }
 
 void clinux_make_thread_idle(void) {
-  // On Linux both act on the thread alone. IOPRIO_WHO_PROCESS is 1 and IOPRIO_CLASS_IDLE is 3; see ioprio_set(2).
+  // On Linux both calls affect only this thread. IOPRIO_WHO_PROCESS is 1 and IOPRIO_CLASS_IDLE is 3; see ioprio_set(2).
   setpriority(PRIO_PROCESS, 0, 19);
   syscall(SYS_ioprio_set, 1, 0, 3 << 13);
 }
@@ -106,7 +106,7 @@ int64_t clinux_realtime(void) {
 
 int clinux_spawn_close_from(void *file_actions, int first) { return posix_spawn_file_actions_addclosefrom_np(file_actions, first); }
 
-// Makes the mounts in a folder appear in, and go from, other mount namespaces too. Two at once would make it a mount point twice.
+// Makes the folder's mounts propagate to other mount namespaces. The lock keeps two callers from both bind-mounting it.
 static int share_mounts(const char *folder) {
   if (mkdir(folder, 0755) != 0 && errno != EEXIST) return errno;
   int lock = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -161,7 +161,8 @@ int clinux_make_network_namespace(const char *folder, const char *name, const ch
   int file = open(path, O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0);
   if (file < 0) return errno;
   close(file);
-  // Threads begin in the namespace of the one that starts them, and Swift's runtime starts some wherever it runs: none of it runs in the new one.
+  // A new thread inherits its creator's namespace, and Swift's runtime may start threads anywhere. So the namespace is
+  // entered only on a temporary thread that runs no Swift code.
   struct namespace_request request = {.path = path};
   pthread_t thread;
   *call = "pthread_create";
@@ -216,7 +217,7 @@ static void *make_socket(void *argument) {
 
 int clinux_socket_in_namespace(const char *path, int family, int type, int protocol, int *descriptor, const char **call) {
   struct socket_request request = {.path = path, .family = family, .type = type, .protocol = protocol, .descriptor = -1};
-  // As for a new one.
+  // The namespace is entered on a temporary thread; see clinux_make_network_namespace.
   pthread_t thread;
   *call = "pthread_create";
   int failure = pthread_create(&thread, NULL, make_socket, &request);
@@ -327,7 +328,7 @@ int clinux_open_namespace_root(int pid) {
   snprintf(path, sizeof path, "/proc/%d/ns/mnt", pid);
   int namespace = open(path, O_RDONLY | O_CLOEXEC);
   if (namespace < 0) return -errno;
-  // On a thread that runs nothing else, so that no library is ever loaded from the container.
+  // The namespace is entered on a thread that runs nothing else, so that no library is loaded from the container.
   pthread_t thread;
   void *result = NULL;
   int failure = pthread_create(&thread, NULL, open_namespace_root, &namespace);
