@@ -4,8 +4,8 @@ import SystemPackage
 
 /// Runs a program in a session of its own (docs/design/child-processes.md).
 ///
-/// A deadline, a cancellation or an error of the reader kills its process group. No call returns before the program has
-/// ended, so it cannot overtake a later one.
+/// A deadline, a cancellation or an error of the reader kills the program's process group. No call returns before the
+/// program has ended, so an abandoned program never runs alongside a later one.
 package struct ChildCommand: Sendable {
   package typealias Output = any AsyncSequence<[UInt8], any Error> & Sendable
   package typealias ErrorReader = @Sendable ([UInt8]) -> Void
@@ -13,19 +13,19 @@ package struct ChildCommand: Sendable {
   package enum Input: Sendable {
     case text(String)
     case stream(ArchiveSource)
-    /// It stays open in this process.
+    /// An open file, which the caller remains responsible for closing.
     case descriptor(Int32)
   }
 
   package enum Priority: Sendable {
-    /// That of this process, with its protection from the OOM killer.
+    /// The priority of this process, including its protection from the OOM killer.
     case inherited
     /// Less CPU and disk time, and the OOM killer's first choice. The program also ends when this process does.
     case background
   }
 
   package struct Exit<Value: Sendable>: Sendable {
-    /// Nil after a signal.
+    /// The exit status; nil if a signal ended the program.
     package var status: Int32?
     package var output: Value
     /// The first 64 KiB of standard error.
@@ -39,12 +39,12 @@ package struct ChildCommand: Sendable {
   private let program: String
   private let arguments: [String]
   package var input: Input?
-  /// Nil inherits this process's. `PATH` is always `searchPath`.
+  /// Nil inherits this process's environment. `PATH` is always set from `searchPath`.
   package var environment: [String: String]?
   package var searchPath = SearchPath()
   package var directory: String?
   package var priority = Priority.inherited
-  /// The program gets SIGINT and three seconds before it is killed.
+  /// Whether the program gets SIGINT and three seconds to clean up before it is killed.
   package var needsCleanup = false
   /// The advice in the error for a program that is missing or does not start.
   package var remedy = "install it (see 'warren doctor')"
@@ -82,7 +82,7 @@ package struct ChildCommand: Sendable {
     try await withDeadline(timeout, clock: clock) { try await runUntilCancelled(errors: errors, reading: read) }
   }
 
-  /// Without a deadline: for work whose time grows with its data, or whose caller has one.
+  /// Runs the program without a deadline, for work whose time grows with its data or whose caller has a deadline.
   /// - Parameter read: must read the standard output to its end, or throw.
   /// - Throws: what `read` and the input throw, and `failedPrecondition` if the program cannot run.
   package func runUntilCancelled<Value>(
@@ -99,7 +99,7 @@ package struct ChildCommand: Sendable {
           try Task.checkCancellation()
           return Exit(output: output, errors: try await errorText)
         } catch {
-          // Subprocess would close the pipes first, and SIGPIPE would prevent the cleanup.
+          // Stop the child here: Subprocess would close the pipes first, and SIGPIPE would prevent the cleanup.
           await child.teardown(using: teardown)
           try? child.send(signal: .kill, toProcessGroup: true)
           throw error
@@ -132,10 +132,10 @@ package struct ChildCommand: Sendable {
     return needsCleanup ? [interrupt, kill] : [kill]
   }
 
-  /// Each program changes itself and executes the next, so all that the command spawns inherits the settings.
+  /// The programs that lower the priority. Each execs the next, so all the command's children inherit the settings.
   private var wrapper: [String] {
     guard priority == .background else { return [] }
-    // Not the idle classes: a busy node would starve a transfer that a stopped application waits for.
+    // The idle classes are avoided: a busy node would starve a transfer that a stopped application waits for.
     return [
       "setpriv", "--pdeathsig", needsCleanup ? "INT" : "KILL",
       "choom", "--adjust=1000", "--",
@@ -146,7 +146,7 @@ package struct ChildCommand: Sendable {
 
   private func configuration() throws -> Configuration {
     let words = wrapper + [program] + arguments
-    // Subprocess would try a name by spawning once for each directory, which takes longer than most programs.
+    // Subprocess would search by spawning once for each directory, which takes longer than most programs run.
     guard let path = searchPath.find(words[0]) else {
       throw WarrenError(.failedPrecondition, "\(words[0]) is not installed; \(remedy)")
     }
@@ -168,7 +168,7 @@ package struct ChildCommand: Sendable {
     return WarrenError(code, "'\(line)' \(problem) and was killed; run it by hand to see why")
   }
 
-  /// - Returns: the start of the stream.
+  /// Reads the stream to its end, and returns its first `errorLimit` bytes.
   private static func drain(_ stream: SubprocessOutputSequence, into reader: ErrorReader?) async throws -> String {
     var start: [UInt8] = []
     for try await buffer in stream {

@@ -6,10 +6,10 @@ import SystemPackage
 /// Standard input that a program need not read to the end. Subprocess's own inputs end this process in that case, by
 /// SIGPIPE or a fatal error: https://github.com/swiftlang/swift-subprocess/issues/367.
 struct ChildInput: InputProtocol {
-  /// Not a `SubprocessError`, because the source may run another program, which would be blamed for it.
+  /// The program has closed its input. A `SubprocessError` would be blamed on any program that the source runs.
   private struct Closed: Error {}
 
-  /// As SwiftNIO does when it opens its first socket, which may not have happened yet.
+  /// Ignores SIGPIPE. SwiftNIO does the same when it opens its first socket, but that may not have happened yet.
   private static let brokenPipesAreErrors: Void = { _ = signal(SIGPIPE, SIG_IGN) }()
 
   let source: ArchiveSource

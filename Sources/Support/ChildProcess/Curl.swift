@@ -1,4 +1,4 @@
-/// One transfer by curl. Its options go through a private file, because they may have credentials.
+/// One transfer by curl. The options are passed in a private file, because they may contain credentials.
 package struct Curl: Sendable {
   private var configuration = "silent\nshow-error\ngloboff\n"
   package var environment: [String: String] = [:]
@@ -7,7 +7,7 @@ package struct Curl: Sendable {
 
   /// - Parameter name: a long option, without its dashes.
   package mutating func add(_ name: String, _ value: String? = nil) {
-    // The escapes of https://curl.se/docs/manpage.html#-K
+    // The escapes are documented at https://curl.se/docs/manpage.html#-K
     let escapes: [Unicode.Scalar: String] = ["\\": "\\\\", "\"": "\\\"", "\n": "\\n", "\r": "\\r", "\t": "\\t"]
     let quoted = value.map { " = \"\($0.unicodeScalars.map { escapes[$0] ?? String($0) }.joined())\"" }
     configuration += "\(name)\(quoted ?? "")\n"

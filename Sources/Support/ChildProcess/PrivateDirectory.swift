@@ -6,7 +6,7 @@ package struct PrivateDirectory: Sendable {
   private let root: String
   package let path: String
 
-  /// Also removes what killed processes have left.
+  /// Chooses a new path, and removes the directories that dead processes have left behind.
   package init(for program: String) {
     root = "/run/warren/\(program)"
     path = "\(root)/\(getpid())-\(UUID().uuidString)"
@@ -33,7 +33,7 @@ package struct PrivateDirectory: Sendable {
     return file
   }
 
-  /// Gives it and its contents to a user and the group with the same id.
+  /// Changes the owner of the directory and its contents to this user, and to the group with the same ID.
   package func setOwner(_ user: UInt32) throws {
     for name in try FileManager.default.subpathsOfDirectory(atPath: path) + ["."] {
       guard lchown("\(path)/\(name)", user, user) == 0 else {
