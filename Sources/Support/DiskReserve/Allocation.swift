@@ -3,12 +3,12 @@ import Glibc
 
 /// Allocates disk blocks ahead of their use.
 ///
-/// A container that fills a disk takes all space that is released, so a reserve cannot be a file to delete. It has to
-/// belong to the file that will be written. Copy-on-write file systems such as Btrfs and ZFS keep no such promise.
+/// A container that fills a disk takes any space that is released, so a reserve cannot be a file to delete. It has to
+/// belong to the file that will be written. This does not work on copy-on-write file systems such as Btrfs and ZFS.
 package enum Allocation {
   /// A disk that cannot take a new file of this size counts as full.
   private static let probeBytes: Int64 = 1 << 20
-  /// Below this, space that is released may not be allocated again.
+  /// With less free space than this, blocks that are released may be impossible to allocate again.
   private static let scarceBytes: Int64 = 64 << 20
   private static let scarceInodes: UInt64 = 256
 
@@ -20,8 +20,8 @@ package enum Allocation {
     return lacksInodes || Int64(clamping: status.f_bavail) * Int64(status.f_frsize) < scarceBytes
   }
 
-  /// Whether this process can create no further file in `directory`. Free counts do not tell: ext4 keeps blocks that
-  /// only root may use, and others that nobody may.
+  /// Whether this process can create no further file in `directory`. A trial allocation decides, because the free
+  /// counts mislead: ext4 reserves some blocks for root, and others that not even root may use.
   package static func isFull(at directory: String) -> Bool {
     guard isScarce(at: directory) else { return false }
     return [ENOSPC, EDQUOT].contains(clinux_probe_allocation(directory, probeBytes))
@@ -45,7 +45,7 @@ package enum Allocation {
     if missing > 0, hasRoom(for: missing, at: file) { clinux_preallocate(file, bytes) }
   }
 
-  /// Zero for a file that does not exist.
+  /// Returns the file's size, or zero if it does not exist.
   package static func size(of file: String) -> Int64 {
     var status = stat()
     return stat(file, &status) == 0 ? Int64(status.st_size) : 0

@@ -7,7 +7,7 @@ import GRDBSQLite
 /// does not grow can therefore be written for any length of time. File controls:
 /// https://www.sqlite.org/c3ref/c_fcntl_begin_atomic_write.html
 package struct DatabaseReserve: Sendable {
-  /// More than the write-ahead log holds between two checkpoints.
+  /// The reserve for the write-ahead log, which is more than the log holds between two checkpoints.
   private static let logBytes: Int64 = 6 << 20
   /// The database file grows in steps of this size.
   private static let stepBytes: Int64 = 4 << 20
@@ -20,11 +20,11 @@ package struct DatabaseReserve: Sendable {
   /// Whether the disk is so full that the database must not release any of its space.
   package var isNeeded: Bool { Allocation.isScarce(at: path) }
 
-  /// The checkpoint that empties the write-ahead log. It keeps the file's blocks while they are needed.
+  /// The checkpoint mode that empties the write-ahead log. While the disk is nearly full, the file keeps its blocks.
   package var emptyingCheckpoint: Database.CheckpointMode { isNeeded ? .restart : .truncate }
 
-  /// Grows the reserve with the database: to its content once more, which a snapshot needs, and a step. Writes nothing
-  /// if the reserve is complete, or if the disk has no room for it.
+  /// Grows the file to twice its content, which a snapshot needs, plus one step. Writes nothing if the reserve is
+  /// complete, or if the disk has no room for it.
   package func renew(_ database: Database) throws {
     guard database.sqliteConnection != nil else { return }
     retain(database)
@@ -40,11 +40,11 @@ package struct DatabaseReserve: Sendable {
     sqlite3_file_control(database.sqliteConnection, "main", SQLITE_FCNTL_SIZE_HINT, &wanted)
   }
 
-  /// Keeps the reserve of an earlier process, if it is needed. Call it on a new connection, before any statement.
+  /// Keeps an earlier process's reserve if the disk is nearly full. Must precede any statement on a new connection.
   package func adopt(_ database: Database) throws {
     guard isNeeded else { return }
     keepSize(Allocation.size(of: path), of: database)
-    // Otherwise the index of the write-ahead log is a file that SQLite creates anew, and that needs space.
+    // In exclusive mode the write-ahead log's index stays in memory. Otherwise it is a new file, which needs space.
     try database.execute(sql: "PRAGMA locking_mode = EXCLUSIVE")
   }
 
@@ -56,9 +56,9 @@ package struct DatabaseReserve: Sendable {
     sqlite3_file_control(database.sqliteConnection, "main", SQLITE_FCNTL_PERSIST_WAL, &isPersistent)
   }
 
-  /// A checkpoint truncates the file to its content, rounded up to the chunk size. So one chunk is the whole file.
+  /// Keeps checkpoints from shrinking the file. They truncate to whole chunks, so the chunk size is set to `bytes`.
   private func keepSize(_ bytes: Int64, of database: Database) {
-    // A file of another size has no reserve, and would double when it next grows.
+    // A file that is not a whole number of steps has no reserve, and would double in size when it next grows.
     guard bytes.isMultiple(of: Self.stepBytes), var chunk = Int32(exactly: bytes) else { return }
     sqlite3_file_control(database.sqliteConnection, "main", SQLITE_FCNTL_CHUNK_SIZE, &chunk)
   }
