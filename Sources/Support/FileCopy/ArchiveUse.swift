@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// What an archive is read for. It decides the wording of errors.
+/// The purpose for which an archive is read, which decides the wording of errors.
 package enum ArchiveUse: Sendable {
   case volumeImport
   case copy

@@ -7,7 +7,7 @@ extension Errno {
     if result < 0 { throw Errno(rawValue: errno) }
   }
 
-  /// - Parameter action: `write "a" in web.1`.
+  /// - Parameter action: what has failed, such as `write "a" in web.1`.
   func failure(to action: String) -> WarrenError {
     func error(_ code: WarrenError.Code, _ reason: String) -> WarrenError {
       WarrenError(code, "cannot \(action); \(reason)")

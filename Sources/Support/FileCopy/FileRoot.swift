@@ -1,46 +1,46 @@
 import Glibc
 import SystemPackage
 
-/// The root of a container or of this machine. No path leads above it.
+/// Resolves paths within the root of a container or of this machine, so that no path escapes that root.
 ///
-/// The kernel is only ever asked for one name in a directory that is already open, and never follows a link, or `..` in
-/// a container. So it does not matter what is renamed meanwhile. Every call blocks.
+/// Each system call looks up one name in an open directory, and never follows a link, or `..` in a container. So
+/// concurrent renames cannot redirect a lookup. Every call blocks.
 package struct FileRoot: Sendable {
-  /// What a path leads to.
+  /// The entry that a path resolves to, with its parent directory.
   struct Location {
     var parent: Inode
     var name: RawPath
-    /// Nil when only its parent exists.
+    /// Nil if the entry does not exist, although its parent does.
     var inode: Inode?
   }
 
   private static let mostLinks = 40
 
-  /// For errors: `in web.1`.
+  /// The location for error messages, such as `in web.1`.
   let place: String
   let isContainer: Bool
   private let top: Inode
 
-  /// - Parameter descriptor: of the container's root directory. It is closed with this value.
+  /// - Parameter descriptor: the container's open root directory. This value takes ownership and closes it.
   package init(descriptor: Int32, ofContainer name: String) throws {
     top = try Inode(descriptor)
     place = "in \(name)"
     isContainer = true
   }
 
-  /// This machine, where a relative path starts at the working directory.
+  /// Creates the root of this machine, where a relative path starts at the working directory.
   package init() throws {
     top = try Inode(open("/", Inode.pathOnly | O_CLOEXEC))
     place = "on this machine"
     isContainer = false
   }
 
-  /// The daemon could read more in a container's /proc and /sys than the container can.
+  /// Whether the entry is a container's /proc or /sys, where the daemon could read more than the container can.
   func hides(_ name: RawPath, in directory: Inode) -> Bool {
     isContainer && directory === top && ["proc", "sys"].contains(name.text)
   }
 
-  /// - Parameter followsLink: whether a link at the path's end is followed. Before a trailing slash it always is.
+  /// - Parameter followsLink: whether to follow a link at the end of the path. A trailing slash always does that.
   func locate(_ text: String, followsLink: Bool) throws -> Location {
     let path = RawPath(text.utf8)
     if path.isEmpty || path.contains(0) || path.count > PATH_MAX { throw Errno.invalidArgument }

@@ -1,18 +1,18 @@
 import Glibc
 import SystemPackage
 
-/// A file, directory or link, held by a descriptor. It stays the same object when its name is given to another.
+/// A file, directory or link that is held by a descriptor, so renames do not change which object it is.
 package final class Inode: Sendable {
-  /// Glibc's module lacks `O_PATH`. With it, opening a device or a pipe has no effect.
+  /// `O_PATH`, which Swift's Glibc module lacks. With this flag, opening a device or a pipe has no side effect.
   package static let pathOnly: Int32 = 0o10_000_000
-  /// Each level of a tree holds a descriptor.
+  /// The deepest nesting that is allowed, because each level of a tree holds a descriptor.
   package static let mostDepth = 200
 
   package let descriptor: Int32
-  /// From when it was opened.
+  /// The status at the time of opening.
   let status: stat
 
-  /// - Parameter descriptor: the result of open(2). It is closed with this object.
+  /// - Parameter descriptor: the result of open(2). This object takes ownership and closes it.
   package init(_ descriptor: Int32) throws {
     try Errno.check(descriptor)
     var status = stat()
@@ -34,7 +34,7 @@ package final class Inode: Sendable {
     }
   }
 
-  /// Leads to this object, for the calls that take no `O_PATH` descriptor.
+  /// A path to this object, for system calls that do not accept an `O_PATH` descriptor.
   package var path: String { "/proc/self/fd/\(descriptor)" }
 
   /// An entry of this directory, or nil. A link is not followed.
@@ -50,7 +50,7 @@ package final class Inode: Sendable {
     return found
   }
 
-  /// Names the mount that it was reached through. See proc_pid_fdinfo(5).
+  /// Identifies the mount through which this object was opened. See proc_pid_fdinfo(5).
   func mountID() throws -> String? {
     let file = try FileDescriptor.open("/proc/self/fdinfo/\(descriptor)", .readOnly, options: .closeOnExec)
     defer { try? file.close() }
@@ -96,7 +96,7 @@ package final class Inode: Sendable {
     return Array(UnsafeRawBufferPointer(start: start, count: strlen(start)))
   }
 
-  /// - Parameter owner: nil leaves the owner, and drops the set-ID bits, which were meant for another.
+  /// - Parameter owner: nil keeps the current owner and drops the set-ID bits, which were meant for another owner.
   func takeAttributes(of member: TarMember, owner: FileOwner?) throws {
     if let owner, owner != FileOwner(uid: status.st_uid, gid: status.st_gid) {
       let emptyPath: Int32 = 0x1000

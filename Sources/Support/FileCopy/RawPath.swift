@@ -1,4 +1,4 @@
-/// A file's name or path. Not a string, because names need not be UTF-8.
+/// A file's name or path as bytes, because names need not be UTF-8.
 package typealias RawPath = [UInt8]
 
 extension RawPath {

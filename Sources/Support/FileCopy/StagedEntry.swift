@@ -1,7 +1,7 @@
 import Glibc
 import SystemPackage
 
-/// A new entry under a temporary name, so that a copy that fails leaves the old one as it was.
+/// A new entry under a temporary name, so that a failed copy leaves the existing entry intact.
 final class StagedEntry: Sendable {
   let directory: Inode
   let temporary = RawPath(".warren-cp-\(UInt64.random(in: 0 ... .max))".utf8)
@@ -12,7 +12,7 @@ final class StagedEntry: Sendable {
     let old = try directory.entry(name)
     if old?.kind == .directory { throw Errno.isDirectory }
     if old?.kind == .other { throw Errno.notSupported }
-    // The kernel protects only the mounts of the caller's namespace. A rename would detach a container's.
+    // Refuse to replace a mount point. The kernel protects only the caller's mounts, and would detach a container's.
     if let old, try old.mountID() != directory.mountID() { throw Errno.resourceBusy }
     self.directory = directory
     self.name = name

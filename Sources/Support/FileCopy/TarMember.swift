@@ -1,6 +1,6 @@
 /// One entry of a tar archive. https://www.gnu.org/software/tar/manual/html_node/Standard.html
 package struct TarMember: Equatable, Sendable {
-  /// By its type flag.
+  /// The raw values are tar's type flags.
   package enum Kind: UInt8, Sendable {
     case file = 0x30
     case hardLink = 0x31
@@ -21,15 +21,15 @@ package struct TarMember: Equatable, Sendable {
   package var size = 0
   var mode: UInt32 = 0
   var owner = FileOwner(uid: 0, gid: 0)
-  /// Seconds since 1970.
+  /// The modification time, in seconds since 1970.
   var modified = 0
 
-  /// What precedes its content, in the GNU format.
+  /// The blocks that precede the member's content, in the GNU format.
   package var header: [UInt8] {
     Self.overflow(of: name, as: .longName) + Self.overflow(of: link, as: .longLink) + block
   }
 
-  /// What follows its content.
+  /// The zeros that fill the last block of the member's content.
   package var padding: [UInt8] { [UInt8](repeating: 0, count: -size & 511) }
 
   private static func overflow(of path: RawPath, as kind: Kind) -> [UInt8] {
@@ -57,7 +57,7 @@ package struct TarMember: Equatable, Sendable {
     return block
   }
 
-  /// Octal, or big-endian after the byte 0x80.
+  /// Encodes a number in octal or, if that does not fit, in big-endian after the byte 0x80.
   private static func field(_ number: Int, width: Int) -> [UInt8] {
     let digits = String(number, radix: 8)
     let zeros = width - 1 - digits.count

@@ -7,21 +7,21 @@ package import ClusterModel
 package struct TarScanner: Sendable {
   /// How the members of a whole archive are named.
   package struct Summary: Sendable {
-    /// The numbers of components that names have, without `.`. So 0 stands for the member `./`.
+    /// The depths that occur: each name's number of components, not counting `.`. The member `./` has depth 0.
     package var depths: Set<Int> = []
-    /// Every name begins with `./`.
+    /// Whether every name begins with `./`.
     package var hasDotPrefix = true
   }
 
   package enum Event {
     case member(TarMember)
-    /// Of the last member.
+    /// A piece of the latest member's content.
     case content(ArraySlice<UInt8>)
   }
 
   private enum Part {
     case header
-    /// Continues the header of a sparse file in the old GNU format.
+    /// A block that continues the header of a sparse file in the old GNU format.
     case sparseMap(contentBytes: Int)
     case paxHeader(bytes: Int)
     case longName(bytes: Int)
@@ -41,16 +41,16 @@ package struct TarScanner: Sendable {
   private let use: ArchiveUse
   private var summary = Summary()
   private var part = Part.header
-  /// What has come of `part`.
+  /// The bytes of `part` that have arrived so far.
   private var pending: [UInt8] = []
   private var bytesToSkip = 0
-  /// How many of those are a member's content.
+  /// How many of `bytesToSkip` are a member's content rather than padding.
   private var contentLeft = 0
   private var events: [Event] = []
   private var hasHeader = false
-  /// Since the last header.
+  /// The number of all-zero blocks since the last header.
   private var zeroBlocks = 0
-  /// From extended headers, for the next member.
+  /// The values that extended headers have set for the next member.
   private var nextName: [UInt8]?
   private var nextLink: [UInt8]?
   private var nextSize: Int?
@@ -122,11 +122,11 @@ package struct TarScanner: Sendable {
       guard size <= Self.largestExtendedHeader else { throw damaged }
       if size == 0 { return }
       part = type == "L" ? .longName(bytes: size) : type == "K" ? .longLink(bytes: size) : .paxHeader(bytes: size)
-    // A global header and a label are no members.
+    // A global header or a volume label is not a member.
     case "g", "V": bytesToSkip = Self.padded(size)
     default:
       var member = member(in: block)
-      // Links, devices, directories and pipes have no contents, whatever their size is.
+      // Links, devices, directories and pipes have no content, whatever their size field says.
       member.size = ("1"..."6").contains(type) ? 0 : nextSize ?? size
       let contentBytes = Self.padded(member.size)
       if type == "S", block[482] != 0 {
@@ -209,12 +209,12 @@ package struct TarScanner: Sendable {
 
   private static func name(in block: [UInt8]) -> [UInt8] {
     let name = Array(block[0..<100].prefix { $0 != 0 })
-    // The GNU format has other fields in the place of the prefix.
+    // Only POSIX headers have a name prefix. The GNU format stores other fields there.
     guard block[257..<263].elementsEqual("ustar\0".utf8), block[345] != 0 else { return name }
     return Array(block[345..<500].prefix { $0 != 0 }) + [UInt8(ascii: "/")] + name
   }
 
-  /// The sum of the bytes, with spaces in the place of the checksum. Old programs add them as signed bytes.
+  /// The checksum is the sum of the header's bytes, with its own field as spaces. Old programs sum signed bytes.
   private static func hasValidChecksum(_ block: [UInt8]) -> Bool {
     let field = block[148..<156]
     guard let stored = number(field) else { return false }
@@ -222,7 +222,7 @@ package struct TarScanner: Sendable {
     return stored == sum || stored == sum - 256 * block.count { $0 >= 0x80 }
   }
 
-  /// Octal, or big-endian after the byte 0x80.
+  /// Decodes a number that is in octal, or in big-endian after the byte 0x80.
   private static func number(_ field: ArraySlice<UInt8>) -> Int? {
     if field.first == 0x80 {
       let bytes = field.dropFirst().drop { $0 == 0 }

@@ -5,15 +5,15 @@ import SystemPackage
 /// Writes a file or a directory as a tar archive. Sockets and devices in a directory are left out.
 package struct TreeArchiver {
   private static let pieceBytes = 256 << 10
-  /// Further hard links become copies.
+  /// The most hard-linked files that are tracked. Links to further files are archived as copies.
   private static let mostHardLinks = 10_000
 
   private let root: FileRoot
   private var buffer: [UInt8] = []
-  /// By device and inode.
+  /// The first name under which each hard-linked file was archived, by device and inode.
   private var firstNames: [[UInt]: RawPath] = [:]
 
-  /// The top member of a path's archive. `.` stands for a directory's contents.
+  /// Returns the name of the top member in the archive of `path`. `.` stands for a directory's contents.
   package static func name(of path: String) -> String {
     let last = RawPath(path.utf8).components.last ?? .dot
     return last == .dotDot ? "." : last.text
@@ -90,7 +90,7 @@ package struct TreeArchiver {
     buffer += member.padding
   }
 
-  /// In large pieces, because each becomes a message.
+  /// Buffers the bytes and writes them in large pieces, because each piece becomes one gRPC message.
   private mutating func append(_ bytes: [UInt8], _ write: ArchiveWriter) async throws {
     try Task.checkCancellation()
     buffer += bytes

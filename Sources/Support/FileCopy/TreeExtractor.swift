@@ -14,15 +14,15 @@ package struct TreeExtractor: Sendable {
 
   private let destination: CopyDestination
   private let place: String
-  /// What the source is called at the destination; nil when it goes into a directory.
+  /// The source's name at the destination; nil if the source is copied into an existing directory.
   private let newName: RawPath?
   private var scanner = TarScanner(for: .copy)
   private var writer: TreeWriter
-  /// For errors.
+  /// The path of the current member, for error messages.
   private var lastPath: [RawPath] = []
 
   /// - Parameter flush: called at the end with a directory on each file system that was written to. It may block.
-  /// - Throws: unless the whole archive was written. Each file is then either old or new, never a part.
+  /// - Throws: unless the whole archive was written. Even then, no file is left partly written.
   package static func extract(
     _ archive: ArchiveSource, to destination: CopyDestination, in root: FileRoot, ownership: Ownership,
     flush: @Sendable (String) throws -> Void = { _ in }
@@ -55,7 +55,7 @@ package struct TreeExtractor: Sendable {
       let location = try root.locate(destination.path, followsLink: root.isContainer)
       switch location.inode?.kind {
       case .directory: break
-      // An earlier run of the same command may have put it there, and the container would choose where it leads.
+      // A link is not followed: an earlier copy may have created it, and so the container chose its target.
       case .symbolicLink:
         throw WarrenError(
           .failedPrecondition, "cannot \(action); it is a link; name its target, or add / if that is a directory")
@@ -90,7 +90,7 @@ package struct TreeExtractor: Sendable {
     try writer.add(member, at: lastPath, original: member.kind == .hardLink ? try path(of: member.link) : [])
   }
 
-  /// Below the writer's top. The sender is not trusted to send only what was asked for.
+  /// Returns a member's path below the writer's top directory. Names outside the requested source are refused.
   private func path(of name: RawPath) throws -> [RawPath] {
     if name.count > 1 << 16 { throw Errno.fileNameTooLong }
     let path = name.components.filter { $0 != .dot }

@@ -1,12 +1,12 @@
 import Glibc
 import SystemPackage
 
-/// Creates the members of an archive below a directory. It follows no link there.
+/// Creates the members of an archive below a directory, without following links.
 struct TreeWriter {
   private struct Level {
     var name: RawPath
     var inode: Inode
-    /// Its attributes are set when it is left: its mode may forbid writing, and each entry changes its time.
+    /// Attributes to set on leaving the directory: its mode may forbid writing, and new entries change its time.
     var member: TarMember?
   }
 
@@ -19,7 +19,7 @@ struct TreeWriter {
 
   private let top: Inode
   private let ownership: TreeExtractor.Ownership
-  /// The directories from below the top to the last member.
+  /// The open directories on the path from the top, which is not included, to the latest member.
   private var levels: [Level] = []
   private var file: OpenFile?
   /// A directory on each device that was written to.
@@ -61,7 +61,7 @@ struct TreeWriter {
     try entry.commit()
   }
 
-  /// The content of the last member. With its last byte the file gets its name.
+  /// Writes a piece of the latest member's content. After the last byte, the file gets its final name.
   mutating func write(_ bytes: ArraySlice<UInt8>) throws {
     guard var open = file.take() else { return }
     open.written += try FileDescriptor(rawValue: open.inode.descriptor).writeAll(bytes)
@@ -73,7 +73,7 @@ struct TreeWriter {
     try open.entry.commit(open.inode)
   }
 
-  /// Drops a file that is not whole.
+  /// Sets the attributes of the open directories, and discards an incomplete file.
   mutating func finish() throws {
     file = nil
     _ = try enter([])
@@ -90,7 +90,7 @@ struct TreeWriter {
       let isNew = mkdirat(parent.descriptor, name.cString, 0o700) == 0
       if !isNew, errno != EEXIST { throw Errno(rawValue: errno) }
       let inode = try parent.entry(name, ofKind: .directory)
-      // For a directory that the archive does not list.
+      // Default attributes, in case the archive does not list this directory.
       let implied = TarMember(name: name, kind: .directory, mode: 0o755, modified: time(nil))
       levels.append(Level(name: name, inode: inode, member: isNew ? implied : nil))
       fileSystems[inode.status.st_dev] = inode
