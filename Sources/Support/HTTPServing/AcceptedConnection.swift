@@ -17,7 +17,7 @@ final class AcceptedConnection: Sendable {
     Task { [connection] in try? await connection.executeThenClose { _, _ in } }
   }
 
-  /// The caller must call `executeThenClose` on it.
+  /// Returns the connection, on which the caller must then call `executeThenClose`.
   func take() -> HTTP1Channel.Value {
     isTaken.store(true, ordering: .relaxed)
     return connection

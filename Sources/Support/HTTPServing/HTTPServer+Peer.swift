@@ -2,7 +2,7 @@ import Glibc
 import NIOCore
 
 extension HTTPServer {
-  /// The pid of the client whose request is being answered, on a unix socket: `SO_PEERCRED` in unix(7).
+  /// Returns the PID of the current request's client, if it uses a unix socket; see `SO_PEERCRED` in unix(7).
   package static func clientProcess() async -> Int32? {
     guard let socket = connection as? any SocketOptionProvider else { return nil }
     // Swift does not import `struct ucred`.

@@ -5,16 +5,16 @@ package import NIOCore
 import NIOPosix
 import Synchronization
 
-/// Hummingbird's HTTP/1.1 on a socket that listens already, with bounds on connections, sizes and times.
+/// Serves Hummingbird's HTTP/1.1 on a socket that is already listening, with limits on connections, sizes and times.
 ///
-/// Hummingbird's own server binds its socket itself, and these have to be made with permissions or outlive the process.
+/// Hummingbird's own server binds a new socket, but Warren's sockets need permissions or must outlive the process.
 package struct HTTPServer: Sendable {
   package static let headerLimit = 16 << 10
   /// The connection of the request that is being answered.
   @TaskLocal static var connection: (any Channel)?
 
   private let connectionLimit: Int
-  /// For an idle connection, a request's head, and a response that is no stream.
+  /// The time limit for an idle connection, for a request's head, and for a response that is not streamed.
   private let timeout: Duration
   private let logger: Logger
   private let respond: @Sendable (Request) async -> Response
@@ -25,8 +25,8 @@ package struct HTTPServer: Sendable {
     (self.connectionLimit, self.timeout, self.logger, self.respond) = (connectionLimit, timeout, logger, respond)
   }
 
-  /// Serves until it is cancelled, which is no error. It closes the descriptor then.
-  /// - Parameter listening: gets the listening channel.
+  /// Serves until cancelled, and then closes the descriptor and returns normally.
+  /// - Parameter listening: called with the listening channel.
   package func run(on descriptor: CInt, listening: (any Channel) -> Void = { _ in }) async throws {
     do { try await accept(on: descriptor, listening) } catch is CancellationError {}
   }
@@ -65,7 +65,8 @@ package struct HTTPServer: Sendable {
   private func answer(_ request: Request, _ writer: consuming ResponseWriter, on channel: any Channel) async throws {
     var response = await Self.$connection.withValue(channel) { await respond(request) }
     let isStream = response.body.contentLength == nil && request.method != .head
-    // No handler reads a body. The client gets a moment to read the answer, and cannot send on for ever.
+    // No handler reads a body. If a request has one, the client gets a second to read the answer and is then
+    // disconnected, so that it cannot send forever.
     let hasBody = request.headers[.transferEncoding] != nil || (request.headers[.contentLength] ?? "0") != "0"
     if hasBody || isStream { response.headers[.connection] = "close" }
     if hasBody { channel.eventLoop.scheduleTask(in: .seconds(1)) { channel.close(promise: nil) } }
