@@ -8,7 +8,7 @@ import struct Crypto.SHA256
 
 /// Reads the names and digests in an administrator's archive, without containerd and without storing it.
 package struct ArchiveInspector {
-  /// Indexes are kept in memory, and their digests go into the cluster's log.
+  /// These limits apply because indexes are kept in memory, and their digests go into the cluster's log.
   private static let largestIndex = 1 << 20
   private static let mostDigests = 4096
 
@@ -16,7 +16,7 @@ package struct ArchiveInspector {
   private var childCount = 0
 
   /// Inspects the archive while `load` consumes it.
-  /// - Parameter approve: is asked before `load` gets the archive's end, so a node names no image that it refuses.
+  /// - Parameter approve: called before `load` sees the archive's end. If it throws, the node tags none of the images.
   /// - Throws: the error of `load` first, so that a damaged archive is reported in the node's words.
   package static func inspect(
     _ source: AsyncThrowingStream<[UInt8], any Error>, approve: (@Sendable ([ImageRecord]) throws -> Void)? = nil,
@@ -49,7 +49,7 @@ package struct ArchiveInspector {
   }
 
   private static func read(_ chunks: AsyncChannel<[UInt8]>) async throws -> [ImageRecord] {
-    // After an error the sender must not wait for a reader.
+    // Finish the channel even after an error, or the sender would wait for a reader forever.
     defer { chunks.finish() }
     return try await Decompression.read(AsyncThrowingStream { await chunks.first { _ in true } }) { plain in
       var inspector = ArchiveInspector()
@@ -67,7 +67,7 @@ package struct ArchiveInspector {
     var hash = SHA256()
     while let chunk = try await reader.read() {
       head += chunk.readableBytesView.prefix(keptBytes - head.count)
-      // Each node that loads a blob checks it against its name.
+      // A blob that is named by its digest is not hashed here, because each node that loads it verifies it.
       if named == nil { chunk.withUnsafeReadableBytes { hash.update(bufferPointer: $0) } }
     }
     let digest = named ?? Digest(bytes: hash.finalize())

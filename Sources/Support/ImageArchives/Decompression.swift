@@ -2,11 +2,10 @@ package import ChildProcess
 import ClusterModel
 import Synchronization
 
-/// Undoes the compression of an archive, recognised by its first bytes.
+/// Decompresses an archive, whose format is recognised by its first bytes.
 ///
-/// By the gzip and zstd programs: gzip is on every Linux machine, neither library has a maintained Swift binding that
-/// streams, and a decompressor fed with outside data is better off in a process of its own. Memory is bounded by the
-/// pipes.
+/// The gzip and zstd programs do the work: gzip is on every Linux machine, neither library has a maintained streaming
+/// Swift binding, and untrusted data is safer in a separate process. The pipes bound the memory.
 package enum Decompression: String, Sendable {
   case gzip, zstd
 
@@ -22,10 +21,10 @@ package enum Decompression: String, Sendable {
     }
   }
 
-  /// What to call a layer with this compression, after `application/vnd.oci.image.layer.v1.tar`.
+  /// The suffix that this compression adds to the media type `application/vnd.oci.image.layer.v1.tar`.
   var layerSuffix: String { "+\(rawValue)" }
 
-  /// Runs `body` on the plain bytes of `archive`. It must read to the end.
+  /// Runs `body` on the decompressed bytes of `archive`. `body` must read them to the end.
   /// - Throws: what `body` throws, or `WarrenError` if the compressed data is damaged.
   package static func read<R: Sendable>(
     _ archive: AsyncThrowingStream<[UInt8], any Error>, _ body: (ChildCommand.Output) async throws -> R
@@ -56,7 +55,7 @@ package enum Decompression: String, Sendable {
       return exit.output
     } catch {
       try Task.checkCancellation()
-      // The decompressor knows why its output ended early.
+      // Prefer the decompressor's message, which says why its output ended early.
       guard let line = errors.withLock({ $0 }).split(separator: UInt8(ascii: "\n")).first else { throw error }
       throw TarReader.damaged(String(decoding: line, as: UTF8.self))
     }

@@ -32,7 +32,7 @@ package struct ImageArchive: Sendable {
       case descriptor(Descriptor)
       case docker(config: StoredFile, layers: [StoredFile])
 
-      /// `docker save` has no manifest of the kind registries know, so one is made, the same on every node.
+      /// Returns the manifest's descriptor. `docker save` writes no OCI manifest, so one is built deterministically.
       package func target() throws -> (descriptor: Descriptor, newManifest: [UInt8]?) {
         switch self {
         case .descriptor(let descriptor): return (descriptor, nil)
@@ -66,7 +66,7 @@ package struct ImageArchive: Sendable {
   var texts: [String: [UInt8]] = [:]
   var files: [String: StoredFile] = [:]
   var links: [String: String] = [:]
-  /// The layers that the node is said to have already.
+  /// The layers that the archive leaves out because the node should already have them.
   package var omitted: [Digest] = []
 
   /// - Parameter store: consumes each file that is not one of `documents`.
@@ -115,7 +115,7 @@ package struct ImageArchive: Sendable {
     return images
   }
 
-  /// Entries of one name are the same image for several platforms.
+  /// Returns the images of an OCI index. Entries with the same name are one image for several platforms.
   private func ociImages(_ index: Index, _ platform: Platform?) throws -> [Image] {
     var order: [ImageReference] = []
     var byName: [ImageReference: [Descriptor]] = [:]
@@ -138,7 +138,7 @@ package struct ImageArchive: Sendable {
     }
   }
 
-  /// containerd's annotation has the whole name; OCI's has that, or only a tag, which says too little.
+  /// Returns the image's name from containerd's annotation, or else from OCI's unless that holds only a tag.
   static func name(of entry: Descriptor) throws -> ImageReference? {
     let annotations = entry.annotations ?? [:]
     let written =
@@ -159,7 +159,7 @@ package struct ImageArchive: Sendable {
     }
   }
 
-  /// Old versions of Docker write one layer and link the rest to it.
+  /// Looks up a file and follows links, because old versions of Docker write a repeated layer once and link to it.
   private func file(_ path: String) throws -> StoredFile {
     var path = try TarReader.normalize(path)
     for _ in 0..<16 {

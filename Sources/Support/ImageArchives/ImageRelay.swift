@@ -3,10 +3,10 @@ import FoundationEssentials
 import NIOCore
 import OCI
 
-/// Passes one node's export of an image on to another node without trusting the first.
+/// Passes one node's export of an image on to another node, without trusting the exporting node.
 ///
-/// It writes a new archive: its own index, with one name and one digest, and the source's blobs. The destination checks
-/// each blob against its digest, as every released version does, so the source cannot change what the name means.
+/// The relay writes a new archive: its own index, with one name and one digest, and the source's blobs. Every released
+/// version checks each blob against its digest on load, so the source cannot change which image the name refers to.
 package actor ImageRelay {
   private let reader: TarReader
   private var index: [UInt8]?

@@ -7,7 +7,7 @@ package enum LayoutArchive {
   /// A header's size field has twelve octal digits.
   static let largestFile: Int64 = 1 << 36 - 1
 
-  /// The files before the blobs.
+  /// Returns the start of the archive: the files `oci-layout` and `index.json`.
   package static func index(of manifest: Descriptor, as name: String) throws -> [UInt8] {
     var entry = manifest
     entry.annotations = ["io.containerd.image.name": name]

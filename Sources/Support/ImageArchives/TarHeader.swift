@@ -31,7 +31,7 @@ struct TarHeader: Hashable, Sendable {
     path = prefix.isEmpty ? name : "\(prefix)/\(name)"
   }
 
-  /// Octal text, or a big-endian number if the highest bit is set.
+  /// Decodes a field that is octal text, or a big-endian number if its highest bit is set.
   private static func number(_ field: ArraySlice<UInt8>) throws -> Int64 {
     guard let first = field.first else { return 0 }
     if first & 0x80 != 0 {

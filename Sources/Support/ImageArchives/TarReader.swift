@@ -1,10 +1,10 @@
 package import ClusterModel
 package import NIOCore
 
-/// Reads a tar archive as it streams by, in memory bounded by one chunk of the source.
+/// Reads a tar archive as a stream, in memory bounded by one chunk of the source.
 ///
-/// Ours, because no maintained package reads tar from an asynchronous stream. Understands ustar, pax (path, linkpath,
-/// size) and GNU's long names; sparse files are refused. Paths come out normalised and cannot leave the archive.
+/// No maintained package reads tar from an asynchronous stream. This reader understands ustar, pax (path, linkpath,
+/// size) and GNU's long names, and refuses sparse files. Paths are normalised and cannot leave the archive.
 package actor TarReader {
   package struct Entry: Hashable, Sendable {
     enum Kind: Hashable, Sendable { case file, directory, hardLink, symbolicLink, other }
@@ -21,7 +21,7 @@ package actor TarReader {
 
   private var source: (any AsyncIteratorProtocol<[UInt8], any Error>)?
   private var buffer = ByteBuffer()
-  /// Bytes of the current entry not read yet, and the padding behind them.
+  /// The unread bytes of the current entry, and the padding after them.
   private var remaining: Int64 = 0
   private var padding = 0
   private var globalRecords: [String: String] = [:]
@@ -30,7 +30,7 @@ package actor TarReader {
     self.source = source.makeAsyncIterator()
   }
 
-  /// - Returns: nil at the end; the source is read to its end then.
+  /// - Returns: nil at the end of the archive, once the source has been read completely.
   func next() async throws -> Entry? {
     try await finishEntry()
     var records = globalRecords
@@ -38,7 +38,7 @@ package actor TarReader {
     var longLink: String?
     while true {
       guard try await fill(TarHeader.size) else {
-        // Some tools leave out the zero blocks at the end: fine exactly at a header.
+        // Some tools omit the final zero blocks, so the archive may end exactly where a header would start.
         if buffer.readableBytes == 0 { return nil }
         throw Self.truncated
       }
@@ -69,7 +69,7 @@ package actor TarReader {
     return buffer.readSlice(length: count)
   }
 
-  /// The whole current entry.
+  /// Reads the rest of the current entry into memory.
   func readAll(limit: Int) async throws -> [UInt8] {
     guard remaining <= Int64(limit) else { throw Self.damaged("a document in it is larger than \(limit >> 20) MiB") }
     var bytes: [UInt8] = []
@@ -115,7 +115,7 @@ package actor TarReader {
     return Entry(path: normal, kind: kind, link: resolved, size: remaining)
   }
 
-  /// `length key=value\n`, repeated.
+  /// Parses a pax header, whose records have the form `length key=value\n`.
   private func paxRecords(_ header: TarHeader) async throws -> [String: String] {
     var bytes = try await record(header)[...]
     var records: [String: String] = [:]
@@ -146,10 +146,10 @@ package actor TarReader {
     return bytes
   }
 
-  /// Reads on until `count` bytes are in the buffer; false if the source ends before.
+  /// Reads until the buffer has `count` bytes. Returns false if the source ends first.
   private func fill(_ count: Int) async throws -> Bool {
     while buffer.readableBytes < count {
-      // Taken out meanwhile: an actor may not mutate its own state across a suspension.
+      // The iterator is moved to a local variable, because an actor cannot mutate a property across a suspension.
       guard var iterator = source else { return false }
       source = nil
       guard let chunk = try await iterator.next(isolation: self) else {
@@ -164,7 +164,7 @@ package actor TarReader {
     return true
   }
 
-  /// Without `.` and empty parts.
+  /// Removes empty components and resolves `.` and `..`. Refuses a path that is absolute or leaves the archive.
   static func normalize(_ path: String) throws -> String {
     guard !path.hasPrefix("/") else { throw damaged("the path \"\(path.prefix(200))\" is absolute") }
     var parts: [Substring] = []
