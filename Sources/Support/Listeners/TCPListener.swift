@@ -5,7 +5,7 @@ import NIOCore
 /// A listening TCP socket. It never calls getaddrinfo(3), which refuses the wildcard address of a family that the host
 /// has no address in.
 package struct TCPListener: Sendable {
-  /// What is listened for, in words, and the option that says where.
+  /// The listener's purpose and the option that sets its address, for error messages.
   package struct Purpose: Sendable {
     let words: String
     let option: String
@@ -17,16 +17,16 @@ package struct TCPListener: Sendable {
   }
 
   package let descriptor: CInt
-  /// The one that it got, when 0 was asked for.
+  /// The bound port, which the kernel chooses if 0 was requested.
   package let port: Int
-  /// `HOST:PORT` as it was asked for.
+  /// The requested address, as `HOST:PORT`.
   package let name: String
 
-  /// - Parameter host: an address of this machine; empty for all of them, of both kinds.
-  /// - Throws: `failedPrecondition` when somebody else listens there or the machine has no such address.
+  /// - Parameter host: an address of this machine; empty for all its IPv4 and IPv6 addresses.
+  /// - Throws: `failedPrecondition` if another program listens there or the machine has no such address.
   package init(host: String, port: Int, for purpose: Purpose = .api) throws(WarrenError) {
     name = "\(host.contains(":") ? "[\(host)]" : host.isEmpty ? "*" : host):\(port)"
-    // A machine without IPv6 has only the other kind.
+    // The wildcard falls back to IPv4 on a machine without IPv6.
     let families = host.isEmpty ? [AF_INET6, AF_INET] : host.contains(":") ? [AF_INET6] : [AF_INET]
     var failure = WarrenError(.internalError, "cannot listen on \(name)")
     for family in families {
@@ -39,8 +39,7 @@ package struct TCPListener: Sendable {
     throw failure
   }
 
-  /// Whether all of these could be made, at the same time.
-  /// - Throws: why not.
+  /// Checks that all these addresses can be listened on at the same time, and throws the first failure.
   package static func check(_ wanted: [(HostPort, Purpose)]) throws(WarrenError) {
     var held: [CInt] = []
     defer { for descriptor in held { close(descriptor) } }
@@ -85,7 +84,7 @@ package struct TCPListener: Sendable {
       $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(socket, $0, &length) }
     }
     guard known == 0 else { return nil }
-    // The port is at the same place in both kinds.
+    // The port has the same offset in `sockaddr_in` and `sockaddr_in6`.
     return withUnsafeBytes(of: &storage) { Int(UInt16(bigEndian: $0.load(fromByteOffset: 2, as: UInt16.self))) }
   }
 

@@ -4,15 +4,15 @@ import NIOCore
 
 /// A listening unix socket in the file system.
 ///
-/// Only one process has a path at a time: the directory is locked while the path is looked at and taken, a socket on
-/// which somebody answers is left alone, and one that a crash left behind is replaced.
+/// Only one process owns a path at a time: the directory is locked while the path is checked and bound. A socket that
+/// still answers is left alone, and one that a crash left behind is replaced.
 package struct UnixListener: Sendable {
   package let path: String
   package let descriptor: CInt
   private let device: dev_t
   private let inode: ino_t
 
-  /// - Parameter group: may use the socket beside root, if there is such a group.
+  /// - Parameter group: the group that may use the socket besides root, if that group exists.
   package init(path: String, group: String) throws(WarrenError) {
     let address: NIOCore.SocketAddress
     do { address = try NIOCore.SocketAddress(unixDomainSocketPath: path) } catch {
@@ -39,7 +39,7 @@ package struct UnixListener: Sendable {
     (device, inode) = (status.st_dev, status.st_ino)
   }
 
-  /// Removes the socket's file, unless somebody else has taken the path since.
+  /// Removes the socket's file, unless another process has taken over the path.
   package func removeFile() {
     var status = stat()
     if lstat(path, &status) == 0, status.st_dev == device, status.st_ino == inode { unlink(path) }
@@ -67,7 +67,7 @@ package struct UnixListener: Sendable {
     let probe = try newSocket()
     defer { close(probe) }
     let answered = address.withSockAddr { pointer, size in connect(probe, pointer, socklen_t(size)) == 0 }
-    // EAGAIN: somebody listens, but has more connections waiting than it takes.
+    // EAGAIN means that a process listens, but its backlog is full.
     if answered || errno == EAGAIN {
       throw WarrenError(
         .failedPrecondition,
@@ -85,7 +85,7 @@ package struct UnixListener: Sendable {
       if address.withSockAddr({ bind(socket, $0, socklen_t($1)) }) != 0 { throw failure("bind", path) }
       if chmod(path, 0o660) != 0 { throw failure("set the mode of", path) }
       if let id = groupID(of: group), chown(path, uid_t.max, id) != 0 { throw failure("give to group \(group)", path) }
-      // Only now can anybody connect: the permissions are in place.
+      // Listen last, so that no client can connect before the permissions are set.
       if Glibc.listen(socket, 256) != 0 { throw failure("listen on", path) }
       return socket
     } catch {

@@ -4,8 +4,8 @@ package import NIOCore
 import NIOPosix
 import Synchronization
 
-/// The first port of a server that listens on its second port. It hands its connections to that server, so it can be
-/// closed and opened again without ending any of them.
+/// Listens on a server's first port, and hands those connections to the server, which listens on the second port. The
+/// first port can thus be yielded to a task and reopened without ending any connection.
 package final class YieldingListener: Sendable {
   private enum FirstPort {
     case closed
@@ -20,7 +20,7 @@ package final class YieldingListener: Sendable {
   }
 
   package let port: OwnPort
-  /// For the server, which closes it.
+  /// The listener on the second port, which the server takes over and closes.
   package let second: TCPListener
   private let host: String
   private let purpose: TCPListener.Purpose
@@ -36,12 +36,12 @@ package final class YieldingListener: Sendable {
 
   package var isOpen: Bool { if case .closed = state.withLock({ $0.first }) { false } else { true } }
 
-  /// `HOST:PORT` of the first port while that is open, else of the second.
+  /// `HOST:PORT` of the first port while it is open, otherwise of the second.
   package var name: String { isOpen ? "\(host.isEmpty ? "*" : host):\(port.port)" : second.name }
 
   /// - Parameter server: the listening channel of `second`. The first port closes with it.
   package func serve(through server: any Channel) {
-    // In a later turn of the loop, when the server's pipeline is complete.
+    // Wait for the event loop's next turn, when the server's pipeline is complete.
     server.eventLoop.execute {
       self.state.withLock { state in
         state.server = server
@@ -51,8 +51,8 @@ package final class YieldingListener: Sendable {
     }
   }
 
-  /// Listens on the first port, unless it does already.
-  /// - Throws: `failedPrecondition` when another program listens there.
+  /// Listens on the first port, unless that is already open.
+  /// - Throws: `failedPrecondition` if another program listens there.
   package func open() throws {
     try state.withLock { state in
       guard case .closed = state.first else { return }
@@ -61,7 +61,7 @@ package final class YieldingListener: Sendable {
     }
   }
 
-  /// Returns when the first port is free.
+  /// Closes the first port, and returns once it is free.
   package func close() async { try? await beginClosing()?.get() }
 
   private func beginClosing() -> EventLoopFuture<Void>? {
