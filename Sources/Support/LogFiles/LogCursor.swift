@@ -5,7 +5,7 @@ import Glibc
 /// One reader's position in a container's log files.
 actor LogCursor {
   private static let chunk = 64 << 10
-  /// A line joined from more records than this is handed out in parts.
+  /// A line that is longer than this after joining its records is returned in parts.
   private static let mostJoinedBytes = 1 << 20
 
   private let directory: String
@@ -16,10 +16,10 @@ actor LogCursor {
   private var ending = false
   private var descriptor: Int32 = -1
   private var inode: UInt64 = 0
-  /// Read, but not yet a whole record.
+  /// The bytes that were read but do not yet form a whole record.
   private var unparsed: [UInt8] = []
   private var partial: [LogLine.Stream: LogLine] = [:]
-  /// Of the last record that was read.
+  /// The time of the last record that was read.
   private var newest = Timestamp.epoch
   private var lines: ArraySlice<LogLine> = []
   private var backoff = ExponentialBackoff(.milliseconds(20)...(.milliseconds(250)))
@@ -46,7 +46,7 @@ actor LogCursor {
       } else if !query.follow || ending {
         return takePartial()
       } else if await finished() {
-        // What was written before it finished is still to be read.
+        // Make one more pass, to read what the container wrote just before it finished.
         ending = true
       } else {
         try await Task.sleep(for: backoff.next())
@@ -54,7 +54,7 @@ actor LogCursor {
     }
   }
 
-  /// Without a position, `openNext` begins with the oldest file.
+  /// Seeks to the start of the requested tail. Without a tail, `openNext` begins with the oldest file.
   private func start() {
     guard let lines = query.tail, let position = LogTail.position(directory: directory, lines: lines) else { return }
     if open(position.inode) { lseek(descriptor, off_t(position.offset), SEEK_SET) }
@@ -82,12 +82,12 @@ actor LogCursor {
     return true
   }
 
-  /// At the end of a file that has been rotated away, goes on to the one after it.
+  /// Moves on to the next file if the current one has been rotated. Returns whether there may be more to read.
   private func openNext() -> Bool {
     let files = LogTail.files(directory)
     guard let newest = files.last else { return false }
     if descriptor >= 0, newest.inode == inode { return false }
-    // Rotation may have come between the last read and now.
+    // The file may have grown between the last read and its rotation.
     if readChunk() { return true }
     let next = files.firstIndex { descriptor >= 0 && $0.inode == inode }.map { $0 + 1 } ?? 0
     return files[next...].contains { open($0.inode) }
@@ -96,7 +96,7 @@ actor LogCursor {
   private func join(_ record: LogRecord) -> LogLine? {
     var line = partial.removeValue(forKey: record.stream) ?? LogLine(at: record.at, stream: record.stream, bytes: [])
     line.bytes += record.bytes
-    // Who goes on reading from a line's time must not come to lines that were handed out before it.
+    // A line gets its last record's time, so that a reader that resumes from that time gets no line twice.
     line.at = record.at
     newest = record.at
     guard record.isComplete || line.bytes.count >= Self.mostJoinedBytes else {

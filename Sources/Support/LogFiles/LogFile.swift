@@ -19,7 +19,7 @@ package struct LogFile {
     open()
   }
 
-  /// - Parameter records: whole records, kept in one file.
+  /// - Parameter records: whole records, which are never split across files.
   package mutating func append(_ records: [UInt8]) {
     if size > 0, size + records.count > limits.bytesPerFile { rotate() }
     if descriptor < 0 { open() }
@@ -28,7 +28,7 @@ package struct LogFile {
     if written == records.count {
       size += written
     } else {
-      // A full disk: no half record stays behind.
+      // After a short write, as on a full disk, remove the partial record.
       ftruncate(descriptor, off_t(size))
     }
   }
@@ -53,7 +53,7 @@ package struct LogFile {
     guard descriptor >= 0 else { return }
     var file = clinux_file()
     size = clinux_fstat(descriptor, &file) ? Int(file.size) : 0
-    // A power failure may have cut the last record short: the next one starts on a line of its own.
+    // A power failure may have cut the last record short, so start the next one on a new line.
     var last: UInt8 = 0
     if size > 0, pread(descriptor, &last, 1, off_t(size - 1)) == 1, last != UInt8(ascii: "\n") {
       size += Self.write(descriptor, [UInt8(ascii: "\n")])

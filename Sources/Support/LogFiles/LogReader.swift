@@ -2,14 +2,14 @@ package import ClusterModel
 
 /// Reads a container's log files while they are being written and rotated.
 package struct LogReader: Sendable {
-  /// As given to the container that writes it.
+  /// The log directory that the container was given.
   package var directory: String
 
   package init(directory: String) { self.directory = directory }
 
-  /// The lines asked for, oldest first. A folder without logs reads as empty.
+  /// Returns the requested lines, oldest first. A directory without logs reads as empty.
   ///
-  /// - Parameter finished: with `follow`, asked whenever the end is reached: true once nothing more will be written.
+  /// - Parameter finished: called at each end of file with `follow`; returns true once nothing more will be written.
   package func lines(
     _ query: LogQuery, finished: @escaping @Sendable () async -> Bool = { false }
   ) -> AsyncThrowingStream<LogLine, any Error> {

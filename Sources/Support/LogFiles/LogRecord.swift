@@ -5,7 +5,7 @@ package import ClusterModel
 /// record.
 package struct LogRecord: Hashable {
   static let headerLength = 40
-  /// Where `F` or `P` stands.
+  /// The offset of the `F` or `P` tag.
   static let tagOffset = 38
 
   var at: Timestamp
@@ -13,8 +13,8 @@ package struct LogRecord: Hashable {
   package var isComplete: Bool
   package var bytes: [UInt8]
 
-  /// - Parameter line: without its line feed.
-  /// - Returns: nil when it is no record: cut short or zeroed by a power failure.
+  /// - Parameter line: one line, without its line feed.
+  /// - Returns: nil if the line is not a record, as when a power failure has truncated or zeroed it.
   package init?(_ line: some RandomAccessCollection<UInt8>) {
     let line = Array(line)
     guard line.count >= Self.headerLength, let at = Timestamp(logText: line[..<30]), line[30] == UInt8(ascii: " "),

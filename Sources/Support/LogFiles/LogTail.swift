@@ -4,7 +4,7 @@ import Glibc
 /// Where to start reading a container's log files.
 enum LogTail {
   struct File: Equatable {
-    /// 0 is the current one. A rotation changes it, so a file is identified by its inode.
+    /// The number in the file's name; 0 for the current file. Rotation changes it, so files are identified by inode.
     var index: Int
     var inode: UInt64
   }
@@ -16,7 +16,7 @@ enum LogTail {
 
   private static let chunk = 64 << 10
 
-  /// The files as they were at one moment, oldest first.
+  /// Returns a consistent list of the log files, oldest first.
   static func files(_ directory: String) -> [File] {
     // A rotation can rename a file during a scan. Indexes only grow, so two equal scans saw no rename.
     var previous = scan(directory)
@@ -30,7 +30,7 @@ enum LogTail {
   private static func scan(_ directory: String) -> [File] {
     var result: [File] = []
     var index = 0
-    // One index is unused while a rotation renames the files.
+    // Look past one missing index, because a rotation leaves a gap while it renames the files.
     while index <= (result.last?.index ?? -1) + 2 {
       var file = clinux_file()
       if clinux_stat(LogFile.path(directory, index), &file) { result.append(File(index: index, inode: file.inode)) }
@@ -68,7 +68,7 @@ enum LogTail {
     return result
   }
 
-  /// Walks the records from the last to the first, until one that completes a line too many.
+  /// Walks the records backwards until `missing` lines have been passed, and returns the offset of the first of them.
   private static func offset(_ descriptor: Int32, size: Int, missing: inout Int) -> (offset: Int, isEnough: Bool) {
     var buffer = [UInt8](repeating: 0, count: chunk)
     var following = size

@@ -8,7 +8,7 @@ package struct OutputLog {
 
   package init(directory: String, limits: LogLimits) { file = LogFile(directory: directory, limits: limits) }
 
-  /// The current time, as a record has it.
+  /// The current time in the format of a record.
   package static var time: [UInt8] { Timestamp(nanosecondsSinceEpoch: clinux_realtime()).logText }
 
   package mutating func append(_ bytes: [UInt8], to stream: LogLine.Stream) {
@@ -17,7 +17,7 @@ package struct OutputLog {
     if !records.isEmpty { file.append(records) }
   }
 
-  /// Appends whole lines with a time of their own.
+  /// Appends whole lines with the given time instead of the current one.
   package mutating func append(_ lines: [[UInt8]], at time: Timestamp) {
     var records: [UInt8] = []
     for line in lines {

@@ -1,9 +1,8 @@
 import ClusterModel
 
-/// RFC 3339 in UTC with nine fractional digits, always 30 bytes. Written out here because the log driver must stay
-/// small.
+/// RFC 3339 in UTC with nine fractional digits, always 30 bytes. Foundation is avoided to keep the log driver small.
 extension Timestamp {
-  /// `2026-01-31T23:59:59.123456789Z`.
+  /// The time in the form `2026-01-31T23:59:59.123456789Z`.
   var logText: [UInt8] {
     let seconds = nanosecondsSinceEpoch.floorDiv(1_000_000_000)
     let days = seconds.floorDiv(86_400)
