@@ -2,8 +2,7 @@ import ClusterModel
 import FoundationEssentials
 import Glibc
 
-/// Where daemons of this host listen. Each puts a link named after its API address into one directory, so that an
-/// address finds its socket.
+/// Finds the sockets of this host's daemons. Each daemon registers a link to its socket, named after its API address.
 package enum DaemonSocket {
   package static let defaultPath = "/run/warren/warren.sock"
   package static let registry = "/run/warren/by-address"
@@ -35,7 +34,7 @@ package enum DaemonSocket {
     ((try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []).sorted()
   }
 
-  /// Where a symbolic link leads.
+  /// Returns the target of a symbolic link.
   package static func target(of link: String) -> String? {
     try? FileManager.default.destinationOfSymbolicLink(atPath: link)
   }
@@ -51,7 +50,7 @@ package enum DaemonSocket {
     if symlink(socket, temporary) == 0 { rename(temporary, "\(registry)/\(address)") }
   }
 
-  /// Links of daemons that were killed.
+  /// Removes the links of daemons that were killed.
   private static func removeDangling(in registry: String) {
     for name in names(in: registry) where target(of: "\(registry)/\(name)").map({ access($0, F_OK) != 0 }) ?? false {
       unlink("\(registry)/\(name)")
@@ -60,7 +59,7 @@ package enum DaemonSocket {
 
   package static func unregister(address: String, registry: String = registry) { unlink("\(registry)/\(address)") }
 
-  /// A wildcard listener answers to every name of this host, and `localhost` means whatever runs here.
+  /// Compares two addresses. On the same port, a wildcard matches any host, and so does a `wanted` loopback address.
   static func matches(_ registered: String, _ wanted: String) -> Bool {
     if registered == wanted { return true }
     guard let one = split(registered), let other = split(wanted), one.port == other.port else { return false }
@@ -74,17 +73,17 @@ package enum DaemonSocket {
     return (address[..<colon].filter { $0 != "[" && $0 != "]" }, address[address.index(after: colon)...])
   }
 
-  /// Whether somebody takes connections there.
+  /// Returns whether a process is listening on the socket.
   package static func isServed(_ path: String) -> Bool {
     guard let descriptor = connection(to: path, flags: Int32(SOCK_NONBLOCK.rawValue)) else {
-      // Somebody listens, but has more connections waiting than it takes.
+      // EAGAIN means that a process listens, but its backlog is full.
       return errno == EAGAIN
     }
     close(descriptor)
     return true
   }
 
-  /// Nil with `errno` set if it cannot be made.
+  /// Connects to a unix socket. Returns nil, with `errno` set, on failure.
   package static func connection(to path: String, flags: Int32 = 0) -> Int32? {
     var address = sockaddr_un()
     address.sun_family = sa_family_t(AF_UNIX)

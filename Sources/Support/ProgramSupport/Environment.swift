@@ -1,6 +1,6 @@
 import Glibc
 
-/// The environment variables Warren itself reads; nothing below the command line does.
+/// Reads environment variables, and treats an empty value as unset. Tests can supply their own lookup.
 package struct Environment: Sendable {
   let lookup: @Sendable (String) -> String?
 

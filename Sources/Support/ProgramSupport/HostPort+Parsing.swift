@@ -1,8 +1,8 @@
 package import ClusterModel
 
 extension HostPort {
-  /// The host may be empty: every address of this machine.
-  /// - Throws: `invalidArgument` that names `option`.
+  /// Parses `HOST:PORT`. An empty host means every address of this machine.
+  /// - Throws: `invalidArgument`, with a message that names `option`.
   package init(parsing text: String, option: String) throws(WarrenError) {
     guard let address = HostPort(text, allowsNoHost: true) else {
       throw WarrenError(

@@ -2,7 +2,7 @@ package import ClusterModel
 import Glibc
 
 extension Timestamp {
-  /// The system's clock. The only place below which time is passed on as a value or a function.
+  /// The system clock's time. Lower layers do not read the clock, but are passed a time or a function.
   package static var now: Timestamp {
     var time = timespec()
     clock_gettime(CLOCK_REALTIME, &time)

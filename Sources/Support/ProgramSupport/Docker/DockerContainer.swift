@@ -32,7 +32,7 @@ package struct DockerContainer: Sendable {
 
   package var id: String
   package var name: String
-  /// The image that it runs, which its tag may no longer mean.
+  /// The ID of the image that the container runs. The tag in `image` may point to another image by now.
   package var imageID: String
   package var image: String
   package var labels: [String: String]
@@ -45,34 +45,34 @@ package struct DockerContainer: Sendable {
   package var startedAt: String
   /// `docker run --rm`: stopping the container deletes it, with its anonymous volumes.
   package var isRemovedOnStop: Bool
-  /// The id or name of the container whose network namespace it shares.
+  /// The ID or name of the container whose network namespace this one shares.
   package var networkOwner: String?
-  /// The names of the containers that it reaches with `--link`.
+  /// The names of the containers that this one reaches with `--link`.
   package var links: [String]
-  /// As `docker update --restart` takes it.
+  /// The restart policy, in the form that `docker update --restart` takes.
   package var restartPolicy: String
-  /// Only the daemon's files say.
+  /// Nil if the container was read from `docker inspect`, because only the daemon's files record this.
   package var wasStoppedManually: Bool?
 
-  /// Nil for a container of `docker run`, also if it inherits the labels of an image that Compose has built.
+  /// The Compose project. Nil for a `docker run` container, even one whose image has Compose's labels.
   package var project: String? {
     let isInherited = labels["com.docker.compose.version"] != nil && labels["com.docker.compose.config-hash"] == nil
     return isInherited ? nil : labels[ServiceSpec.projectLabel]
   }
 
-  /// The stack that a takeover makes of it. A container of `docker run` becomes a stack with one service.
+  /// The stack that a takeover moves this container into. A `docker run` container becomes a stack with one service.
   package var stack: String { project ?? name.lowercased().replacing(".", with: "-") }
-  /// The key of its service in the Compose file.
+  /// The key of the container's service in the Compose file.
   package var service: String { project == nil ? stack : labels["com.docker.compose.service"] ?? "" }
   package var serviceName: String { "\(stack)_\(service)" }
   package var number: Int { labels["com.docker.compose.container-number"].flatMap { Int($0) } ?? 1 }
   package var isOneOff: Bool { labels["com.docker.compose.oneoff"] == "True" }
   package var projectDirectory: String? { labels["com.docker.compose.project.working_dir"] }
-  /// Absolute paths.
+  /// The absolute paths of the project's Compose files.
   package var composeFiles: [String] { labelledFiles.compactMap(resolve) }
   package var environmentFiles: [String] { items(of: "project.environment_file").compactMap(resolve) }
 
-  /// The keys of the services that it started after, with the conditions of `depends_on`. Compose 1 records none.
+  /// The keys of the services that this container depends on, with their conditions. Compose 1 records none.
   package var dependencies: [(service: String, condition: String?)] {
     items(of: "depends_on").map { $0.fields(separator: ":").map(String.init) }.map { ($0[0], $0.dropFirst().first) }
   }
@@ -83,9 +83,9 @@ package struct DockerContainer: Sendable {
     labels["com.docker.compose.\(label)", default: ""].split(separator: ",").map(String.init)
   }
 
-  /// Compose 1 records paths as they were typed, and not where that was. The project's directory is that of the first
-  /// file, so the way to that file, taken backwards, leads there. With `--project-directory` it does not, and the
-  /// command is taken to have run in the project's directory.
+  /// Makes a path from a label absolute. Compose 1 records paths as typed, but not the working directory. That
+  /// directory is found by following the first file's path backwards from the project's directory, which holds that
+  /// file. If the two do not fit, as with `--project-directory`, the project's directory is assumed.
   private func resolve(_ path: String) -> String? {
     if path.hasPrefix("/") { return path }
     guard let project = projectDirectory, project.hasPrefix("/") else { return nil }
@@ -100,7 +100,7 @@ package struct DockerContainer: Sendable {
     return "/" + result.joined(separator: "/")
   }
 
-  /// `always` and `on-failure` also start a container that `docker stop` has stopped.
+  /// Whether Docker starts the container at boot. `always` and `on-failure` do so even after `docker stop`.
   package var startsAtBoot: Bool {
     if restartPolicy == "unless-stopped" { return !(wasStoppedManually ?? !isRunning) }
     return restartPolicy != "no"
@@ -162,7 +162,7 @@ package struct DockerContainer: Sendable {
     return state.Restarting == true || hasJustCrashed && checked != .healthy ? .restarting : checked
   }
 
-  // The names are Docker's.
+  // The property names are those of Docker's JSON.
 
   private struct Document: Decodable {
     struct Configuration: Decodable {
@@ -186,11 +186,11 @@ package struct DockerContainer: Sendable {
     let State: Status
     let RestartCount: Int?
     let NetworkSettings: Settings?
-    // Of the API.
+    // Fields that only `docker inspect` has.
     let Id: String?
     let Mounts: [Mount]?
     let HostConfig: Host?
-    // Of the files.
+    // Fields that only the daemon's files have.
     let ID: String?
     let MountPoints: [String: Mount]?
     let HasBeenManuallyStopped: Bool?

@@ -5,12 +5,12 @@ import Glibc
 /// Finds Docker on this machine without connecting to it. A connection would make systemd start a stopped daemon, and
 /// with it the containers.
 package struct DockerInstallation: Sendable {
-  /// Nil unless the daemon runs.
+  /// The Docker daemon's socket; nil unless that daemon is running.
   package let socket: String?
-  /// `DockerRootDir`.
+  /// Docker's data directory, which `docker info` calls `DockerRootDir`.
   package let root: String
 
-  /// Each that has a running daemon or a data directory. A machine can have Debian's, the snap and a rootless one.
+  /// Returns each installation with a running daemon or a data directory: Debian's, the snap or a rootless one.
   package static func all() -> [DockerInstallation] {
     let environment = ProcessInfo.processInfo.environment
     let snap = "/var/snap/docker"
@@ -33,7 +33,8 @@ package struct DockerInstallation: Sendable {
   /// Whether this user can read the daemon's files. Usually only root can.
   package var isReadable: Bool { access(root, R_OK | X_OK) == 0 }
 
-  /// `isRunning` stays true after a power cut, and with `live-restore` it is true.
+  /// All containers in the daemon's files. While the daemon is stopped, `isRunning` may be stale after a power cut, or
+  /// correct because of `live-restore`.
   package var storedContainers: [DockerContainer] { containers { _ in true } }
 
   /// Empty unless the daemon runs. Stopped containers are not decoded, because a node asks every few seconds.
@@ -51,13 +52,13 @@ package struct DockerInstallation: Sendable {
     }
   }
 
-  /// Without labels and options.
+  /// The volumes in the data directory, without their labels and options.
   package var storedVolumes: [DockerVolume] {
     entries(of: "volumes").map { DockerVolume(name: $0.name, mountpoint: "\($0.path)/_data") }
       .filter { access($0.mountpoint, F_OK) == 0 }
   }
 
-  /// `userns-remap` adds a level such as `200000.200000`.
+  /// Lists a subdirectory of the root, also below the extra level that `userns-remap` adds, such as `200000.200000`.
   private func entries(of section: String) -> [(name: String, path: String)] {
     let remapped = Self.names(in: root).filter { $0.wholeMatch(of: /\d+\.\d+/) != nil }.map { "\(root)/\($0)" }
     return ([root] + remapped).flatMap { root in
@@ -69,7 +70,7 @@ package struct DockerInstallation: Sendable {
     ((try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []).sorted()
   }
 
-  /// Empty unless the process is a dockerd.
+  /// Returns the command line of the process in the PID file, or nothing if that process is not a dockerd.
   private static func daemonArguments(pidFile: String) -> [String] {
     let read = { (path: String) in String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
     }

@@ -8,7 +8,7 @@ package struct DockerVolume: Decodable, Sendable {
 
   package var name: String
   package var driver = "local"
-  /// With options, the data is at their `device` instead.
+  /// The data's directory. A volume with options keeps its data at its `device` option instead.
   package var mountpoint: String
   package var labels: [String: String]?
   package var options: [String: String]?
@@ -18,7 +18,7 @@ package struct DockerVolume: Decodable, Sendable {
     self.mountpoint = mountpoint
   }
 
-  /// True also when this user cannot look.
+  /// Whether the volume may hold data. Also true if this user cannot read the directory.
   package var mayHaveData: Bool {
     if driver != "local" { return true }
     return options?.isEmpty != false
