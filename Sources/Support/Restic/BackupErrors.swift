@@ -5,10 +5,10 @@ import Foundation
 struct BackupErrors {
   private static let mostDoubtful = 1_000_000
 
-  /// The first files that could not be read, besides those that were deleted meanwhile.
+  /// The first few files that could not be read, not counting files that were deleted during the backup.
   private(set) var unread: [String] = []
-  /// Files that may have been saved in spite of their error. restic also reports one when the parent snapshot is
-  /// damaged and it stores a file again, and 0.14 does not say which error it reports.
+  /// Files that may have been saved despite their error. restic also reports an error when it stores a file again
+  /// because the parent snapshot is damaged, and 0.14 does not say which kind of error it reports.
   private(set) var doubtful: Set<String> = []
   private(set) var hasVanishedFiles = false
   private let directory: String
@@ -18,7 +18,7 @@ struct BackupErrors {
   init(directory: String) { self.directory = directory }
 
   mutating func add(_ item: String, error: [String: Any]) {
-    // 0.14 has no message, and leaves out the number for most errors.
+    // restic 0.14 gives no message, and leaves out the error number for most errors.
     let message = error["message"] as? String
     let number = error["Err"] as? Int
     let isGone =
@@ -36,7 +36,7 @@ struct BackupErrors {
     }
   }
 
-  /// A file that is newer than the backup may have been deleted and made again.
+  /// Whether the file is gone, or is newer than the backup's start and so may have been deleted and recreated.
   private func wasDeleted(_ path: String) -> Bool {
     var status = stat()
     guard lstat(path, &status) == 0 else { return errno == ENOENT }

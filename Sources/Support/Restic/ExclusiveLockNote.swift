@@ -1,19 +1,19 @@
 import Foundation
 
-/// A file that exists while restic may hold an exclusive lock on a repository, and has the host name in that lock.
+/// A file that exists while restic may hold an exclusive lock on a repository, and that records the lock's host name.
 ///
-/// A note that has outlived a boot shows that the lock's owner is dead, so the lock need not age for 30 minutes.
-/// Shared locks get no note: they stop no backup, and a disk image is often taken while a backup runs.
+/// A note that has outlived a boot shows that the lock's owner is dead, so the lock need not age for 30 minutes. Shared
+/// locks get no note: they block no backup, and a note could be copied into a disk image while a backup runs.
 enum ExclusiveLockNote {
   private static let commands: Set = ["prune", "forget", "rebuild-index", "repair", "tag", "check"]
 
-  /// Nil unless the command takes an exclusive lock.
+  /// Returns a path for a new note, or nil if the command takes no exclusive lock.
   static func path(for arguments: [String], of restic: Restic) -> String? {
     guard commands.contains(arguments.first ?? ""), !arguments.contains("--no-lock") else { return nil }
     return directory(of: restic).map { "\($0)/\(UUID())" }
   }
 
-  /// The host names that earlier boots have left, by the path of their notes.
+  /// Returns the host name in each note from an earlier boot, keyed by the note's path.
   static func ofEarlierBoots(of restic: Restic) -> [String: String] {
     guard let directory = directory(of: restic) else { return [:] }
     var names: [String: String] = [:]

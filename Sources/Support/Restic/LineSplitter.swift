@@ -1,4 +1,4 @@
-/// Splits a program's output into lines, and cuts those that are very long.
+/// Splits a program's output into lines, and truncates very long ones.
 struct LineSplitter {
   private static let longestLine = 64 << 10
   private var partial: [UInt8] = []

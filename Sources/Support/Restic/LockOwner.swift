@@ -9,8 +9,8 @@ enum LockOwner {
   private static let directory = "/run/warren/restic-owner"
   private static let suffixLength = 18
 
-  /// The name ends in a random suffix, which is kept in memory so that no disk image can copy it. Every restic holds a
-  /// shared flock(2) on the suffix's directory.
+  /// The shell code that defines the host name. The name ends in a random suffix, which is kept in /run so that no disk
+  /// image can copy it. Every restic holds a shared flock(2) on the suffix's directory.
   private static let setUp = """
     set -eu
     owner=\(directory)
@@ -27,8 +27,8 @@ enum LockOwner {
 
     """
 
-  /// The arguments of `unshare` for any command but `unlock`.
-  /// - Parameter note: see `ExclusiveLockNote`. A full disk does not keep restic from running.
+  /// Returns the arguments of `unshare` for any restic command but `unlock`.
+  /// - Parameter note: the path of an `ExclusiveLockNote`. restic runs even if the note cannot be written.
   static func running(_ restic: [String], note: String?) -> [String] {
     let script = """
       flock --shared 9
@@ -48,8 +48,8 @@ enum LockOwner {
     return suffix.map { hostName.hasSuffix($0.prefix(suffixLength)) } ?? false
   }
 
-  /// The arguments of `unshare` for `unlock`. In its empty PID namespace it can signal no process, and finds every
-  /// lock of its name dead. So it gets this machine's name only while no other restic runs here.
+  /// Returns the arguments of `unshare` for `restic unlock`. In its empty PID namespace, restic can signal no process
+  /// and takes every lock with its host name for dead. So it gets this machine's name only while no other restic runs.
   /// - Parameter earlierName: the name that this machine had in an earlier boot.
   static func unlocking(_ restic: [String], as earlierName: String? = nil) -> [String] {
     let script = """

@@ -1,20 +1,20 @@
 import ClusterModel
 
-/// What restic has reported as damaged. It is the `cause` of such an error.
+/// The damage that restic has reported. Errors about damage carry this value as their `cause`.
 package struct RepositoryDamage: Error, CustomStringConvertible {
   /// The packs that exist, and fail restic's checks.
   private(set) var corruptPacks: Set<String> = []
   private(set) var missingPacks: Set<String> = []
-  /// The beginnings of the ids of the packs whose disk answers with an error.
+  /// The ID prefixes of the packs whose reading fails with a disk error.
   private(set) var unreadablePacks: Set<String> = []
   /// The data blobs that a snapshot needs and the index lacks.
   private(set) var unindexedBlobs: Set<String> = []
-  /// The index names data that the repository lacks, and that a backup therefore does not upload.
+  /// Whether the index lists data that the repository lacks, which a backup would therefore not upload.
   private(set) var lacksIndexedData = false
   private(set) var hasUnreadableIndex = false
-  /// A snapshot needs something that the index does not list, as after the loss of an index file.
+  /// Whether a snapshot needs something that the index does not list, as after the loss of an index file.
   private var lacksIndexEntries = false
-  /// A pack could not be checked, whatever the reason.
+  /// Whether a pack could not be checked, for any reason.
   private var hasFailedDownload = false
   private var firstLine: String?
 
@@ -36,12 +36,12 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
 
   package var description: String { firstLine ?? "" }
 
-  /// Whether the index and all other packs are in order, so that at most some snapshots lack data.
+  /// Whether the index and all packs other than `packs` are intact, so that at most some snapshots lack data.
   func affectsNoFile(besides packs: Set<String>) -> Bool {
     corruptPacks.isSubset(of: packs) && missingPacks.isEmpty && !hasUnreadableIndex && !hasFailedDownload
   }
 
-  /// Reads a line of restic's errors. The forms are those of 0.14 and 0.19.
+  /// Parses a line of restic's errors, in the wording of 0.14 or 0.19.
   /// - Parameter text: the line in lower case, without the names of files.
   mutating func add(_ line: String, text: String) {
     var isDamage = Self.phrases.contains(where: text.contains) || ["eof", "unexpected eof"].contains(text)

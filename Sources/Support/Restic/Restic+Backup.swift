@@ -10,11 +10,11 @@ extension Restic {
   package struct Saved: Sendable {
     package var id: String
     package var sizeBytes: Int64
-    /// Set if the snapshot is empty: the time of the last one of this data that was not.
+    /// If this snapshot is empty, the time of the last snapshot of the same data that was not empty.
     package var lastDataAt: Timestamp?
   }
 
-  /// The files that could be read were saved, in a snapshot that restores pass over.
+  /// Some files could not be read. The others were saved in a snapshot that restores skip.
   package struct Incomplete: Error {
     package var message: String
   }
@@ -38,8 +38,8 @@ extension Restic {
   private static let stallTimeout = Duration.seconds(20 * 60)
 
   /// Saves a directory or a file.
-  /// - Parameter rereadsAll: no file is taken for unchanged.
-  /// - Throws: also `Incomplete`.
+  /// - Parameter rereadsAll: whether to read every file, even if its metadata is unchanged.
+  /// - Throws: `Incomplete` if some files could not be read, besides the usual errors.
   package func backUp(
     _ path: String, as snapshot: BackupSnapshot, rereadsAll: Bool = false, progress: @escaping Progress = { _, _ in }
   ) async throws -> Saved {
@@ -49,11 +49,11 @@ extension Restic {
     return try await backUp(arguments, in: url.deletingLastPathComponent().path, as: snapshot, progress: progress)
   }
 
-  /// Saves a stream as a file. If the source or this process fails, a snapshot of a part may be left.
+  /// Saves a stream as a file. If the source or this process fails, a truncated snapshot may remain.
   package func backUp(
     from source: @escaping ArchiveSource, named name: String, as snapshot: BackupSnapshot
   ) async throws -> Saved {
-    // Without --force restic would look for a parent snapshot, and fail at any that it cannot read.
+    // Without --force, restic would look for a parent snapshot, and fail if any snapshot is unreadable.
     let arguments =
       backupArguments(name, as: snapshot).dropLast(2) + ["--force", "--stdin", "--stdin-filename=\(name)"]
     return try await backUp(Array(arguments), in: "/", input: source, as: snapshot) { _, _ in }
@@ -115,25 +115,25 @@ extension Restic {
     return state.value.withLock { $0.rest }.sorted().map { $0.clipped(toBytes: 300) }
   }
 
-  /// Saves bytes as a file. With `--stdin`, restic would save a part of them if the daemon died.
+  /// Saves bytes through a temporary file. With `--stdin`, restic would save a truncated file if the daemon died.
   package func backUp(_ bytes: [UInt8], named name: String, as snapshot: BackupSnapshot) async throws -> Saved {
     let files = PrivateDirectory(for: "restic")
     defer { files.remove() }
     return try await backUp(try files.write(bytes, as: name), as: snapshot, rereadsAll: true)
   }
 
-  /// - Parameter name: in the working directory. A backup of `.` would lose the owner and attributes of the top.
+  /// - Parameter name: an entry of the working directory. A backup of `.` would lose the top's owner and attributes.
   func backupArguments(_ name: String, as snapshot: BackupSnapshot) -> [String] {
     let staging = ".warren-restore-" + String(repeating: "?", count: VolumeID.randomLength)
     let options = ["--host=\(snapshot.name)", "--time=\(snapshot.time.resticText)", "--exclude=\(staging)"]
     return ["backup", "--json"] + options + snapshot.tags.map { "--tag=\($0)" } + ["--", name]
   }
 
-  /// A prune may have deleted packs that the backup then added to the index, and later backups would rely on them.
-  /// - Returns: the error to report.
+  /// Discards a backup that lost its lock: a prune may have deleted packs that it indexed, and later backups would
+  /// trust those entries. Returns the error to report.
   private func discardUnlockedBackup(_ id: String?) async -> WarrenError {
     let problem = "the backup's lock on \(repository) was removed, so a prune may have deleted its data"
-    // Newer versions call the second "repair index", and still accept this name.
+    // Newer versions call "rebuild-index" "repair index", but still accept the old name.
     let repairs = (id.map { [["forget", $0]] } ?? []) + [["rebuild-index"]]
     do {
       for command in repairs { try await run(command) }

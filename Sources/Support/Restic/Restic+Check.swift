@@ -20,8 +20,8 @@ extension Restic {
   /// The most snapshot ids on one command line.
   static let mostArguments = 1000
 
-  /// Checks the structure. Damage that a repair has marked is no error.
-  /// - Parameter subset: the packs to read too.
+  /// Checks the repository's structure. Damage that a repair has marked is not an error.
+  /// - Parameter subset: the packs whose data is read and verified too.
   package func check(reading subset: Subset?) async throws {
     guard let first = try await findDamage(reading: subset, locking: false), try await !isMarked(first.damage),
       let confirmed = try await findDamage(reading: subset), try await !isMarked(confirmed.damage)
@@ -29,7 +29,7 @@ extension Restic {
     throw confirmed.error
   }
 
-  /// - Parameter locking: takes an exclusive lock. Without it, a prune can feign damage.
+  /// - Parameter locking: whether to take an exclusive lock. Without one, a concurrent prune can look like damage.
   func findDamage(
     reading subset: Subset?, locking: Bool = true
   ) async throws -> (error: WarrenError, damage: RepositoryDamage)? {
@@ -43,11 +43,11 @@ extension Restic {
     }
   }
 
-  /// A backup trusts the index, and uploads nothing that it names. So it is whole only if all those packs exist.
+  /// Checks that every pack in the index exists. A backup skips the data that the index lists, so it depends on that.
   package func requireIndexedPacks() async throws {
     let arguments = ["check", "--no-lock", "--with-cache"]
     var exit = try await runUnlocked(arguments, timeout: Self.longTimeout)
-    // A prune may have been under way.
+    // Check again, because a concurrent prune may have caused the finding.
     if exit.messages.damage.lacksIndexedData { exit = try await runUnlocked(arguments, timeout: Self.longTimeout) }
     if exit.status == 0 { return }
     let error = exit.messages.error(status: exit.status, of: self)

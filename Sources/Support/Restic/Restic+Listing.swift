@@ -7,13 +7,13 @@ extension Restic {
     package var snapshots: [BackupSnapshot]
     /// The ids of the snapshots whose own files cannot be read. Nothing else is known about them.
     package var unreadable: [String] = []
-    /// The ids of all other snapshots, also of other programs, but without the records of the marks.
+    /// The IDs of all readable snapshots, including other programs', but without the snapshots that hold the marks.
     var readable: [String] = []
     var marks = DamageMarks()
 
     package init(_ snapshots: [BackupSnapshot]) { self.snapshots = snapshots }
 
-    /// The ids of the snapshots that are marked as damaged, also of other programs.
+    /// The IDs of the snapshots that are marked as damaged, including other programs'.
     package var damaged: [String] { readable.filter { marks.time(of: $0) != nil } }
     var undamaged: [String] { readable.filter { marks.time(of: $0) == nil } }
     /// Whether the repository has marks, even if their snapshots are gone.
@@ -28,11 +28,11 @@ extension Restic {
       let files = try await ids(of: "snapshots")
       listed = try await listedSnapshots().listed
       unreadable = Set(files).subtracting(listed.map(\.id)).sorted()
-      // A prune may have removed them meanwhile.
+      // List the files again, because a prune may have removed these snapshots meanwhile.
       if !unreadable.isEmpty { unreadable = try await ids(of: "snapshots").filter(unreadable.contains).sorted() }
     }
     let marks = DamageMarks(listed)
-    // On an append-only server, tagging a snapshot leaves its original.
+    // On an append-only server, tagging a snapshot leaves the untagged original in place.
     let tagged = listed.filter { $0.tags?.contains(BackupSnapshot.incompleteTag) == true }
     let originals = Set(tagged.compactMap(\.original))
     var snapshots = listed.compactMap(BackupSnapshot.init)
@@ -47,7 +47,7 @@ extension Restic {
     return listing
   }
 
-  /// Fails within `shortTimeout` if the repository cannot be reached. It takes no lock.
+  /// Lists the snapshots without a lock, and fails within `shortTimeout` if the repository cannot be reached.
   package func reachableListing() async throws -> Listing {
     try await probe(writing: false)
     return try await listing()

@@ -2,7 +2,7 @@ import ChildProcess
 import ClusterModel
 import Foundation
 
-/// Restoring a snapshot that needs blobs which the index lacks. restic alone writes no file of such a snapshot.
+/// Restores a snapshot that needs blobs which the index lacks. restic on its own would write none of its files.
 extension Restic {
   /// - Parameter lost: the plaintext length of each lost blob, by its id.
   /// - Returns: the exit of the restore, and the paths of the files that it has left out.
@@ -15,13 +15,13 @@ extension Restic {
     return (try await restore(id, into: directory, excluding: patterns), paths)
   }
 
-  /// Copies the snapshot into a private repository that has a placeholder for each lost blob. `restic copy` passes over
-  /// those blobs, and a restore from there fails only on them, so a file keeps its other parts.
+  /// Copies the snapshot into a private repository that has a placeholder for each lost blob. `restic copy` skips those
+  /// blobs, and a restore from the copy fails only on them, so each file keeps its other parts.
   /// - Returns: nil if the snapshot cannot be copied, as when it has also lost a directory.
   private func restoreFromPrivateCopy(
     _ id: String, into directory: String, without lost: [String: UInt32]
   ) async throws -> Exit? {
-    // It is as large as the snapshot, so it shares the disk and the cleanup of the restored files.
+    // The copy is as large as the snapshot, so it is put with the restored files, on their disk and in their cleanup.
     let path = "\(directory)/repository-\(UUID())"
     let local = Restic(BackupAccess(repository: path, password: access.password), part)
     var source = self
@@ -38,7 +38,7 @@ extension Restic {
     } catch {
       if (error as? WarrenError)?.code != .dataLoss { failure = error }
     }
-    // In a task of its own, so that it also runs after a cancellation.
+    // The removal runs in an unstructured task, so that it also happens after a cancellation.
     _ = try await Task { try await ChildCommand("rm", ["-rf", path]).text(timeout: Self.longTimeout, limit: 4096) }
       .value
     if let failure { throw failure }

@@ -4,13 +4,13 @@ import Crypto
 import Foundation
 
 extension Restic {
-  /// Opens the repository, or fails soon.
-  /// - Parameter writing: also takes a lock, which shows that it can be written to.
+  /// Checks that the repository can be opened, with a short timeout.
+  /// - Parameter writing: whether to take a lock too, which shows that the repository is writable.
   package func probe(writing: Bool = true) async throws {
     try await run(["cat", "config"] + (writing ? [] : ["--no-lock"]), timeout: Self.shortTimeout)
   }
 
-  /// Removes the data that no snapshot needs. No backup can run meanwhile, and restic refuses it while a snapshot is
+  /// Removes the data that no snapshot needs. A prune blocks backups, and restic refuses to prune while a snapshot is
   /// damaged.
   package func prune(after listing: Listing) async throws {
     try await forget(listing.marks.records)
@@ -45,15 +45,15 @@ extension Restic {
     return repository.hasPrefix("/") && device(of: repository).map { $0 == device(of: path) } == true
   }
 
-  /// Opens or creates both repositories of a destination, and gives that of the volumes a key for the nodes.
-  /// It is safe to repeat after an interruption.
+  /// Opens or creates both repositories of a destination, and adds the nodes' key to the volumes' repository.
+  /// Safe to repeat after an interruption.
   /// - Parameter creating: false makes a missing repository an error.
   /// - Returns: the nodes' password.
   package static func prepare(_ owner: BackupAccess, creating: Bool) async throws -> String {
     try await requireSupportedVersion()
     let cluster = Restic(owner, .cluster)
     let volumes = Restic(owner, .volumes)
-    // The volumes come first: a wrong password must not create the other repository beside them.
+    // The volumes' repository is opened first, so that a wrong password fails before the other one is created.
     let isNew = try await volumes.open(creating: creating)
     _ = try await cluster.open(creating: creating)
     var node = owner
@@ -71,7 +71,7 @@ extension Restic {
     return node.password
   }
 
-  /// - Returns: whether it was created.
+  /// - Returns: whether the repository had to be created.
   private func open(creating: Bool) async throws -> Bool {
     do {
       try await probe()
@@ -82,8 +82,8 @@ extension Restic {
     }
   }
 
-  /// From the master key, so it reveals nothing about the owner's password. It is the same every time, because restic
-  /// tries at most 20 keys.
+  /// Derives the nodes' password from the master key, so it reveals nothing about the owner's password. The result is
+  /// always the same, because restic tries at most 20 keys.
   package func derivedPassword() async throws -> String {
     let key = try await masterKey()
     let code = HMAC<SHA256>.authenticationCode(for: Data("warren nodes".utf8), using: SymmetricKey(data: key.encrypt))

@@ -1,8 +1,8 @@
 package import ClusterModel
 import Foundation
 
-/// These take no lock. A restore must work from a repository that is full or read-only, or that a lost machine has left
-/// locked. If a prune removes data meanwhile, the command fails.
+/// Restores take no lock, because they must work from a repository that is full, read-only or locked by a lost machine.
+/// If a prune removes data meanwhile, the command fails.
 extension Restic {
   /// Whether restic restores the holes of sparse files, as it does from 0.15 on. Otherwise it fills them.
   package func restoresHoles() async throws -> Bool {
@@ -10,8 +10,8 @@ extension Restic {
     return String(decoding: help, as: UTF8.self).contains("--sparse")
   }
 
-  /// Makes `directory/TOP`, and compares its files with the snapshot.
-  /// - Parameter isPartial: goes on after damage. A file of which a part cannot be read has zeros there.
+  /// Restores the snapshot into `directory/TOP`, where `TOP` is `snapshot.top`, and verifies the files.
+  /// - Parameter isPartial: whether to continue after damage. The unreadable parts of a file are then zeros.
   /// - Returns: the sorted paths that could not be read, relative to `TOP`.
   package func restore(_ snapshot: BackupSnapshot, into directory: String, isPartial: Bool) async throws -> [String] {
     var exit = try await restore(snapshot.id, into: directory)
@@ -21,7 +21,7 @@ extension Restic {
     var leftOut: Set<String> = []
     if exit.messages.damage.concernsIndex || !exit.messages.hasFinishedRestore {
       let marks = try await listing().marks
-      // A repair may heal what the index lacks, so nothing is given up before one has tried.
+      // Give up no data until a repair has marked the snapshot, because a repair may restore the missing index entries.
       if marks.time(of: snapshot.id) == nil { throw error }
       if !exit.messages.hasFinishedRestore {
         (exit, leftOut) = try await restore(snapshot.id, into: directory, without: lostBlobs(knownFrom: marks))
@@ -51,12 +51,12 @@ extension Restic {
     return exit
   }
 
-  /// Of a snapshot of one file.
+  /// Streams the content of a snapshot that consists of one file.
   package func dump(_ snapshot: BackupSnapshot, to write: @escaping ArchiveWriter) async throws {
     try await run(["dump", "--no-lock", "--", snapshot.id, "/\(snapshot.top)"], output: write)
   }
 
-  /// The bytes of its files.
+  /// Returns the total size of the snapshot's files in bytes.
   package func size(of snapshot: BackupSnapshot) async throws -> Int64 {
     let json = try await output(of: ["stats", "--no-lock", "--json", "--", snapshot.id], timeout: .seconds(3600))
     let stats: Statistics = try decode(json)

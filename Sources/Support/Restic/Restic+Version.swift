@@ -11,7 +11,7 @@ extension Restic {
     "install restic \(version) or later in /usr/local/bin, from https://github.com/restic/restic/releases"
   }
 
-  /// For errors that are shown on another machine.
+  /// This machine's name, for errors that are shown on another machine.
   static var hostName: String {
     var name = [CChar](repeating: 0, count: 256)
     gethostname(&name, name.count - 1)

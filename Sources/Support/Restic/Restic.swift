@@ -11,16 +11,16 @@ package struct Restic: Sendable {
   }
 
   struct Exit: Sendable {
-    /// Nil after a signal.
+    /// The exit status; nil if a signal ended restic.
     var status: Int32?
     var messages: ResticMessages
   }
 
-  /// For a command that reads a few small files. Newer versions would retry an unreachable server for 15 minutes.
+  /// The timeout of a command that reads a few small files. Newer restics retry an unreachable server for 15 minutes.
   package static let shortTimeout = Duration.seconds(40)
   package static let longTimeout = Duration.seconds(48 * 3600)
   private static let lockInterval = Duration.seconds(3)
-  /// restic may exit before it has passed on why ssh failed, so ssh writes that to this file.
+  /// The file that ssh logs to, because restic may exit before it has passed on why ssh failed.
   private static let sshLog = "ssh.log"
 
   let access: BackupAccess
@@ -28,16 +28,16 @@ package struct Restic: Sendable {
   package let repository: String
   /// The name of the destination, for advice in errors.
   package var destination: String?
-  /// Names what the cache directory notes about the repository.
+  /// The destination's ID, under which notes about the repository are kept in the cache directory.
   package var destinationID: BackupDestination.ID?
-  /// The local repository that `restic copy` writes to. It has the same password.
+  /// The local repository that `restic copy` writes to, which has the same password as this one.
   var copyTarget: String?
-  /// Nil for no cache.
+  /// Nil disables restic's cache.
   package var cacheDirectory: String?
   private var readsCache = true
   /// How long to wait for a lock that is not stale.
   package var lockTimeout = Duration.seconds(60)
-  /// In bytes per second; 0 for no limit.
+  /// The limit for uploads and downloads, in bytes per second; 0 for no limit.
   package var bandwidth: Int64 = 0
 
   package init(_ access: BackupAccess, _ part: Part) {
@@ -46,14 +46,14 @@ package struct Restic: Sendable {
     repository = access.repository + (access.repository.hasSuffix("/") ? "" : "/") + part.rawValue
   }
 
-  /// The same repository as a new machine would see it. The cache may have a whole copy of a damaged file.
+  /// The same repository without the cache, which may hold an intact copy of a damaged file and so hide the damage.
   var uncached: Restic {
     var restic = self
     restic.readsCache = false
     return restic
   }
 
-  /// Runs a command and streams its standard output. It removes stale locks that block it, and waits for others.
+  /// Runs a command and streams its standard output. Stale locks are removed, and other locks are waited for.
   package func run(
     _ arguments: [String], timeout: Duration = longTimeout, output: @escaping ArchiveWriter = { _ in }
   ) async throws {
@@ -128,9 +128,9 @@ package struct Restic: Sendable {
     command.environment = environment
     command.directory = directory
     command.input = input.map { .stream($0) }
-    // It must also end with the daemon, or it would read a copy while the next daemon changes it.
+    // This priority also ends restic with the daemon. Otherwise it could read a copy that the next daemon changes.
     command.priority = .background
-    // 0.14 removes its lock only after SIGINT.
+    // restic 0.14 removes its lock only after SIGINT.
     command.needsCleanup = true
     command.remedy = "restic needs util-linux, and its directory must exist"
     let blank = ResticMessages(of: repository, directory: directory, hiding: restPassword)
@@ -154,7 +154,7 @@ package struct Restic: Sendable {
     }
   }
 
-  /// Only `PATH` is inherited from the daemon.
+  /// The environment for restic, which inherits only `PATH` from the daemon.
   var environment: [String: String] {
     var url = repository
     // Before 0.16.1, restic takes the login of a REST server only from the URL.
@@ -191,7 +191,7 @@ package struct Restic: Sendable {
     return options + ["-o", "sftp.command=\(ssh.joined(separator: " ")) \(host) -s sftp"]
   }
 
-  /// Those that ssh and sftp have in common.
+  /// Returns the options that ssh and sftp have in common.
   func sshOptions(writing write: FileWriter) throws -> [String] {
     var options = ["BatchMode=yes", "StrictHostKeyChecking=yes", "ConnectTimeout=15", "ServerAliveInterval=15"]
       .flatMap { ["-o", $0] }
@@ -205,7 +205,7 @@ package struct Restic: Sendable {
   }
 }
 
-/// What escaping closures collect from a running program.
+/// A lock-protected value in which escaping closures collect a running program's output.
 final class Collected<Value: Sendable>: Sendable {
   let value: Mutex<Value>
 

@@ -1,11 +1,11 @@
 import ClusterModel
 import Foundation
 
-/// What restic printed to its standard error, and what that means. The text decides: 0.14 exits with 1 for everything.
+/// Collects and interprets restic's standard error. The text is parsed because 0.14 exits with 1 for every error.
 struct ResticMessages {
   private struct Line {
     var printed: String
-    /// In lower case, and without names that a user has chosen.
+    /// The line in lower case, without the names that a user has chosen.
     var text: String
   }
 
@@ -16,7 +16,7 @@ struct ResticMessages {
   private(set) var backupErrors: BackupErrors
   /// The paths in the snapshot that a restore has failed on.
   private(set) var unrestoredFiles: Set<String> = []
-  /// Another program removed restic's lock. restic says so when it next replaces or removes it, and still exits with 0.
+  /// Whether another program removed restic's lock. restic notices when it refreshes or releases it, but exits with 0.
   private(set) var hasLostLock = false
   private(set) var damage = RepositoryDamage()
   private let repository: String
@@ -33,7 +33,7 @@ struct ResticMessages {
 
   var isEmpty: Bool { lines.isEmpty }
 
-  /// Whether a restore that has failed went through the whole snapshot.
+  /// Whether a failed restore still processed the whole snapshot.
   var hasFinishedRestore: Bool { lines.contains { $0.text.wholeMatch(of: /fatal: there were \d+ errors/) != nil } }
 
   mutating func add(_ printed: String) {
@@ -44,7 +44,7 @@ struct ResticMessages {
       return
     }
     for part in (object?["message"] as? String ?? line).split(whereSeparator: \.isNewline) {
-      // Go's stack traces.
+      // Skip the lines of Go's stack traces.
       if part.hasPrefix("\t") || !part.contains(" ") { continue }
       var text = withoutNames(part)
       if let (file, cause) = Self.fileError(in: part) {
@@ -68,7 +68,7 @@ struct ResticMessages {
     return (match.1[..<end], match.2)
   }
 
-  /// Removes the repository's location, quoted names and absolute paths, so that no word in them decides anything.
+  /// Removes the repository's location, quoted names and absolute paths, so that their words are not taken for errors.
   private func withoutNames(_ line: Substring) -> String {
     line.replacing(repository, with: "/").replacing(#/"(?:[^"\\]|\\.)*"| /\S*/#, with: "").lowercased()
   }
@@ -92,7 +92,7 @@ struct ResticMessages {
         "cannot reach \(repository): no answer within \(limit.components.seconds)s; check the server and the network")
   }
 
-  /// No code is `unavailable` or `unauthenticated`, which clients take to be about the manager.
+  /// Recognises common failures. Never uses `unavailable` or `unauthenticated`, which clients attribute to the manager.
   private func knownError(of restic: Restic) -> WarrenError? {
     func failure(_ message: String) -> WarrenError { WarrenError(.failedPrecondition, message) }
     if line(with: "wrong password") != nil {
@@ -156,7 +156,7 @@ struct ResticMessages {
 }
 
 extension Restic {
-  /// Without a `destination`, the caller adds the advice.
+  /// Returns the error for this damage. If `destination` is not set, the caller has to add the advice.
   func damaged(_ damage: RepositoryDamage) -> WarrenError {
     let advice = destination.map { "; run 'warren backup repair \($0)'" } ?? ""
     return WarrenError(.dataLoss, "\(repository) is damaged\(advice)", cause: damage)

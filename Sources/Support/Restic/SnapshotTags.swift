@@ -14,10 +14,10 @@ extension BackupSnapshot {
   }
 
   static let incompleteTag = "incomplete"
-  /// restic splits tags at commas and trims them.
+  /// The characters that need no percent-encoding in a tag. restic splits tags at commas and trims spaces.
   private static let plain = CharacterSet.alphanumerics.union(CharacterSet(charactersIn: "._-/@"))
 
-  /// Each is `KEY=VALUE`, or `KEY=VALUE:VALUE`, with the values percent-encoded.
+  /// The snapshot's tags, each as `KEY=VALUE` or `KEY=VALUE:VALUE`, with the values percent-encoded.
   var tags: [String] {
     var tags = isEmpty ? ["empty"] : []
     func add(_ key: String, _ values: String...) {
@@ -46,7 +46,7 @@ extension BackupSnapshot {
     return tags
   }
 
-  /// Nil for a snapshot that Warren did not make. Any node can write snapshots, so what becomes a path is checked.
+  /// Fails for a snapshot that Warren did not make. Values used in paths are checked, as any node can write snapshots.
   init?(_ listed: Listed) {
     let tags = listed.tags ?? []
     func all(_ key: String, count: Int) -> [[String]] {
@@ -91,7 +91,7 @@ extension BackupSnapshot {
 }
 
 extension Timestamp {
-  /// From RFC 3339. `Date` would round the fraction.
+  /// Parses RFC 3339. The fraction is parsed separately, because `Date` would round it.
   init?(restic text: String) {
     guard let match = text.wholeMatch(of: /([0-9T:-]{19})(?:\.([0-9]{1,9}))?(Z|[+-][0-9:]+)/),
       let date = try? Date("\(match.1)\(match.3)", strategy: .iso8601)
@@ -100,7 +100,7 @@ extension Timestamp {
     self.init(seconds: Int64(date.timeIntervalSince1970), nanoseconds: fraction)
   }
 
-  /// For `--time`, in UTC.
+  /// The time in UTC, in the format of restic's `--time`.
   var resticText: String {
     let (seconds, fraction) = nanosecondsSinceEpoch.quotientAndRemainder(dividingBy: 1_000_000_000)
     let whole = Date(timeIntervalSince1970: Double(seconds)).ISO8601Format().dropLast().replacing("T", with: " ")

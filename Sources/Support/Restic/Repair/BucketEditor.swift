@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Synchronization
 
-/// Edits a repository on S3 through restic alone, so that a repair reaches every bucket that a backup does.
+/// Edits a repository on S3 only through restic, so that a repair works with every bucket that backups work with.
 struct BucketEditor: RepositoryEditor {
   /// The first version whose `repair packs` also salvages a pack that is cut short.
   private static let oldestVersion = "0.17"
@@ -33,8 +33,8 @@ struct BucketEditor: RepositoryEditor {
     return true
   }
 
-  /// restic also deletes the packs, even one whose download has failed. So this machine keeps a copy of each, until
-  /// the index lists all their intact blobs again.
+  /// Runs `restic repair packs`, which deletes the packs even if their download has failed. So a local copy of each
+  /// pack is kept until the index lists all its intact blobs again.
   func salvage(_ packs: [DamagedPack]) async throws -> [String: Set<String>] {
     if packs.isEmpty { return [:] }
     let directory = "\(restic.cacheDirectory ?? NSTemporaryDirectory())/damaged-packs-\(UUID())"
@@ -62,14 +62,14 @@ struct BucketEditor: RepositoryEditor {
     return [:]
   }
 
-  /// `salvage` has deleted the packs. restic deletes an index file that it cannot read, but no such snapshot file.
+  /// Packs are already deleted by `salvage`. restic can delete an unreadable index file, but no unreadable snapshot.
   func delete(_ kind: RepositoryFileKind, _ id: String) async throws {
     if kind == .index { try await restic.rebuildIndex() }
     guard try await restic.ids(of: kind == .pack ? "packs" : kind.rawValue).contains(id) else { return }
     throw restic.cannotDelete(kind.path(of: id), because: "it is damaged, and restic does not remove it")
   }
 
-  /// The blobs that the index lacks.
+  /// Returns the given blobs that the index does not list.
   private func unlisted(_ blobs: Set<String>) async throws -> Set<String> {
     let state = Collected((lines: LineSplitter(), rest: blobs))
     try await restic.run(["list", "blobs", "--no-lock"]) { piece in

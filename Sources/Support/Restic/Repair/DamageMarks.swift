@@ -1,17 +1,17 @@
 import ClusterModel
 
-/// The damage that a repair could not heal. It is kept in the tags of a small snapshot of its own, so it outlives the
-/// cluster, and no damaged snapshot has to be rewritten.
+/// Records the damage that a repair could not heal. The marks are tags of a small separate snapshot, so they outlive
+/// the cluster, and no damaged snapshot has to be rewritten.
 struct DamageMarks: Sendable {
   private static let recordTag = "warren=damage"
-  /// Long enough to be unique, and short enough for thousands of tags on one command line.
+  /// The length of an ID prefix: long enough to be unique, and short enough for thousands of tags on one command line.
   private static let idLength = 16
 
   /// The ids of the snapshots that hold the marks.
   private(set) var records: [String] = []
-  /// Whether Warren 0.5.0 has written them, together with placeholders.
+  /// Whether the marks were written by Warren 0.5.0, which also left placeholder packs.
   private(set) var namesPlaceholders = false
-  /// When each damaged snapshot was marked, by the beginning of its id.
+  /// When each damaged snapshot was marked, keyed by its ID prefix.
   private var times: [String: Timestamp] = [:]
 
   init(_ listed: [BackupSnapshot.Listed] = []) {
@@ -25,7 +25,7 @@ struct DamageMarks: Sendable {
     }
   }
 
-  /// Nil unless the snapshot is marked.
+  /// Returns when the snapshot was marked as damaged, or nil if it was not.
   func time(of snapshot: String) -> Timestamp? { times[String(snapshot.prefix(Self.idLength))] }
 
   static func tags(damaged: [String]) -> [String] { [recordTag] + damaged.map { "damaged=\($0.prefix(idLength))" } }

@@ -13,7 +13,7 @@ struct Blob: Decodable, Sendable {
     case uncompressedLength = "uncompressed_length"
   }
 
-  /// One byte of ciphertext. No compressed blob is that short.
+  /// The size of a placeholder: one sealed byte. No real compressed blob is that short.
   static let placeholderBytes = MasterKey.overheadBytes + 1
 
   var id: String
@@ -28,7 +28,7 @@ struct Blob: Decodable, Sendable {
   /// See `PackFile.placeholders`.
   var isPlaceholder: Bool { uncompressedLength != nil && length == Self.placeholderBytes }
 
-  /// Fewer than `length` bytes if the pack is cut short.
+  /// Returns the blob's bytes, which are fewer than `length` if the pack is truncated.
   func bytes(in pack: [UInt8]) -> ArraySlice<UInt8> { pack.dropFirst(Int(offset)).prefix(Int(length)) }
 }
 
@@ -41,7 +41,7 @@ struct PackFile: Sendable {
   let bytes: [UInt8]
   let id: String
 
-  /// - Parameter blobs: each with its sealed bytes.
+  /// - Parameter blobs: the blobs to store, each with its sealed bytes.
   init(_ blobs: [(blob: Blob, sealed: ArraySlice<UInt8>)], key: MasterKey) throws {
     var header: [UInt8] = []
     for (blob, sealed) in blobs {
@@ -55,8 +55,8 @@ struct PackFile: Sendable {
     id = Self.id(of: bytes)
   }
 
-  /// Packs that list data blobs, but whose contents fail authentication. They belong only in a private repository,
-  /// because a backup would rely on them and not upload those blobs.
+  /// Creates packs that list data blobs, but whose contents fail authentication. Such packs belong only in a private
+  /// repository, because a backup would trust them and not upload those blobs.
   /// - Parameter lengths: the plaintext length of each blob, by its id.
   static func placeholders(for lengths: [String: UInt32], key: MasterKey) throws -> [PackFile] {
     let zeros = [UInt8](repeating: 0, count: Blob.placeholderBytes)[...]

@@ -18,11 +18,11 @@ struct DamagedPack: Sendable {
   var lost: [Blob] = []
 }
 
-/// What a repair does to single files of a repository. Ids have 64 hexadecimal digits.
+/// The operations that a repair performs on single files of a repository. IDs have 64 hexadecimal digits.
 protocol RepositoryEditor: Sendable {
-  /// Throws what would stop a later repair. It changes nothing.
+  /// Throws if a later repair would fail here. Changes nothing.
   func tryOut() async throws
-  /// Throws if a repair could not delete files, or not these packs.
+  /// Throws if the repository does not allow deletions, or this editor cannot delete these packs.
   func requireDeletion(of packs: [String]) async throws
   func readPack(_ id: String) async throws -> [UInt8]
   /// Whether two readings agree that the file is damaged.
@@ -34,7 +34,7 @@ protocol RepositoryEditor: Sendable {
 }
 
 extension RepositoryEditor {
-  /// Reads a pack again, and throws unless it is as it was examined.
+  /// Reads a pack again, and throws if it differs from what was examined.
   func contents(of pack: DamagedPack, in restic: Restic) async throws -> [UInt8] {
     let contents = try await readPack(pack.id)
     guard PackFile.id(of: contents) == pack.digest else { throw restic.unstable("pack \(pack.id.prefix(8))") }
@@ -47,7 +47,7 @@ extension Restic {
     repository.hasPrefix("s3:") ? BucketEditor(restic: uncached) : RepositoryFiles(restic: uncached)
   }
 
-  /// Why `backup repair` would fail here, or nil.
+  /// Returns why `backup repair` would fail here, or nil if it would work.
   package func obstacleToRepairs() async -> String? {
     do { try await editor.tryOut() } catch { return "\(error)" }
     return nil

@@ -4,8 +4,8 @@ import Foundation
 
 /// Edits a repository in a directory, or on an SFTP or REST server, by reading, writing and deleting its files.
 ///
-/// restic 0.14 has no command that writes or deletes one, and it reports a download that broke off like a file that is
-/// cut short. The layouts are in https://restic.readthedocs.io/en/stable/100_references.html.
+/// restic 0.14 has no command that writes or deletes a single file, and cannot tell an interrupted download from a
+/// truncated file. The layouts are in https://restic.readthedocs.io/en/stable/100_references.html.
 struct RepositoryFiles: RepositoryEditor {
   private enum Transfer {
     case download(to: String)
@@ -19,7 +19,7 @@ struct RepositoryFiles: RepositoryEditor {
 
   func tryOut() async throws { _ = try await read("config") }
 
-  /// An append-only server refuses to delete even a pack that does not exist.
+  /// Detects an append-only REST server, which refuses to delete even a pack that does not exist.
   func requireDeletion(of packs: [String]) async throws {
     guard restic.repository.hasPrefix("rest:") else { return }
     let scratch = PrivateDirectory(for: "restic")
@@ -55,14 +55,14 @@ struct RepositoryFiles: RepositoryEditor {
     if let reason = try await perform(.delete, on: file, scratch) { throw restic.cannotDelete(file, because: reason) }
   }
 
-  /// Returns once the pack has been read back unchanged.
+  /// Uploads the pack, and verifies it by reading it back.
   func write(_ pack: PackFile) async throws {
     let scratch = PrivateDirectory(for: "restic")
     defer { scratch.remove() }
     let file = name(.pack, pack.id)
     let local = try scratch.write(pack.bytes, as: "upload")
     var failure = try await perform(.upload(from: local), on: file, scratch)
-    // The part that was written may have filled the disk.
+    // Remove the partial upload, which may have filled the disk.
     if failure != nil { _ = try? await perform(.delete, on: "\(file)-tmp", scratch) }
     if failure == nil, try await read(file) != pack.bytes { failure = "it reads back with other contents" }
     guard let failure else { return }
@@ -77,7 +77,7 @@ struct RepositoryFiles: RepositoryEditor {
     guard let reason = try await perform(.download(to: local), on: file, scratch) else {
       return Array(try Data(contentsOf: URL(filePath: local)))
     }
-    // How cp, sftp and a REST server report an error of the disk.
+    // These are the messages with which cp, sftp and a REST server report a disk error.
     let mayBeDisk = ["Input/output error", ": Failure", "error: 500"].contains(where: reason.contains)
     let advice =
       mayBeDisk
@@ -108,7 +108,7 @@ struct RepositoryFiles: RepositoryEditor {
     return exit.succeeded ? nil : exit.errors.trimmingCharacters(in: .whitespacesAndNewlines).clipped(toBytes: 200)
   }
 
-  /// A program does the work, so that a network mount that hangs blocks no thread of the daemon.
+  /// Returns a command for the transfer. In a child process, a hanging network mount blocks no thread of the daemon.
   private func localCommand(_ transfer: Transfer, on name: String) -> ChildCommand {
     let path = "\(restic.repository)/\(name)"
     switch transfer {
@@ -127,7 +127,7 @@ struct RepositoryFiles: RepositoryEditor {
     case .download(let local): return "get \"\(path)\" \"\(local)\"\n"
     case .delete: return "rm \"\(path)\"\n"
     case .upload(let local):
-      // The dash ignores that the directory exists.
+      // The leading dash makes sftp continue if the directory already exists.
       return """
         -mkdir "\(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])"
         put -f "\(local)" "\(path)-tmp"

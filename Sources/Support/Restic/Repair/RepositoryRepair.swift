@@ -14,14 +14,14 @@ package struct RepositoryRepair: Sendable {
   private var packs: [DamagedPack] = []
   private var corruptIndexFiles: [String] = []
   private var corruptSnapshotFiles: [String] = []
-  /// The readable blobs of every damaged pack are safe, so the index may be rebuilt.
+  /// Whether the readable blobs of every damaged pack have been saved, so that the index may be rebuilt.
   private var hasSalvaged = false
   package let listing: Restic.Listing
-  /// For people, with advice. Unless it is nil, the snapshot files that cannot be read stay, and with them their data.
+  /// If set, unreadable snapshot files and their data are kept. The text gives the user the reason, with advice.
   package var reasonToKeepSnapshotFiles: String?
 
-  /// Nil if restic finds no damage.
-  /// - Parameter record: is told of damage that is not marked, before anything else can fail.
+  /// Examines the repository, and returns nil if restic finds no damage.
+  /// - Parameter record: called with damage that is not marked yet, before anything else can fail.
   package init?(_ repository: Restic, record: (WarrenError) async throws -> Void) async throws {
     let restic = repository.uncached
     guard let (finding, damage) = try await restic.findDamage(reading: .all) else { return nil }
@@ -42,8 +42,8 @@ package struct RepositoryRepair: Sendable {
     editor = restic.editor
   }
 
-  /// The part of a repair that loses nothing, and so needs no owner. It removes the placeholders of Warren 0.5.0, and
-  /// the marks of snapshots that later backups have healed.
+  /// Performs the part of a repair that loses nothing, and so needs no confirmation: removes the placeholders of Warren
+  /// 0.5.0, and the marks of snapshots that later backups have healed.
   /// - Returns: the listing afterwards.
   package static func tidy(_ restic: Restic) async throws -> Restic.Listing {
     var repair = RepositoryRepair(restic.uncached, listing: try await restic.listing())
@@ -58,14 +58,14 @@ package struct RepositoryRepair: Sendable {
     } else if try await restic.damagedSnapshots(among: listing.damaged, placeholderPacks: ids) == listing.damaged {
       return listing
     }
-    // New damage must be reported, and not just marked.
+    // Check first, so that new damage is reported instead of being silently marked.
     try await restic.check(reading: nil)
     try await repair.replaceDamagedPacks()
     _ = try await repair.markRemainingDamage()
     return try await restic.listing()
   }
 
-  /// For people: the snapshot files that stay although they cannot be read, and why.
+  /// A text for the user that lists the unreadable snapshot files that are kept, and says why.
   package var keptSnapshotFiles: String? {
     guard let reason = reasonToKeepSnapshotFiles, !corruptSnapshotFiles.isEmpty else { return nil }
     let names = corruptSnapshotFiles.prefix(5).map { "snapshots/\($0)" }.joined(separator: ", ")
@@ -90,13 +90,13 @@ package struct RepositoryRepair: Sendable {
     return all.isEmpty ? ["rebuild the index, which lacks data that snapshots need"] : all
   }
 
-  /// Whatever its outcome, `markRemainingDamage` has to follow.
+  /// Removes the unreadable files and blobs. `markRemainingDamage` must be called afterwards, even if this fails.
   package mutating func dropDamage() async throws {
     try await editor.requireDeletion(of: presentPacks.map(\.id))
     for id in corruptSnapshotFiles where reasonToKeepSnapshotFiles == nil { try await editor.delete(.snapshot, id) }
     for id in corruptIndexFiles { try await editor.delete(.index, id) }
     if corruptIndexFiles.isEmpty { return try await replaceDamagedPacks() }
-    // First the packs that the other index files list, and then those that the rebuilt index has added.
+    // Two passes: first the packs that the remaining index files list, then the packs that the rebuilt index adds.
     for _ in 1...2 {
       hasSalvaged = false
       packs = try await examinePacks(namedIn: restic.findDamage(reading: .all)?.damage ?? RepositoryDamage())
@@ -105,11 +105,11 @@ package struct RepositoryRepair: Sendable {
     }
   }
 
-  /// Replaces the earlier marks.
+  /// Marks the snapshots that are still damaged, and removes the earlier marks.
   /// - Returns: the ids of the damaged snapshots.
   package func markRemainingDamage() async throws -> [String] {
     guard hasSalvaged else { return [] }
-    // An earlier step may have failed between a deletion and this.
+    // An earlier step may have failed after deleting a pack and before rebuilding the index.
     try await restic.rebuildIndex()
     let listing = try await restic.listing()
     let placeholders = Array(try await restic.placeholderPacks(listing.marks).keys)
@@ -124,7 +124,7 @@ package struct RepositoryRepair: Sendable {
   private var presentPacks: [DamagedPack] { packs.filter { $0.digest != nil } }
 
   private mutating func replaceDamagedPacks() async throws {
-    // Both before the index is rebuilt, which forgets all blobs of a pack that is missing or cut short.
+    // Record and salvage before rebuilding the index, which drops all blobs of a missing or truncated pack.
     let lost = Dictionary(packs.flatMap(\.lost).map { ($0.id, $0.plaintextLength) }) { first, _ in first }
     if !lost.isEmpty { try await restic.saveMarks(damaged: [], lostLengths: lost) }
     let salvaged = try await editor.salvage(presentPacks)
@@ -159,12 +159,12 @@ package struct RepositoryRepair: Sendable {
   /// Sorts a pack's blobs into intact and lost ones.
   private func examine(_ id: String, _ blobs: [Blob], _ key: MasterKey) async throws -> DamagedPack {
     var pack = DamagedPack(id: id, digest: PackFile.id(of: try await editor.readPack(id)))
-    // One reading could be wrong while the file is whole.
+    // Read the pack twice, because one reading could be wrong although the file is intact.
     let contents = try await editor.contents(of: pack, in: restic)
     for blob in blobs {
       if try key.authenticates(blob.bytes(in: contents)) { pack.intact.append(blob) } else { pack.lost.append(blob) }
     }
-    // restic has read something else, as when its download broke off.
+    // The pack is intact, so restic's own reading was wrong, as after an interrupted download.
     if pack.digest == id, pack.lost.isEmpty { throw restic.unstable("pack \(id.prefix(8))") }
     return pack
   }

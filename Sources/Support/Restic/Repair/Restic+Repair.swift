@@ -17,7 +17,7 @@ extension Restic {
     static let name = "damage.json"
 
     var lostLengths: [String: UInt32]
-    /// Keeps the file from sharing a damaged blob.
+    /// Makes the content unique, so that restic does not deduplicate it against a damaged blob.
     var nonce = UUID()
   }
 
@@ -32,9 +32,9 @@ extension Restic {
     packs.isEmpty ? [:] : try await index { packs.contains($0.id) }
   }
 
-  /// The packs of placeholders that a repair by Warren 0.5.0 has left, with their blobs. A backup would rely on them.
+  /// Returns the placeholder packs that a repair by Warren 0.5.0 has left, with their blobs. A backup would trust them.
   ///
-  /// Finding them reads every index file. Later versions write none, so a machine notes that a repository has none.
+  /// The search reads every index file. Later versions write no placeholders, so an empty result is cached in a note.
   func placeholderPacks(_ marks: DamageMarks) async throws -> [String: [Blob]] {
     let note = cacheDirectory.flatMap { cache in
       destinationID.map { URL(filePath: "\(cache)/no-placeholders/\($0)-\(part.rawValue)") }
@@ -42,7 +42,7 @@ extension Restic {
     if let note, !marks.namesPlaceholders, FileManager.default.fileExists(atPath: note.path) { return [:] }
     let packs = try await index { !$0.blobs.isEmpty && $0.blobs.allSatisfy(\.isPlaceholder) }
     guard let note else { return packs }
-    // Without the note the next search only takes longer.
+    // Errors are ignored: without the note, the next search only takes longer.
     try? FileManager.default.createDirectory(at: note.deletingLastPathComponent(), withIntermediateDirectories: true)
     if packs.isEmpty { try? Data().write(to: note) } else { unlink(note.path) }
     return packs
