@@ -9,7 +9,7 @@ import X509
 /// A private key and its certificate chain, checked against each other and put in the order that TLS needs.
 struct CertificateBundle {
   private struct Entry {
-    /// It is served as it came: encoding it again could change the signed bytes.
+    /// The original bytes, which are served unchanged because re-encoding could invalidate the signature.
     let document: PEMDocument
     let certificate: Certificate
   }
@@ -23,8 +23,8 @@ struct CertificateBundle {
   private var issued = IssuedCertificate()
   private(set) var warnings: [String] = []
 
-  /// Both may be the same file.
-  /// - Throws: `invalidArgument`, which quotes nothing of the key.
+  /// The chain and the key may come from the same file.
+  /// - Throws: `invalidArgument`, whose message never quotes the key.
   init(chain chainFile: [UInt8], key keyFile: [UInt8]) throws {
     var rest = try Self.certificates(in: chainFile)
     let document = try Self.key(in: keyFile)
@@ -67,7 +67,7 @@ struct CertificateBundle {
     for case .dnsName(let text) in (try? leaf.extensions.subjectAlternativeNames) ?? SubjectAlternativeNames() {
       if let name = try? HostName.normalized(text), !issued.names.contains(name) { issued.names.append(name) }
     }
-    // The first names the certificate, and many have `localhost` beside their real names.
+    // Names with a dot go first: the first name identifies the certificate, and many also list `localhost`.
     issued.names = issued.names.filter { $0.contains(".") } + issued.names.filter { !$0.contains(".") }
     if issued.names.isEmpty {
       throw .invalid(
@@ -111,7 +111,7 @@ struct CertificateBundle {
     return keys[0]
   }
 
-  /// The lax form of RFC 7468, 3: `PEMDocument` refuses other line lengths, and trailing spaces.
+  /// Parses the lax PEM of RFC 7468, section 3. `PEMDocument` refuses unusual line lengths and trailing spaces.
   static func documents(in file: [UInt8], what: String) throws(WarrenError) -> [PEMDocument] {
     if file.count > mostFileBytes {
       throw .invalid(what, "the file is larger than 64 KiB", "leave out the certificates that are not needed")
@@ -123,7 +123,7 @@ struct CertificateBundle {
     let text = String(decoding: file, as: UTF8.self)
     for block in text.split(separator: "-----BEGIN ", omittingEmptySubsequences: false).dropFirst() {
       let parts = block.split(separator: "-----", maxSplits: 3, omittingEmptySubsequences: false)
-      // The headers of an encrypted key.
+      // Skip an encrypted key, whose block has headers.
       if parts.count > 1, parts[1].contains("Proc-Type:") { continue }
       guard parts.count == 4, parts[2] == "END \(parts[0])",
         let bytes = Data(base64Encoded: String(parts[1].filter { !$0.isWhitespace }))

@@ -3,11 +3,11 @@ package import ClusterStore
 package import ManagerCore
 import WarrenAPI
 
-/// What the `certificate` commands change.
+/// The transactions of the `certificate` commands.
 package enum CertificateChanges {
   private static let mostCertificateNames = 25
 
-  /// Replaces the one with the same first name, which is served until the order succeeds.
+  /// Adds a certificate to order. An existing one with the same first name is replaced once the order succeeds.
   package static func addCertificate(
     names given: [String], dns: DNSChallenge?, sealer: SecretSealer, in transaction: inout StoreTransaction
   ) throws -> IngressCertificate.ID {
@@ -17,7 +17,7 @@ package enum CertificateChanges {
     }
     var names: [String] = []
     for name in try given.map(HostName.normalized) where !names.contains(name) { names.append(name) }
-    // A private ACME server may issue for such a name.
+    // Let's Encrypt never issues for a private name, but a private ACME server may.
     let isPublicServer = transaction.view.cluster?.ingress?.acmeServer.contains(".letsencrypt.org/") == true
     if let name = names.first(where: HostName.isPrivate), isPublicServer || dns == nil && HostName.isWildcard(name) {
       throw WarrenError.invalid(
@@ -27,7 +27,7 @@ package enum CertificateChanges {
       if dns == nil {
         throw WarrenError.invalid(refusal, "a wildcard needs the DNS challenge", "add --dns PROVIDER --secret NAME")
       }
-      // Let's Encrypt refuses such an order.
+      // Let's Encrypt refuses an order with both a wildcard and a name that the wildcard covers.
       if let name = names.first(where: { $0 != wildcard && CertificateCoverage.patterns(of: $0).contains(wildcard) }) {
         throw WarrenError.invalid(refusal, "\(wildcard) already covers \(name)", "leave \(name) out")
       }
@@ -57,7 +57,7 @@ package enum CertificateChanges {
     return certificate.id
   }
 
-  /// Replaces the one with the same first name.
+  /// Stores the user's own certificate, in place of any with the same first name.
   package static func importCertificate(
     chain: [UInt8], key: [UInt8], sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> (id: IngressCertificate.ID, warnings: [String]) {
@@ -99,7 +99,7 @@ package enum CertificateChanges {
     return (certificate.id, warnings)
   }
 
-  /// Ends the backoff, but not the rate limits.
+  /// Requests an order now. The request skips the backoff after failures, but not the rate limits.
   package static func requestOrder(
     of name: String, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> IngressCertificate.ID {
@@ -149,7 +149,7 @@ package enum CertificateChanges {
     return covered(in: before).subtracting(covered(in: view))
   }
 
-  /// The stored one with the same first name or the same names, or a new one.
+  /// Returns the stored certificate with the same first name or the same set of names, or else a new one.
   private static func certificate(for names: [String], in view: StoreView) throws(WarrenError) -> IngressCertificate {
     let stored = view.certificates.named(names[0]) ?? view.certificates.first { Set($0.names) == Set(names) }
     if let stored { return stored }

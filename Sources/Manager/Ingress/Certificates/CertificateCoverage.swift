@@ -12,16 +12,16 @@ package struct CertificateCoverage {
     }
   }
 
-  /// The one that the proxies get for this name.
+  /// Returns the certificate that is sent to the proxies for this host.
   func preferred(for host: String) -> IngressCertificate? { Self.best(in: issued, for: host) }
 
-  /// The one that they present. Of several, Traefik 3.7 takes the one whose sorted list of names comes last.
+  /// Returns the certificate that the proxies present. Of several, Traefik 3.7 takes the one whose names sort last.
   package func served(for host: String) -> IngressCertificate? {
     let key = { (certificate: IngressCertificate) in certificate.issued?.names.sorted().joined(separator: ",") ?? "" }
     return Self.patterns(of: host).flatMap { issued[$0] ?? [] }.filter(isServed).max { key($0) < key($1) }
   }
 
-  /// Says so when a certificate that is kept for other names, and expires sooner, is presented for this one too.
+  /// Returns a warning if an imported certificate is served for this host although the preferred one expires later.
   func overlap(at host: String) -> String? {
     guard let served = served(for: host), let preferred = preferred(for: host), served.source == .imported,
       served.issued?.notAfter ?? .epoch < preferred.issued?.notAfter ?? .epoch
@@ -30,21 +30,22 @@ package struct CertificateCoverage {
       + "replace or delete that one"
   }
 
-  /// The one that is served, if it keeps the name at its next order. Otherwise the one that is to be.
+  /// Returns the served certificate if its next order still covers the host, or else the best declared one.
   func responsible(for host: String) -> IngressCertificate? {
     if let served = served(for: host), Self.patterns(of: host).contains(where: served.names.contains) { return served }
     return Self.best(in: declared, for: host)
   }
 
-  /// False if others replace it for all of its names. Traefik would prefer its exact name even after it has expired.
+  /// False if other certificates are preferred for all its names. The proxies must not get such a certificate, because
+  /// Traefik would choose its exact name even after it has expired.
   func isServed(_ certificate: IngressCertificate) -> Bool {
     certificate.issued?.names.contains { preferred(for: $0)?.id == certificate.id } ?? false
   }
 
-  /// A wildcard stands for exactly one label (RFC 9525, 6.3).
+  /// Returns the host and the wildcard that covers it. A wildcard stands for exactly one label (RFC 9525, 6.3).
   static func patterns(of host: String) -> [String] { [host, "*" + host.drop { $0 != "." }] }
 
-  /// The user's before an automatic one, then an exact name before a wildcard, then the last to expire.
+  /// Prefers a user's certificate to an automatic one, then an exact name to a wildcard, then the latest expiry.
   private static func best(in index: [String: [IngressCertificate]], for host: String) -> IngressCertificate? {
     func rank(_ certificate: IngressCertificate) -> (Int, Timestamp, String) {
       let weight = (certificate.source == .automatic ? 0 : 2) + (certificate.names.contains(host) ? 1 : 0)

@@ -6,7 +6,7 @@ package import Lego
 import Logging
 package import ManagerCore
 
-/// The leader's loop that makes the orders of `OrderPlanner`.
+/// The leader's loop that places the certificate orders that `OrderPlanner` chooses.
 package actor CertificateLoop {
   static let step = Duration.seconds(2)
 
@@ -29,7 +29,7 @@ package actor CertificateLoop {
     self.connected = connected
   }
 
-  /// Until cancelled.
+  /// Runs until cancelled.
   package func run() async {
     try? await loops.clock.sleep(for: Self.step)
     await withDiscardingTaskGroup { group in
@@ -51,7 +51,7 @@ package actor CertificateLoop {
     }
     let nodes = await connected()
     gate.observe(store.view, connected: nodes, after: Self.step)
-    // An order whose result is stored, but not yet confirmed, must not be taken for the next one of its certificate.
+    // Wait while a finished order is still in `running`, or it would be mistaken for its certificate's next order.
     if running.contains(where: { store.view.certificates[$0]?.isOrdering != true }) { return [] }
     let hasLego = client.isInstalled
     return try await store.update(in: loops.term) {
@@ -71,7 +71,7 @@ package actor CertificateLoop {
     loops.logger.info("certificate.ordering", metadata: fields)
     let result: Result<IssuedCertificate, OrderError>
     do {
-      // The leader's DNS may not be the world's, so it delays only the first two attempts.
+      // The leader's DNS may differ from public DNS, so an unresolved name blocks only the first two attempts.
       let isEarly = order.certificate.issued == nil && order.certificate.failure?.count ?? 0 < 2 && !order.wasRequested
       if order.addresses == "", isEarly { throw OrderError(.unresolved) }
       result = .success(try await withCancellation(when: { await self.obsolete(order) }, { try await self.get(order) }))
@@ -79,7 +79,7 @@ package actor CertificateLoop {
       if Task.isCancelled { return }
       result = .failure(error as? OrderError ?? OrderError(.other, "\(error)"))
     }
-    // A certificate that is not stored would have to be ordered again.
+    // Retry until the result is stored, because a lost certificate would have to be ordered again.
     await LeaderLoop("store-certificate", of: order.certificate.name, in: loops, retryDelay: Self.step).run {
       try await store.update(in: loops.term) {
         try CertificateOrders.finish(order, with: result, now: store.now(), in: &$0)

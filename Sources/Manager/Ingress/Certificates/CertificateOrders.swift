@@ -5,7 +5,7 @@ import Crypto
 import Lego
 import ManagerCore
 
-/// An order that has been stored and may now be made.
+/// An order that has been recorded in the store, and may now be sent to the ACME server.
 struct StartedOrder: Sendable {
   let certificate: IngressCertificate
   let settings: IngressSettings
@@ -16,10 +16,10 @@ struct StartedOrder: Sendable {
   var addresses: String?
 }
 
-/// The leader's writes around orders.
+/// The leader's transactions before and after certificate orders.
 enum CertificateOrders {
-  /// Brings the account and the list of certificates in line with the plan. It writes nothing if they are.
-  /// - Parameter running: the orders of this leader. Any other was interrupted.
+  /// Updates the ACME account and the list of certificates to match the plan. Writes nothing if they already do.
+  /// - Parameter running: the orders that this leader is running. Any other open order was interrupted.
   static func reconcileCertificates(
     running: Set<IngressCertificate.ID>, sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -29,12 +29,12 @@ enum CertificateOrders {
       try transaction.put(certificate)
     }
     guard let settings = transaction.view.cluster?.ingress else { return }
-    // lego cannot change the contact of an account.
+    // A new email address needs a new account, because lego cannot change an account's contact.
     if transaction.view.acmeAccount?.email != settings.email {
       try setAccountKey(P256.Signing.PrivateKey(), email: settings.email, sealer: sealer, in: &transaction)
     }
     try clampOrderTimes(to: now, in: &transaction)
-    // After a mistyped server is corrected, a certificate of the right one needs no order.
+    // Clear the failure once a mistyped server is corrected, so that an existing certificate is not ordered again.
     for var certificate in transaction.view.certificates where certificate.failure?.knownCause == .acmeServer {
       guard certificate.failure?.inputs != transaction.view.orderInputs(of: certificate) else { continue }
       certificate.failure = nil
@@ -80,7 +80,7 @@ enum CertificateOrders {
     return started
   }
 
-  /// Safe to repeat.
+  /// Stores an order's result. Safe to repeat.
   static func finish(
     _ order: StartedOrder, with result: Result<IssuedCertificate, OrderError>, now: Timestamp,
     in transaction: inout StoreTransaction
@@ -92,7 +92,7 @@ enum CertificateOrders {
       switch result {
       case .success(let issued): account.orders[index].lifetime = issued.lifetime
       case .failure(let error):
-        // These end before the server validates anything.
+        // These failures happen before the server validates anything, so they do not count towards the rate limits.
         let uncounted: [OrderError.Cause] = [
           .legoMissing, .secret, .acmeServer, .dnsProvider, .unknownProvider, .unresolved,
         ]
@@ -126,7 +126,7 @@ enum CertificateOrders {
     try transaction.put(account)
   }
 
-  /// A time from a clock that was ahead would hold orders back until it is reached.
+  /// Resets times that lie in the future. A time from a clock that was ahead would delay orders until it is reached.
   private static func clampOrderTimes(to now: Timestamp, in transaction: inout StoreTransaction) throws {
     let latest = now + .seconds(60)
     for var certificate in transaction.view.certificates where (certificate.failure?.lastAt ?? now) > latest {

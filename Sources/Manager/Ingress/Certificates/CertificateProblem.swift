@@ -4,7 +4,7 @@ import Lego
 
 /// What is wrong with a certificate. Alerts send these texts, so they do not quote lego.
 package struct CertificateProblem {
-  /// Of its condition; nil for none.
+  /// The kind of the condition that reports the problem; nil if it raises no condition.
   package var kind: String? = "certificate-failed"
   package var summary: String
   package var nextStep: String
@@ -75,7 +75,7 @@ extension CertificateProblem {
 }
 
 extension OrderPlanner {
-  /// Nil if the name is about to get an automatic certificate.
+  /// Returns why the name has no certificate, or nil if it is about to get an automatic one.
   package func problem(ofUncovered name: String) -> CertificateProblem? {
     let isWildcard = HostName.isWildcard(name) && !isIssuedHere(name)
     guard isWildcard || view.certificates.count >= Self.mostCertificates else { return nil }
@@ -87,6 +87,6 @@ extension OrderPlanner {
 }
 
 extension IngressCertificate {
-  /// Its name in a shell command.
+  /// The certificate's name as a shell argument, quoted if it is a wildcard.
   var argument: String { HostName.isWildcard(name) ? "'\(name)'" : name }
 }

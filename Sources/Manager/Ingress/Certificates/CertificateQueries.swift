@@ -7,13 +7,13 @@ package import WarrenProto
 /// What `ingress list` shows of a host name's certificate.
 package struct HostCertificate: Sendable, Equatable {
   package var expiresAt: Timestamp?
-  /// With what to do. Empty if nothing is wrong.
+  /// The problem and its remedy; empty if nothing is wrong.
   package var problem = ""
 }
 
 /// The ingress's certificates, as nodes and clients see them.
 package enum CertificateQueries {
-  /// What every proxy gets. A key that cannot be unsealed must not keep the others back.
+  /// Returns the records that every proxy gets. A certificate whose key cannot be unsealed is skipped.
   static func certificateRecords(sealer: SecretSealer, in view: StoreView) -> [IngressRecord] {
     let coverage = CertificateCoverage(view.certificates)
     var records: [IngressRecord] = view.acmeAccounts.map { .account(thumbprint: $0.thumbprint) }
@@ -26,7 +26,7 @@ package enum CertificateQueries {
     return records
   }
 
-  /// For each name of `ingressHosts`.
+  /// Returns the certificate status of each name in `ingressHosts`.
   package static func hostCertificates(now: Timestamp, in view: StoreView) -> [String: HostCertificate] {
     let planner = OrderPlanner(view, now: now)
     var result: [String: HostCertificate] = [:]
@@ -56,13 +56,13 @@ package enum CertificateQueries {
     CertificateReport(try findCertificate(name, in: view), OrderPlanner(view, now: now)).wire
   }
 
-  /// By name, without the unused ones, which are meant to expire.
+  /// Returns each certificate's expiry by its name. Unused certificates are left out, because they are meant to expire.
   package static func certificateExpiries(now: Timestamp, in view: StoreView) -> [String: Timestamp] {
     let planner = OrderPlanner(view, now: now)
     return view.certificates.filter(planner.isWanted).reduce(into: [:]) { $0[$1.name] = $1.issued?.notAfter }
   }
 
-  /// By its first name, or its id.
+  /// Finds a certificate by its first name or its ID.
   static func findCertificate(_ text: String, in view: StoreView) throws(WarrenError) -> IngressCertificate {
     let name = (try? HostName.normalized(text)) ?? text
     if let certificate = view.certificates.named(name) ?? view.certificates[Identifier(text)] { return certificate }

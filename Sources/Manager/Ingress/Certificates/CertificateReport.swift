@@ -43,7 +43,7 @@ package struct CertificateReport {
         summary: problem?.summary ?? "\(waits) for the rate limits",
         nextStep: "the rate limits allow the next attempt at \(limit.wire.rfc3339)")
     } else if certificate.dns == nil, !planner.view.proxyTasks.contains(where: \.status.isServing) {
-      // The proxy's service has the condition.
+      // No condition is raised here, because the proxy's service already has one.
       let step = "see: warren service ps \(IngressProxy.service)"
       problem = problem ?? CertificateProblem(kind: nil, summary: "\(waits) for a proxy", nextStep: step)
     }
@@ -92,6 +92,6 @@ package struct CertificateReport {
 }
 
 extension IssuedCertificate {
-  /// It allows for the usual difference between clocks.
+  /// Whether the certificate is not valid yet, allowing five minutes of clock skew.
   func isPremature(at now: Timestamp) -> Bool { notBefore > now + .seconds(300) }
 }

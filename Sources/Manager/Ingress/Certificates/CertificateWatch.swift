@@ -4,11 +4,11 @@ import Lego
 import ManagerCore
 import X509
 
-/// Looks for reasons to order a certificate sooner: a name that points elsewhere now, and a server that asks for it.
+/// Looks for reasons to order a certificate sooner: its name's DNS has changed, or the ACME server asks for a renewal.
 struct CertificateWatch {
   private static let lookupInterval = Duration.seconds(20)
   private static let renewalInterval = Duration.seconds(6 * 3600)
-  /// A name whose addresses keep changing must not keep ordering.
+  /// After this many failures, a DNS change starts no order, so a name with ever-changing addresses stops ordering.
   private static let mostFailures = 40
 
   let loops: LoopContext

@@ -10,8 +10,8 @@ struct ChallengeGate {
   private var thumbprint: String?
   private var age = Duration.zero
 
-  /// The short wait is for the thumbprint to arrive and the floating address to come up. The long one ends, because
-  /// one broken proxy must not stop renewals.
+  /// Whether HTTP orders may start. With all proxies ready, 6 s let the thumbprint arrive and the floating address come
+  /// up. With only some ready, the wait ends after 60 s, because one broken proxy must not stop renewals.
   var isOpen: Bool {
     thumbprint != nil && proxies != .noneReady && age >= .seconds(proxies == .allReady ? 6 : 60)
   }
@@ -29,7 +29,7 @@ struct ChallengeGate {
 }
 
 extension StoreView {
-  /// Those that should run, on nodes that are up.
+  /// The proxy's tasks that are meant to run, on nodes that are up.
   var proxyTasks: [ClusterTask] {
     guard let proxy = ingressProxy else { return [] }
     return wantedTasks(of: proxy).filter { $0.nodeID.flatMap { node($0) }?.state == .ready }

@@ -4,7 +4,7 @@ import Lego
 import ManagerCore
 
 extension DNSChallenge {
-  /// With a port on every resolver. Only the leader's lego knows whether the provider exists.
+  /// Validates the challenge and adds the default port to its resolvers. Only lego can tell if the provider exists.
   func validated() throws(WarrenError) -> DNSChallenge {
     let what = "DNS provider \(provider.quoted) cannot be used"
     let remedy = "choose another from 'lego dnshelp'"
@@ -28,9 +28,9 @@ extension DNSChallenge {
 }
 
 extension SecretSealer {
-  /// From the current version of its secret.
+  /// Returns the DNS provider's variables from the current version of its secret.
   func variables(of dns: DNSChallenge, in view: StoreView) throws -> [String: String] {
-    // Without the name: it may be the credential, given in the wrong place.
+    // The error omits the secret's name, which may be a credential that was given in the wrong place.
     guard let secret = try? view.findSecret(.secret, dns.secret) else {
       throw WarrenError(.notFound, "the secret of the DNS provider does not exist; see: warren secret list")
     }

@@ -26,16 +26,16 @@ enum OrderLimits {
     now < order.startedAt + max(accountWindow, duplicateWindow(order))
   }
 
-  /// A week, unless the certificate lives shorter: a private server's may need several renewals a day.
+  /// The window of the duplicate limit: a week, or the certificate's lifetime if shorter, as from a private server.
   private static func duplicateWindow(_ order: ACMEAccount.Order) -> Duration {
     min(hour * 168, max(order.lifetime ?? .zero, .seconds(30)))
   }
 
-  /// The first hour has four attempts, which leaves one for the user who has just corrected the cause.
-  /// - Parameter lifetime: of the certificate that is to be renewed.
+  /// Returns the delay before the next attempt. The first hour has four attempts, which leaves one for a manual retry.
+  /// - Parameter lifetime: the lifetime of the certificate that is being renewed, if any.
   static func backoff(after failure: OrderFailure, lifetime: Duration?) -> Duration {
     let steps: [Duration] = [.seconds(30), .seconds(300), .seconds(1200), hour, hour * 2, hour * 4]
-    // Let's Encrypt pauses a name that fails more than once a day for long.
+    // Let's Encrypt suspends a name that keeps failing more than once a day.
     var delay = failure.count > 40 ? hour * 24 : steps[min(max(failure.count, 1), steps.count) - 1]
     if let lifetime { delay = min(delay, max(lifetime / 24, steps[0])) }
     switch failure.knownCause {
@@ -48,6 +48,6 @@ enum OrderLimits {
 
 extension OrderFailure {
   var knownCause: OrderError.Cause { OrderError.Cause(rawValue: cause) ?? .other }
-  /// Whether a change of an A or AAAA record may have mended it.
+  /// Whether a change of an A or AAAA record could fix this failure.
   var dependsOnAddress: Bool { [.dns, .unresolved, .port80, .wrongServer].contains(knownCause) }
 }

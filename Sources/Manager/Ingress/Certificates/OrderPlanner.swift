@@ -35,7 +35,7 @@ package struct OrderPlanner {
     return Array(names.sorted().prefix(max(0, Self.mostCertificates - view.certificates.count)))
   }
 
-  /// An unused automatic certificate is kept until it expires, because its name may come back.
+  /// The unused automatic certificates that have expired. Until then they are kept, because their names may come back.
   var obsolete: [IngressCertificate] {
     guard view.cluster?.ingress != nil else { return [] }
     return view.certificates.filter {
@@ -54,18 +54,19 @@ package struct OrderPlanner {
 
   func isIssuedHere(_ name: String) -> Bool { HostName.isPrivate(name) && view.supports(.verification) }
 
-  /// A private ACME server keeps the names that it has issued for, and those that were added for it.
+  /// Whether the cluster's own authority issues this certificate. A private ACME server keeps the names that it has
+  /// issued for, and those that were added explicitly.
   func isIssuedHere(_ certificate: IngressCertificate) -> Bool {
     certificate.source == .automatic && certificate.names.allSatisfy(isIssuedHere)
       && certificate.issued?.server != server
   }
 
-  /// Those that the cluster's own authority has to issue now.
+  /// The certificates that the cluster's own authority has to issue now.
   var duePrivateCertificates: [IngressCertificate] {
     view.certificates.filter { isIssuedHere($0) && !$0.isOrdering && dueTime(of: $0).map { $0 <= now } == true }
   }
 
-  /// One order at a time for each kind of challenge, so that a slow DNS provider delays no other name.
+  /// Returns the orders to start: one at a time per kind of challenge, so a slow DNS provider delays no HTTP order.
   /// - Parameter proxiesAnswer: whether an HTTP challenge would succeed.
   func ordersToStart(proxiesAnswer: Bool, hasLego: Bool) -> [IngressCertificate] {
     let due = view.certificates.filter {
@@ -78,12 +79,12 @@ package struct OrderPlanner {
     }
   }
 
-  /// When its next order should start, without regard to the rate limits. Nil for never.
+  /// Returns when the certificate's next order should start, ignoring the rate limits; nil for never.
   func dueTime(of certificate: IngressCertificate) -> Timestamp? {
     guard certificate.source != .imported, isWanted(certificate) else { return nil }
     if certificate.isRequested { return now }
     if isIssuedHere(certificate) {
-      // It would not be valid yet if it was issued while the clock was ahead.
+      // A certificate that was issued while the clock was ahead is not valid yet, and is issued again.
       guard let issued = certificate.issued, issued.server == PrivateAuthority.server, issued.notBefore <= now
       else { return now }
       return issued.renewalTime
@@ -97,7 +98,7 @@ package struct OrderPlanner {
     if issued.server != server, !server.contains("staging") { return now }
     // With a clock that is far ahead, every new certificate would be due at once.
     if issued.arrivedDue(by: now) { return issued.storedAt + issued.lifetime / 3 }
-    // A later time would leave less room for failures, and would raise the warning of an expiry.
+    // Renew by three quarters of the lifetime, which leaves room for failures and avoids the expiry warning.
     return min(issued.renewAt ?? issued.renewalTime, issued.notBefore + issued.lifetime / 4 * 3)
   }
 
@@ -113,19 +114,20 @@ extension IssuedCertificate {
   var lifetime: Duration { notAfter - notBefore }
   var renewalTime: Timestamp { notBefore + lifetime / 3 * 2 }
 
-  /// False again once the clock has been set back.
+  /// Whether the certificate was due for renewal when it was stored, which means that the clock is far ahead. False
+  /// again once the clock has been set back.
   func arrivedDue(by now: Timestamp) -> Bool { !server.isEmpty && renewalTime <= storedAt && storedAt <= now }
 }
 
 extension IngressCertificate {
-  /// Names that keep failing wait for the others.
+  /// The sort key for due orders: requested ones first, and those that keep failing last.
   fileprivate var queuePosition: (Int, String) { (isRequested ? -1 : failure?.count ?? 0, name) }
 }
 
 extension StoreView {
   var acmeAccount: ACMEAccount? { acmeAccounts.first }
 
-  /// Changes whenever a failed order is worth repeating at once, or a running one is obsolete.
+  /// Returns a hash of an order's inputs. When it changes, a failed order is retried and a running one is cancelled.
   func orderInputs(of certificate: IngressCertificate) -> String {
     guard let settings = cluster?.ingress, certificate.source != .imported else { return "" }
     var parts = certificate.names + [settings.acmeServer, settings.acmeCA, acmeAccount?.thumbprint ?? ""]

@@ -3,7 +3,7 @@ import FoundationEssentials
 import SwiftASN1
 
 extension P256.Signing.PublicKey {
-  /// RFC 7638.
+  /// The key's JWK thumbprint (RFC 7638).
   var thumbprint: String {
     func encoded(_ bytes: some Sequence<UInt8>) -> String {
       Data(bytes).base64EncodedString().replacing("+", with: "-").replacing("/", with: "_").filter { $0 != "=" }
@@ -15,7 +15,7 @@ extension P256.Signing.PublicKey {
 }
 
 extension P256.Signing.PrivateKey {
-  /// RFC 5915. lego 4 reads no PKCS #8, which is all that swift-crypto writes.
+  /// The key in SEC 1 format (RFC 5915), because lego 4 cannot read the PKCS #8 that swift-crypto writes.
   var sec1PEM: String {
     get throws {
       var serializer = DER.Serializer()

@@ -9,10 +9,10 @@ import X509
 
 /// Issues the certificates of private names from the cluster's `PrivateAuthority`.
 ///
-/// Devices trust its root, so name constraints (RFC 5280, 4.2.1.10) keep it from vouching for any public site.
+/// Devices trust that root, so name constraints (RFC 5280, 4.2.1.10) keep it from vouching for any public site.
 struct PrivateIssuer {
   private static let rootLifetime = Duration.seconds(20 * 365 * 86_400)
-  /// Long, for a site whose managers are off for months. Apple's systems accept up to 825 days.
+  /// A certificate's lifetime, long enough for managers that are off for months. Apple's systems accept up to 825 days.
   private static let lifetime = Duration.seconds(365 * 86_400)
   private static let clockTolerance = Duration.seconds(86_400)
 
@@ -20,7 +20,7 @@ struct PrivateIssuer {
   private let name: DistinguishedName
   private let now: Timestamp
 
-  /// Creates the authority, or renews its root with the same key if that does not permit one of the names yet.
+  /// Creates the authority if needed. Its root is reissued, with the same key, if it does not permit one of the names.
   init(for names: [String], sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction) throws {
     guard var cluster = transaction.view.cluster else {
       throw WarrenError(.unavailable, "the cluster has no state yet")
@@ -41,7 +41,7 @@ struct PrivateIssuer {
     try transaction.put(cluster)
   }
 
-  /// Whether the root permits this name only if it lists it.
+  /// Whether the name is a single label outside the private domains, which the root has to list to permit it.
   static func mustList(_ name: String) -> Bool { !name.contains(".") && !HostName.privateDomains.contains(name) }
 
   func issue(for names: [String]) throws -> CertificateBundle {

@@ -12,7 +12,7 @@ package struct AddressChoice: Sendable {
     view.workers(matching: settings.constraints).map(\.id)
   }
 
-  /// - Parameter probes: of the candidates that answered.
+  /// - Parameter probes: the results from the candidates that answered.
   package init(
     _ ip: IPv4Address, candidates: [NodeID], probes: [NodeID: AddressProbe], in view: StoreView
   ) throws(WarrenError) {

@@ -3,10 +3,10 @@ package import ClusterStore
 
 /// Which nodes may hold the floating address, and which one does.
 package enum AddressProjection {
-  /// The plan of a node that has a proxy.
+  /// Returns the floating address's plan for a node that runs a proxy.
   ///
   /// Every worker on the LAN is a peer, even one that is down or has no proxy. So the holder already advertises to a
-  /// node whose keepalived starts, whether or not a manager is in reach then.
+  /// node when its keepalived starts, even if no manager is reachable then.
   static func addressRecords(of id: NodeID, in view: StoreView) -> [IngressRecord] {
     guard let address = view.cluster?.ingress?.address else { return [] }
     let others = view.nodes.filter { $0.id != id && $0.isWorker }

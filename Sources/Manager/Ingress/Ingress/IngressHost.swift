@@ -4,15 +4,15 @@ import ClusterModel
 package struct IngressHost: Hashable, Sendable {
   package static let offProblem = "the ingress is off; run 'warren ingress enable --email ADDRESS'"
 
-  /// In lower case. It may be a wildcard.
+  /// The host name in lower case, which may be a wildcard.
   package var name: String
   package var service: String
-  /// 0 when it is not known.
+  /// The container port that serves the host; 0 if it is not known.
   package var port: UInt16
   package var isFromLabels = false
-  /// False when the proxy has no route for it, or passes its TLS through.
+  /// False if the proxy has no route for this host, or passes its TLS through.
   package var needsCertificate = true
-  /// What is wrong with its route, and what to do; empty when nothing is.
+  /// What is wrong with the host's route, and what to do; empty if nothing is wrong.
   package var problem = ""
 
   package var id: String { "\(name) \(service)" }
@@ -23,7 +23,7 @@ package struct IngressHost: Hashable, Sendable {
     let defined = Set(published.compactMap(\.labels).flatMap { $0.middlewares + $0.definitions })
     var hosts: [String: IngressHost] = [:]
     for service in published {
-      // Labels from before the ingress was enabled were never checked.
+      // Conflicts can exist, because labels from before the ingress was enabled were never checked.
       let rivals = service.claims.sorted().flatMap { claim in
         bySubject[claim.subject, default: []].filter { $0.owner != service.name && claim.conflicts(with: $0.claim) }
       }

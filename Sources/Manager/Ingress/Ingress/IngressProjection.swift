@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 package import ManagerCore
 
-/// The ingress's part of the nodes' desired state. It is computed once for all nodes.
+/// The ingress's part of the nodes' desired state, computed once for all nodes.
 package struct IngressProjection {
   package private(set) var reach = IngressReach()
   private var nodes: Set<NodeID> = []
@@ -13,7 +13,7 @@ package struct IngressProjection {
     guard view.cluster?.ingress != nil, let proxy = view.ingressProxy else { return }
     let published = view.publishedServices
     reach = IngressReach(published, proxy: proxy.id)
-    // A node that was down may still run the proxy that the managers gave up. It must not lose its certificates.
+    // Nodes without a proxy task get the records too: one that was down may still run a proxy that needs certificates.
     let eligible = view.workers(matching: proxy.spec.task.placement.constraints).filter {
       $0.availability == .active && $0.description.featureLevel >= .availability
     }
@@ -25,7 +25,7 @@ package struct IngressProjection {
       shared.append(.route(route))
     }
     shared += CertificateQueries.certificateRecords(sealer: sealer, in: view)
-    // An older worker would not know the record.
+    // `.peers` is sent only if every node is new enough to know that record.
     if eligible.count > 1, nodes.allSatisfy({ view.featureLevel(of: $0) >= .verification }) { shared.append(.peers) }
   }
 
@@ -36,11 +36,11 @@ package struct IngressProjection {
 }
 
 extension StoreChange {
-  /// False for most changes of tasks, which are by far the most frequent.
+  /// Whether the change can alter the ingress's projection. False for most task changes, by far the most frequent kind.
   package func affectsIngress(in view: StoreView) -> Bool {
     guard case .task(let old, let new) = self, let task = new ?? old else { return true }
     if task.isIngressProxy { return true }
-    // The evident port may be that of the image.
+    // A task matters only if its readiness or its image's ports have changed, which may decide the route's port.
     if old?.status.exposedPorts == new?.status.exposedPorts, old?.status.isServing == new?.status.isServing {
       return false
     }

@@ -13,7 +13,7 @@ package struct IngressReach: Equatable {
     if !backends.isEmpty { self.proxy = proxy }
   }
 
-  /// The networks are internal, so that a service in internal networks only stays confined.
+  /// The records of these networks, which are internal so that a service with only internal networks stays confined.
   package var records: [NetworkRecord] { backends.map { .internalNetwork(Self.network(of: $0)) } }
 
   package func contains(_ service: ServiceID) -> Bool { backends.contains(service) }
@@ -22,11 +22,11 @@ package struct IngressReach: Equatable {
     service == proxy ? backends.map(Self.network) : contains(service) ? [Self.network(of: service)] : []
   }
 
-  /// The record with its further networks.
+  /// Returns the record with the ingress's networks added, if it belongs to the proxy or a published service.
   package func extend(_ record: NetworkRecord) -> NetworkRecord {
     switch record {
     case .service(var service) where contains(service.id):
-      // A middleware such as forwardAuth names a service as its own stack does.
+      // Keep the service's aliases: a middleware such as forwardAuth calls it by the name that its stack uses.
       let aliases = Set(service.networks.flatMap(\.aliases)).sorted()
       service.networks.append(NetworkAttachment(name: Self.network(of: service.id), aliases: aliases))
       return .service(service)
@@ -37,6 +37,6 @@ package struct IngressReach: Equatable {
     }
   }
 
-  /// No user's network has a slash in its name.
+  /// The slash avoids a clash, because no user's network has one in its name.
   private static func network(of service: ServiceID) -> String { "ingress/\(service)" }
 }

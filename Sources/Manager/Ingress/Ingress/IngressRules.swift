@@ -3,9 +3,9 @@ package import ClusterStore
 
 /// Keeps deploys and the ingress's settings consistent.
 package enum IngressRules {
-  /// Checks what changed services ask of the ingress. Call it after all are stored, so that a name may move.
+  /// Checks the host names of changed services. Call this after all are stored, so that a name can move between them.
   /// - Returns: a warning for each of their host names that will not be served.
-  /// - Throws: `alreadyExists` for a new claim to what another service has.
+  /// - Throws: `alreadyExists` if a service newly claims what another service has.
   package static func claimHosts(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     try requireIngressProxy(in: transaction)
     let lost = hostsLostToOtherTraefiks(in: transaction)
@@ -28,7 +28,7 @@ package enum IngressRules {
     return lost + broken + hostsThatChangeTheRoot(hosts, in: transaction.view)
   }
 
-  /// Devices refuse such a name until they have the new root certificate.
+  /// Warns of names that need a new root certificate. Devices refuse such a name until they have that root.
   private static func hostsThatChangeTheRoot(_ hosts: [IngressHost], in view: StoreView) -> [Finding] {
     guard let listed = view.cluster?.privateAuthority?.singleLabels else { return [] }
     let coverage = CertificateCoverage(view.certificates)
@@ -66,7 +66,7 @@ package enum IngressRules {
         + "nothing was changed; to remove the proxy, run 'warren ingress disable'")
   }
 
-  /// Refuses another project that has the name of the ingress's stack. `ingress disable` would delete it.
+  /// Refuses to deploy another project under the name of the ingress's stack, which `ingress disable` would delete.
   package static func checkDeploy(ofStack name: String?, specs: [ServiceSpec], in view: StoreView) throws(WarrenError) {
     guard name == IngressProxy.stack, view.cluster?.ingress != nil else { return }
     if specs.contains(where: \.isIngressProxy) { return }
@@ -108,7 +108,7 @@ extension IngressHost {
 }
 
 extension PublishedService {
-  /// The ports of an image are known only later. A problem with those is a condition.
+  /// Refuses a host whose port is ambiguous in the spec. An image's ports are known only later, and raise a condition.
   fileprivate func requirePort() throws(WarrenError) {
     guard service.spec.task.declaredHTTPPorts != nil, let portProblem,
       let host = names.first(where: { $0.port == 0 })?.host

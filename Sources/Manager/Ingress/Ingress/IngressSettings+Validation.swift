@@ -8,7 +8,7 @@ extension IngressSettings {
     if email.isEmpty {
       throw .invalid("the email address is missing", "the ACME account needs one", "give it with --email ADDRESS")
     }
-    // lego names a directory after it.
+    // The characters are restricted because lego names a directory after the address.
     guard email.utf8.count <= 200, let match = email.wholeMatch(of: /[A-Za-z0-9_][A-Za-z0-9._%+'=-]*@([^*]+)/),
       match.1.contains("."), (try? HostName.normalized(String(match.1))) != nil
     else { throw .invalid("email \(email.quoted) is not valid", "it is not NAME@DOMAIN", "give one plain address") }

@@ -2,7 +2,7 @@ package import ClusterModel
 import FoundationEssentials
 import WarrenAPI
 
-/// The proxy's stack, as a spec and as the Compose file that makes the same spec.
+/// The proxy's stack, as a spec and as the Compose file that produces the same spec.
 package struct IngressStack {
   package static let labels = [ServiceSpec.stackLabel: IngressProxy.stack]
   package static let network = "\(IngressProxy.stack)_default"
@@ -16,16 +16,16 @@ package struct IngressStack {
     "--entrypoints.websecure.address=:443",
     "--entrypoints.websecure.asDefault=true",
     "--entrypoints.websecure.http.tls=true",
-    // The default ends an upload after 60 s.
+    // Traefik's default would end an upload after 60 s.
     "--entrypoints.websecure.transport.respondingTimeouts.readTimeout=1h",
-    // For routes to a virtual IP, where a reused connection would stay with a task that is stopping or dead.
+    // No connection reuse: on a route to a virtual IP, a reused one would stay with a task that is stopping or dead.
     "--serversTransport.maxIdleConnsPerHost=-1",
     "--serversTransport.forwardingTimeouts.dialTimeout=2s",
     "--providers.providersThrottleDuration=500ms",
     IngressProxy.fileProviderArgument,
     "--providers.swarm.endpoint=unix://\(IngressProxy.directory)/docker.sock",
     "--providers.swarm.refreshSeconds=2",
-    // Matches nothing. The default would publish a service without a rule under its own name.
+    // A rule that matches nothing. Traefik's default would publish a service without a rule under its own name.
     "--providers.swarm.defaultRule=ClientIP(`0.0.0.0`)",
   ]
 
@@ -34,7 +34,7 @@ package struct IngressStack {
 
   package private(set) var spec: ServiceSpec
 
-  /// - Parameter deployed: the proxy as it is. Its image, arguments, environment, ports and constraints are kept.
+  /// - Parameter deployed: the running proxy, whose image, arguments, environment, ports and constraints are kept.
   package init(following deployed: ServiceSpec? = nil) {
     var container = ContainerSpec(image: deployed?.task.container.image ?? IngressProxy.defaultImage)
     container.args = deployed?.task.container.args ?? Self.arguments
@@ -43,10 +43,10 @@ package struct IngressStack {
     container.user = "\(IngressProxy.user):\(IngressProxy.user)"
     container.readOnly = true
     container.capDrop = ["ALL"]
-    // For middlewares that buffer.
+    // Middlewares that buffer need a writable /tmp.
     container.mounts = [Mount(kind: .tmpfs, target: "/tmp")]
     container.options.sysctls = [Self.sysctl]
-    // Traefik gives open requests 10 s.
+    // Longer than the 10 s that Traefik gives open requests.
     container.stopGrace = .seconds(15)
     var task = TaskSpec(container: container)
     task.networks = [NetworkAttachment(name: Self.network)]
@@ -66,7 +66,7 @@ package struct IngressStack {
       .filter { $0 != IngressProxy.loopbackSource }
   }
 
-  /// The arguments, with these as the only networks that may set a client's address and scheme.
+  /// Returns the arguments, changed so that only `networks` may set a client's address and scheme in headers.
   package static func arguments(_ arguments: [String], trusting networks: [String]) -> [String] {
     let trusted = networks + (includesLoopback(networks) ? [IngressProxy.loopbackSource] : [])
     return ["web", "websecure"].reduce(arguments) {
@@ -78,7 +78,7 @@ package struct IngressStack {
     networks.contains { $0.hasPrefix("127.") || $0 == "::1" || $0 == "::1/128" }
   }
 
-  /// The proxy as it also serves IPv6, whose clients' addresses the node's relay passes on by the PROXY protocol.
+  /// Returns the proxy's template with IPv6 enabled. The node's relay passes clients' addresses by the PROXY protocol.
   package static func withIPv6(_ proxy: TaskSpec) -> TaskSpec {
     var proxy = proxy
     guard proxy.network == .bridge else { return proxy }
@@ -91,13 +91,13 @@ package struct IngressStack {
     return proxy
   }
 
-  /// Traefik ignores the case of an option's name.
+  /// Returns an option's comma-separated values. Like Traefik, this ignores the case of the option's name.
   private static func values(of option: String, in arguments: [String]) -> [String] {
     let given = arguments.map(\.keyAndValue).filter { $0.key.lowercased() == option.lowercased() }
     return given.flatMap { $0.value.split(separator: ",").map(String.init) }
   }
 
-  /// An option that has these values stays in its place, so that repeating a command replaces no task.
+  /// Sets an option. One that already has these values keeps its position, so repeating a command replaces no task.
   private static func setting(_ option: String, to values: [String], in arguments: [String]) -> [String] {
     if self.values(of: option, in: arguments) == values { return arguments }
     return arguments.filter { $0.keyAndValue.key.lowercased() != option.lowercased() }
@@ -153,7 +153,7 @@ package struct IngressStack {
     items.isEmpty ? " []" : try items.map { "\n\(String(repeating: " ", count: indent))- \(try scalar($0))" }.joined()
   }
 
-  /// A JSON string is a YAML string. Compose would expand a single `$`.
+  /// Quotes text as a JSON string, which is valid YAML, and doubles `$` so that Compose does not expand it.
   private static func scalar(_ text: String) throws -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .withoutEscapingSlashes

@@ -4,15 +4,15 @@ import ManagerCore
 
 /// A service that asks the ingress for routes, with `https` or with Traefik's labels.
 struct PublishedService {
-  /// What only one service may have.
+  /// A host name or a Traefik definition that only one service may have.
   enum Claim: Hashable, Comparable, CustomStringConvertible {
-    /// See `TraefikRule.condition`.
+    /// A host name under a router's further matchers; see `TraefikRule.condition`.
     case host(String, condition: String)
     case definition(String)
-    /// Services may share one if they define it alike.
+    /// A middleware, which services may share if they define it with the same options.
     case middleware(String, options: String)
 
-    /// Equal for all claims that may conflict.
+    /// The key that is equal for all claims that may conflict with each other.
     var subject: Claim { if case .middleware(let prefix, _) = self { .definition(prefix) } else { self } }
 
     func conflicts(with other: Claim) -> Bool {
@@ -29,9 +29,9 @@ struct PublishedService {
 
   let service: ClusterService
   let labels: TraefikLabels?
-  /// Whose virtual IP leads to it: itself, or the service whose network namespace it shares.
+  /// The service whose virtual IP the route uses: this one, or the one whose network namespace it shares.
   let backend: ClusterService?
-  /// The ports on which it may serve HTTP; nil until a task has reported those of its image.
+  /// The ports on which the service may serve HTTP; nil if it declares none and no task has reported its image's ports.
   let candidatePorts: [UInt16]?
 
   init(_ service: ClusterService, labels: TraefikLabels?, in view: StoreView) {
@@ -46,7 +46,7 @@ struct PublishedService {
 
   var evidentPort: UInt16? { candidatePorts?.count == 1 ? candidatePorts?.first : nil }
 
-  /// For labels that name no port.
+  /// The port to use for Traefik labels that name none.
   var labelPort: UInt16? { names.map(\.port).first { $0 > 0 } ?? evidentPort }
 
   var claims: Set<Claim> {
@@ -57,7 +57,7 @@ struct PublishedService {
       .union(labels?.middlewares.map { .middleware($0, options: labels?.options(ofMiddleware: $0) ?? "") } ?? [])
   }
 
-  /// Its `https` and `http`, with the evident port where they name none.
+  /// The service's `https` and `http` names. A name without a port gets `evidentPort`.
   var names: [HTTPSName] { withPorts(service.spec.publishedNames) }
 
   private func withPorts(_ names: [HTTPSName]) -> [HTTPSName] {
@@ -74,13 +74,13 @@ struct PublishedService {
     return route
   }
 
-  /// Why no port is evident; nil when one is, or may yet be.
+  /// Why the service has no single HTTP port; nil if it has one, or if its image's ports are not known yet.
   var portProblem: String? {
     guard let ports = candidatePorts, ports.count != 1 else { return nil }
     return ports.isEmpty ? "the service exposes no HTTP port" : "the service has the ports \(ports.abridgedList)"
   }
 
-  /// Tasks that serve come first, so that a new image that never gets ready does not move the route.
+  /// Returns the image's HTTP ports. Serving tasks win, so a new image that never gets ready does not move the route.
   private static func imagePorts(of service: ClusterService, in view: StoreView) -> [UInt16]? {
     let created = view.tasks(ofService: service.id).filter {
       $0.status.state == .running || !$0.status.exposedPorts.isEmpty
@@ -93,7 +93,7 @@ struct PublishedService {
 }
 
 extension TaskSpec {
-  /// Those of `expose`, or else those of `ports`; nil when it has neither.
+  /// The HTTP ports of `expose`, or else of `ports`; nil if the template has neither.
   var declaredHTTPPorts: [UInt16]? {
     let published = ports.map { ExposedPort(number: $0.containerPort, transport: $0.transport) }
     return [container.options.exposedPorts.compactMap(ExposedPort.init), published].map(\.httpPorts)
@@ -102,7 +102,7 @@ extension TaskSpec {
 }
 
 extension [ExposedPort] {
-  /// Many web applications also expose SSH or HTTPS.
+  /// The TCP ports without 22 and 443, because many web applications also expose SSH or HTTPS.
   fileprivate var httpPorts: [UInt16] {
     Set(filter { $0.transport == "tcp" }.map(\.number)).subtracting([0, 22, 443]).sorted()
   }

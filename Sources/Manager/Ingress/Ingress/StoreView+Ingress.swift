@@ -13,7 +13,7 @@ extension StoreView {
     return Set(placedTasks(of: proxy).compactMap(\.nodeID))
   }
 
-  /// With the image and constraints that the proxy has now, for example after a rollback of its stack.
+  /// The settings with the proxy's current image, constraints and trusted proxies, which a rollback may have changed.
   package var ingressSettings: IngressSettings? {
     guard var settings = cluster?.ingress else { return nil }
     guard let task = ingressProxy?.spec.task else { return settings }
@@ -29,8 +29,8 @@ extension StoreView {
   /// One entry for each host name and service, sorted.
   package var declaredHosts: [IngressHost] { IngressHost.list(publishedServices) }
 
-  /// Sorted by name. Labels count only while the ingress is on. If another Traefik reaches the service, only those for
-  /// its `https` names do.
+  /// The services that ask for routes, sorted by name. Labels count only while the ingress is on. If a user's own
+  /// Traefik reaches a service, only the labels for its `https` names count.
   var publishedServices: [PublishedService] {
     let proxy = cluster?.ingress == nil ? nil : ingressProxy
     let entryPoints = proxy?.spec.task.container.entryPoints ?? []
@@ -48,14 +48,14 @@ extension StoreView {
     }.sorted(on: \.name)
   }
 
-  /// For the name of each service with labels, that of a user's Traefik which reaches it. Empty without the ingress.
+  /// Maps each labelled service to a user's own Traefik that reaches it, by name. Empty while the ingress is off.
   var servicesOfOtherTraefiks: [String: String] {
     let others = cluster?.ingress == nil ? [] : services.map(\.spec).filter(\.isOtherTraefik)
     if others.isEmpty { return [:] }
     var result: [String: String] = [:]
     for spec in services.map(\.spec) where TraefikLabels(spec.labels, https: spec.https, entryPoints: []) != nil {
       let networks = Set((service(named: spec.task.networkOf)?.spec ?? spec).task.memberships.map(\.name))
-      // The host's network reaches the tasks of all networks.
+      // A Traefik in the host's network reaches the tasks of all networks.
       let near = others.filter {
         $0.task.network == .host || !networks.isDisjoint(with: $0.task.memberships.map(\.name))
       }
@@ -102,8 +102,8 @@ extension StoreView {
 }
 
 extension ServiceSpec {
-  /// Whether it looks like a user's own Traefik. Beside another stack only an administrator can make it so: that is
-  /// part of a stack's reach, which a deployer cannot change.
+  /// Whether the service looks like a user's own Traefik. Only an administrator can put such a service beside another
+  /// stack, because that is part of a stack's reach, which a deployer cannot change.
   package var isOtherTraefik: Bool {
     if isIngressProxy { return false }
     let container = task.container
@@ -116,7 +116,7 @@ extension ServiceSpec {
 }
 
 extension ContainerSpec {
-  /// Those that Traefik's arguments define. A user may have added some.
+  /// The entry points that Traefik's arguments define, including any that a user has added.
   fileprivate var entryPoints: Set<String> {
     let keys = args.map { $0.lowercased().split(separator: ".") }
     return Set(keys.filter { $0.count > 2 && $0[0] == "--entrypoints" }.map { String($0[1]) })

@@ -3,25 +3,25 @@ import ClusterModel
 /// A service's Traefik labels, which were usually written for another Traefik, adapted to the ingress.
 struct TraefikLabels {
   struct Router {
-    /// Such as `traefik.http.routers.app`.
+    /// The prefix of the router's labels, such as `traefik.http.routers.app`.
     let prefix: String
     let rule: TraefikRule
-    /// Those that the proxy has.
+    /// The router's entry points that exist in the proxy.
     var entryPoints: Set<String>
     let isPassthrough: Bool
 
     var isHTTP: Bool { prefix.hasPrefix("traefik.http.") }
-    /// Port 80 only redirects.
+    /// Whether the router has an entry point besides `web`, which only redirects.
     var isServed: Bool { !entryPoints.subtracting(["web"]).isEmpty }
 
-    /// The prefix of the labels that define what it refers to.
+    /// Returns the label prefix that defines a middleware or service which this router refers to.
     func definition(of reference: String, in section: String) -> String {
       let name = TraefikLabels.withOwnProvider(reference).replacing("@swarm", with: "")
       return "traefik.\(isHTTP ? "http" : "tcp").\(section).\(name)"
     }
   }
 
-  /// Any other name may be that of a private entry point, whose routers must not become public.
+  /// Common names for the public entry points. Any other may be private, and its routers must not be published.
   private static let entryPointAliases = [
     "http": "web", "https": "websecure", "web-secure": "websecure", "websecured": "websecure", "secure": "websecure",
   ]
@@ -33,8 +33,8 @@ struct TraefikLabels {
   private(set) var routers: [Router] = []
   private var labels: [String: String] = [:]
 
-  /// Nil unless the labels have `traefik.enable=true`, which `https` implies.
-  /// - Parameter https: the service's names. A router without a rule is for them.
+  /// Fails unless the labels have `traefik.enable=true`, which `https` implies.
+  /// - Parameter https: the service's host names, which become the rule of any router without one.
   init?(_ all: [String: String], https: [HTTPSName] = [], entryPoints known: Set<String>) {
     for (key, value) in all.filter({ $0.key.lowercased().hasPrefix("traefik.") }).sorted(by: <) {
       labels[Self.normalized(key)] = value
@@ -55,7 +55,8 @@ struct TraefikLabels {
         entryPoints: Set(named.compactMap { known.contains($0) ? $0 : Self.entryPointAliases[$0] }),
         isPassthrough: Self.isTrue(labels["\(prefix).tls.passthrough"]))
     }
-    // The redirect must lead somewhere. A router with a twin for HTTPS usually only redirects, and is dropped.
+    // Port 80 only redirects, so an HTTP-only router moves to HTTPS. If an HTTPS router already has its hosts, the
+    // HTTP-only router usually just redirects, and is dropped.
     let secured = Set(routers.filter { $0.entryPoints != ["web"] }.flatMap(\.rule.hosts))
     for (index, router) in routers.enumerated() where router.isHTTP && router.entryPoints == ["web"] {
       if !secured.isSuperset(of: router.rule.hosts) { routers[index].entryPoints = ["websecure"] }
@@ -63,12 +64,12 @@ struct TraefikLabels {
     routers.removeAll { $0.entryPoints == ["web"] }
   }
 
-  /// Its routers and services. Traefik drops or merges those that two services define.
+  /// The label prefixes of the routers and services. Traefik drops or merges any that two services both define.
   var definitions: [String] { routers.filter(\.isServed).map(\.prefix) + prefixes(of: "services") }
 
   var middlewares: [String] { prefixes(of: "middlewares") }
 
-  /// Traefik drops a middleware that two services define with different options.
+  /// Returns a middleware's options for comparison. Traefik drops a middleware that two services define differently.
   func options(ofMiddleware prefix: String) -> String {
     labels.filter { $0.key.hasPrefix("\(prefix).") }.map { "\($0.key.lowercased())=\($0.value)\n" }.sorted().joined()
   }
@@ -82,7 +83,7 @@ struct TraefikLabels {
     }
   }
 
-  /// A common mistake for which Traefik disables the router, and what to do.
+  /// Returns a common mistake for which Traefik disables the router, with its remedy.
   /// - Parameter defined: the middlewares and Traefik services of all published services.
   func mistake(in router: Router, defined: Set<String>) -> String? {
     if !router.isServed { return "\(router.prefix.quoted) names no entry point of the ingress; use websecure" }
@@ -114,11 +115,11 @@ struct TraefikLabels {
     return service.flatMap { labels["\($0).loadbalancer.server.port"] }.flatMap { UInt16($0) }
   }
 
-  /// The labels that the proxy gets.
-  /// - Parameter port: for services that name none.
+  /// Returns the labels that the proxy gets.
+  /// - Parameter port: the port for Traefik services that name none.
   func adapted(for service: ServiceID, port: UInt16?) -> [String: String] {
     let served = routers.filter(\.isServed)
-    // The cluster gets the certificates, and chooses the network.
+    // Drop the labels of unserved routers, and those for certificates and networks, which the cluster manages.
     let dropped =
       ["traefik.docker.", "traefik.swarm."] + served.map { "\($0.prefix).tls.domains" }
       + Set(prefixes(of: "routers")).subtracting(served.map(\.prefix)).map { "\($0)." }
@@ -135,7 +136,7 @@ struct TraefikLabels {
     var services = prefixes(of: "services")
     if services.isEmpty { services = ["traefik.http.services.warren-\(service)"] }
     for server in services.map({ "\($0).loadbalancer.server" }) where result["\(server).url"] == nil {
-      // Without a port Traefik ignores all labels of the service, also middlewares that others use.
+      // Without a port, Traefik ignores all the service's labels, including middlewares that other services use.
       if result["\(server).port"] == nil { result["\(server).port"] = String(port ?? 0) }
     }
     return result
@@ -146,7 +147,7 @@ struct TraefikLabels {
     return Set(keys.map { $0.prefix(4).joined(separator: ".") }).sorted()
   }
 
-  /// Traefik ignores the case of its own words, but not that of names, or of a middleware's options.
+  /// Lower-cases a label's key, except for names and a middleware's options, whose case matters to Traefik.
   private static func normalized(_ key: String) -> String {
     let parts = key.fields(separator: ".")
     let isMiddleware = parts.count > 2 && parts[2].lowercased() == "middlewares"

@@ -1,14 +1,14 @@
 import ClusterModel
 
-/// The rule of a Traefik router, as far as host names go.
+/// The rule of a Traefik router, parsed only as far as needed to find its host names.
 struct TraefikRule {
-  /// In the syntax of Traefik 3, where `Host` takes one name.
+  /// The rule in the syntax of Traefik 3, where `Host` takes one name.
   private(set) var text = ""
-  /// The valid names of its `Host` and `HostSNI` matchers that are not negated.
+  /// The valid names in the `Host` and `HostSNI` matchers that are not negated.
   private(set) var hosts: [String] = []
-  /// Its other matchers, such as a path. Empty when it takes every request for its hosts.
+  /// The other matchers, such as a path. Empty if the rule takes every request for its hosts.
   private(set) var condition = ""
-  /// Traefik rejects them.
+  /// Whether the rule quotes a value with single quotes, which Traefik rejects.
   private(set) var hasSingleQuotes = false
 
   init(_ rule: String) {
