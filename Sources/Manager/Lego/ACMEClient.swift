@@ -6,9 +6,9 @@ package protocol ACMEClient: Sendable {
 
   /// - Throws: `OrderError` if the cause is known.
   func order(_ order: LegoOrder) async throws -> OrderResult
-  /// Where the names point, as a sorted list: empty if one of them has no address, and nil if DNS does not say.
+  /// Resolves the names to a sorted list of addresses. Empty if one name has no address, and nil if the lookup fails.
   func addresses(of names: [String]) async -> String?
-  /// Nil if the server has no renewal information, or does not answer.
+  /// Returns when the server wants the certificate renewed; nil if it has no such information or does not answer.
   func renewalTime(_ query: RenewalQuery, at settings: IngressSettings) async -> Timestamp?
 }
 
@@ -17,9 +17,9 @@ extension ACMEClient {
   package func renewalTime(_ query: RenewalQuery, at settings: IngressSettings) async -> Timestamp? { nil }
 }
 
-/// All texts are PEM.
+/// The result of an order. All keys and certificates are in PEM format.
 package enum OrderResult: Sendable {
   case issued(chain: String, key: String)
-  /// The server does not know the order's account key. The order has to be repeated with this one.
+  /// The server did not know the account key, so lego registered this one. The order must be repeated with it.
   case registered(accountKey: String)
 }

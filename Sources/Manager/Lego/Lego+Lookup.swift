@@ -3,7 +3,7 @@ import Foundation
 
 extension Lego {
   package func addresses(of names: [String]) async -> String? {
-    // getaddrinfo blocks for as long as the resolver's timeouts say.
+    // A separate thread, because getaddrinfo blocks until the resolver times out.
     await withCheckedContinuation { continuation in
       Thread.detachNewThread {
         let answers = names.map(Self.lookUp)

@@ -5,12 +5,12 @@ import SystemPackage
 
 /// Runs lego 4.9 or later, unprivileged, in a directory in memory that lasts for one order.
 package struct Lego: ACMEClient {
-  /// Debian reserves this id, so no other process can read lego's environment, as one of `nobody` could.
+  /// The user that lego runs as. Debian reserves this ID, so unlike `nobody` no other process can read its environment.
   private static let user: UInt32 = 65533
   private static let mostBytes = 64 << 10
   private let clock = ContinuousClock()
 
-  /// Also removes the files of an order that a killed daemon left.
+  /// Removes the files of any order that a killed daemon left behind.
   package init() {
     _ = PrivateDirectory(for: "lego")
   }
@@ -28,7 +28,7 @@ package struct Lego: ACMEClient {
   }
 
   private func perform(_ order: LegoOrder) async throws -> OrderResult {
-    // Debian's build reports its version as "dev". Version 5 moved the options behind the command.
+    // Version 5 moved the options after the command. The help tells which it is, since Debian's version is just "dev".
     let help = try await run(["run", "--help"], in: "/", environment: [:])
     let command = LegoCommand(order: order, isVersion5: help.output.contains("--domains"))
     do {
@@ -62,13 +62,13 @@ package struct Lego: ACMEClient {
   ) async throws -> ChildCommand.Exit<String> {
     guard let program = SearchPath().find("lego") else { throw OrderError(.legoMissing) }
     let identity = geteuid() == 0 ? ["--reuid=\(Self.user)", "--regid=\(Self.user)", "--clear-groups"] : []
-    // A change of user clears the parent-death signal.
+    // The parent-death signal is set again, because a change of user clears it.
     let confined = identity + ["--no-new-privs", "--pdeathsig", "KILL", program] + arguments
     var command = ChildCommand("sh", ["-c", #"exec setpriv "$@" 2>&1"#, "sh"] + confined)
     command.environment = environment
     command.directory = directory
     command.priority = .background
-    // The order has the deadline.
+    // No timeout here, because `order` sets the deadline.
     return try await command.runUntilCancelled { output in
       var tail: [UInt8] = []
       for try await piece in output { tail = (tail + piece).suffix(Self.mostBytes) }

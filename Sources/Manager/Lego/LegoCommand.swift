@@ -17,7 +17,7 @@ struct LegoCommand {
   var register: [String] { ["accounts", "register"] + common }
 
   private var challenge: [String] {
-    // Nothing serves the web root: every node computes the answer. This way lego opens no port.
+    // A web root keeps lego from opening a port. Nothing serves it, because every node computes the answer itself.
     guard let dns = order.dns else { return ["--http", "--http.webroot=."] }
     let options = ["--dns=\(dns.provider)"] + dns.resolvers.map { "--dns.resolvers=\($0)" }
     guard dns.skipsPropagationCheck else { return options }
@@ -25,7 +25,7 @@ struct LegoCommand {
       + (isVersion5 ? ["--dns.propagation.disable-ans", "--dns.propagation.disable-rns"] : ["--dns.disable-cp"])
   }
 
-  /// Only the proxy settings come from the daemon.
+  /// Returns lego's environment, which inherits only the proxy settings from the daemon.
   func environment(inheriting daemon: [String: String]) -> [String: String] {
     var variables = daemon.filter { ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"].contains($0.key.uppercased()) }
     variables.merge(order.variables) { $1 }
@@ -35,7 +35,7 @@ struct LegoCommand {
 
   var files: [String: String] { ["ca.pem": order.settings.acmeCA] }
 
-  /// lego finds the account by its key, so the key is all that has to be stored.
+  /// The files of the ACME account. lego finds the account by its key, so only the key has to be stored.
   var accountFiles: [String: String] {
     var files = [accountKey: order.accountKey]
     if isVersion5 { files["\(account)/account.json"] = #"{"email": "\#(order.settings.email)"}"# }
@@ -44,7 +44,7 @@ struct LegoCommand {
 
   var accountKey: String { "\(account)/\(isVersion5 ? "" : "keys/")\(order.settings.email).key" }
 
-  /// Without the extension.
+  /// The path of the issued certificate and its key, without the extension.
   var result: String { "certificates/" + (order.names.first ?? "").replacing("*", with: "_") }
 
   private var account: String {

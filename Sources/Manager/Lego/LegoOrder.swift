@@ -4,9 +4,9 @@ package import ClusterModel
 package struct LegoOrder: Sendable {
   package var names: [String]
   package var settings: IngressSettings
-  /// PEM.
+  /// The ACME account's private key, in PEM format.
   package var accountKey: String
-  /// Nil for the HTTP challenge.
+  /// The settings of the DNS challenge; nil if the HTTP challenge is used.
   package var dns: DNSChallenge?
   /// The DNS provider's variables.
   package var variables: [String: String] = [:]

@@ -4,7 +4,7 @@ import ClusterModel
 package struct OrderError: Error, Equatable {
   package enum Cause: String, Sendable, CaseIterable {
     case dns
-    /// The leader found no address for the name, and made no order.
+    /// The leader found no address for the name, and placed no order.
     case unresolved
     case port80 = "port-80"
     case wrongServer = "wrong-server"
@@ -24,7 +24,7 @@ package struct OrderError: Error, Equatable {
   }
 
   package let cause: Cause
-  /// It has no credentials.
+  /// The error's text, with credentials removed.
   package let detail: String
 
   package init(_ cause: Cause, _ detail: String = "") {
@@ -32,15 +32,15 @@ package struct OrderError: Error, Equatable {
     self.detail = detail.clipped(toBytes: 600)
   }
 
-  /// From what lego printed before it failed.
+  /// Classifies a failure from lego's output.
   init(output: String, of order: LegoOrder) {
-    // The last log entry is the error. It may have several lines.
+    // The error is the last log entry, which may span several lines.
     let lines = output.split(whereSeparator: \.isNewline)
     let time = /\d{4}[\/-]\d\d[\/-]\d\d[ T]\S+\s/
     let start = lines.lastIndex { $0.prefixMatch(of: time) != nil } ?? 0
     var text = String(lines[start...].joined(separator: " ").trimmingPrefix(time))
     let cause = Self.cause(of: text.lowercased(), usesDNS: order.dns != nil)
-    // Providers quote their requests. A value in a URL is encoded, so logins and queries go as a whole.
+    // Providers quote their requests, so redact the variables. URLs encode them, so logins and queries are cut whole.
     for (name, value) in order.variables.sorted(by: { $0.value.count > $1.value.count }) where value.count > 3 {
       text.replace(value, with: "$\(name)")
     }
@@ -50,7 +50,7 @@ package struct OrderError: Error, Equatable {
     self.init(cause, text.split(whereSeparator: \.isWhitespace).joined(separator: " "))
   }
 
-  /// The problem types are those of RFC 8555, 6.7.
+  /// Maps lego's error to a cause. The ACME problem types are listed in RFC 8555, section 6.7.
   private static func cause(of text: String, usesDNS: Bool) -> Cause {
     switch text.firstMatch(of: /urn:ietf:params:acme:error:([a-z]+)/)?.1 {
     case "ratelimited": return .rateLimited

@@ -2,10 +2,10 @@ package import ClusterModel
 
 /// Reads the secret of a DNS provider: `NAME=VALUE` lines, with no expansion.
 package enum ProviderVariables {
-  /// These change what the loader, the C library or lego itself does.
+  /// Variables with these prefixes would change the behaviour of the loader, the C library or lego itself.
   private static let refusedPrefixes = ["LD_", "LC_", "GLIBC_", "MALLOC_", "SSL_", "LEGO_"]
 
-  /// - Throws: `invalidArgument`, which quotes nothing of the secret.
+  /// - Throws: `invalidArgument`, whose message never quotes the secret's value.
   package static func parse(_ bytes: [UInt8], ofSecret secret: String) throws(WarrenError) -> [String: String] {
     let what = "secret \(secret) is not valid for a DNS provider"
     let remedy = "write NAME=VALUE lines with the names that 'lego dnshelp -c PROVIDER' lists"
@@ -37,7 +37,7 @@ package enum ProviderVariables {
     return variables
   }
 
-  /// Without its quotes, and without a comment after it, as in Compose's env files.
+  /// Strips a value's quotes and trailing comment, as in Compose's env files. Returns nil if a quote is unbalanced.
   private static func value(of text: Substring) -> Substring? {
     let value = trimmed(text)
     guard let quote = value.first, quote == "\"" || quote == "'" else {

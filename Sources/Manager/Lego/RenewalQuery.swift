@@ -4,7 +4,7 @@ import Foundation
 
 /// Asks an ACME server when it wants a certificate renewed: https://www.rfc-editor.org/rfc/rfc9773
 ///
-/// lego asks only as part of a renewal, and Debian's not at all. The request needs no account.
+/// lego asks only during a renewal, and Debian's lego never does. The request needs no account.
 package struct RenewalQuery: Sendable {
   private struct Answer: Decodable {
     struct Window: Decodable {
@@ -20,18 +20,18 @@ package struct RenewalQuery: Sendable {
 
   package init(authorityKeyID: [UInt8], serial: [UInt8]) {
     self.authorityKeyID = authorityKeyID
-    // As in DER, where a leading 1 bit would make it negative.
+    // As in DER, a zero byte is prepended if a leading 1 bit would make the serial negative.
     self.serial = (serial.first ?? 0 >= 0x80 ? [0] : []) + serial
   }
 
-  /// Section 4.1.
+  /// The certificate's identifier in the request (RFC 9773, section 4.1).
   var identifier: String {
     [authorityKeyID, serial].map {
       Data($0).base64EncodedString().replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
     }.joined(separator: ".")
   }
 
-  /// The serial picks the moment in the window, so that it is random and yet the same at each look.
+  /// Picks a time in the suggested window. The serial decides, so the time is random but the same for every query.
   func time(in answer: Data) -> Timestamp? {
     func seconds(_ text: String) -> Double? {
       (try? Date(text.replacing(/\.[0-9]+/, with: ""), strategy: .iso8601))?.timeIntervalSince1970
