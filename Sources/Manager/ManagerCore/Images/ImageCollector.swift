@@ -4,12 +4,12 @@ import Logging
 
 /// The leader's loop that removes images as `ImageRetention` decides.
 package struct ImageCollector: Sendable {
-  /// Nil for a node that has no session.
+  /// Returns the operations of a node, or nil if the node has no session.
   package typealias Reach = @Sendable (NodeID) -> (any NodeOperations)?
 
-  /// A pass reads all services, so it does not run for each change.
+  /// The least time between passes. A pass reads all services, so it does not run for each change.
   private static let interval = Duration.seconds(2)
-  /// While nothing changes, only time can make an image expire.
+  /// The time between passes while the store is unchanged, when images can expire only by age.
   private static let idleInterval = Duration.seconds(60)
 
   private let loops: LoopContext
@@ -22,7 +22,7 @@ package struct ImageCollector: Sendable {
 
   private var store: ClusterStore { loops.store }
 
-  /// Until cancelled.
+  /// Runs until cancelled.
   package func run() async {
     var seen = store.view.index
     var sinceLastPass: Stopwatch?
@@ -42,7 +42,7 @@ package struct ImageCollector: Sendable {
     let retention = ImageRetention(now: store.now())
     try await store.update(in: loops.term) { try retention.noteUses(in: &$0) }
     await withDiscardingTaskGroup { group in
-      // An older node would remove all of its unused images.
+      // Older nodes are skipped, because they would remove all their unused images.
       for (node, names) in retention.expired(in: store.view) where store.view.featureLevel(of: node) >= .verification {
         group.addTask {
           do { try await remove(names, from: node) } catch {
@@ -58,7 +58,7 @@ package struct ImageCollector: Sendable {
     let gone = try await withDeadline(.seconds(300), clock: loops.clock) { () -> Set<String> in
       let removed = try await operations.pruneImages(only: names).references
       if removed.count == names.count { return Set(names) }
-      // The others are in use there, or were removed by another program.
+      // Each remaining image is either in use on the node, or was already removed by another program.
       return Set(names).subtracting(try await operations.listImages().map(\.reference))
     }
     try await store.update(in: loops.term) { try ImageRecords.forgetImages(gone, on: node, in: &$0) }

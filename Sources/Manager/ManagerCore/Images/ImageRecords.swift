@@ -3,7 +3,7 @@ package import ClusterStore
 
 /// Stores which nodes have a loaded image.
 package enum ImageRecords {
-  /// An administrator has loaded this image on the node. Copies of what its name meant before are no longer shared.
+  /// Records that an administrator has loaded this image on the node. Older content of that name is no longer shared.
   package static func record(_ loaded: ImageRecord, on node: NodeID, in transaction: inout StoreTransaction) throws {
     var record = transaction.view.images[loaded.id] ?? loaded
     if record.digests != loaded.digests || record.nodes.isEmpty {
@@ -19,8 +19,8 @@ package enum ImageRecords {
     try transaction.put(record)
   }
 
-  /// Records that the images of this name are copies of what its registry had, so that updates follow the tag.
-  /// - Parameter digest: if not empty, they follow only once the registry is seen to have this digest.
+  /// Records that the images of this name are copies from their registry, so that updates follow the tag.
+  /// - Parameter digest: if not empty, updates follow only once the registry is seen to have this digest.
   package static func follow(_ image: String, ifRegistryHas digest: String, in transaction: inout StoreTransaction)
     throws
   {
@@ -39,7 +39,7 @@ package enum ImageRecords {
     }
   }
 
-  /// The registry has shown that it has this image.
+  /// Marks the image as coming from its registry, after the registry was seen to have it.
   package static func confirmOrigin(of asked: ImageRecord, in transaction: inout StoreTransaction) throws {
     guard transaction.view.supports(.operability), var record = transaction.view.images[asked.id],
       record.digests == asked.digests, record.origin == .unknown
@@ -48,10 +48,10 @@ package enum ImageRecords {
     try transaction.put(record)
   }
 
-  /// A tag has moved on the node, which keeps the earlier image under its digest. The records follow their images.
+  /// Updates the records after a tag has moved on the node, which keeps the earlier image under its digest.
   /// - Parameters:
   ///   - known: the records of that name from before the move.
-  ///   - images: all that the node has now.
+  ///   - images: all images that the node has now.
   package static func noteMove(
     of known: [ImageRecord], on node: NodeID, to images: [NodeImage], in transaction: inout StoreTransaction
   ) throws {
@@ -70,14 +70,14 @@ package enum ImageRecords {
     }
   }
 
-  /// Does nothing if the name was loaded with other content during the copy.
+  /// Records that the node has a copy, unless the name was loaded with other content during the copying.
   package static func noteCopy(of copied: ImageRecord, to node: NodeID, in transaction: inout StoreTransaction) throws {
     guard var record = transaction.view.images[copied.id], record.digests == copied.digests else { return }
     record.nodes.insert(node)
     try transaction.put(record)
   }
 
-  /// The node no longer has these loaded images. Removed nodes are dropped too, and a record goes with its last node.
+  /// Records that the node no longer has these images. Also drops removed nodes, and records that have no node left.
   package static func forgetImages(
     _ references: Set<String>, on node: NodeID, in transaction: inout StoreTransaction
   ) throws {

@@ -2,19 +2,18 @@ import ClusterModel
 import ClusterStore
 import OCI
 
-/// Decides when a built or loaded image that nothing names is removed.
+/// Decides when to remove a built or loaded image that nothing refers to.
 ///
-/// No registry has such an image. So only one that has lost its tag, or that later versions have pushed out of the
-/// history, goes at once. Any other may be waiting for its first deploy, or for the `compose up` after a `compose
-/// down`.
+/// No registry has such an image, so it is removed at once only if it has lost its tag or later versions have pushed it
+/// out of the history. Any other may be waiting for its first deploy, or for the `compose up` after a `compose down`.
 struct ImageRetention {
   static let period = Duration.seconds(7 * 86_400)
-  /// On a node that is short of space. It leaves time for the other builds of a deploy.
+  /// How long a node that is short of space keeps a never-used image, which leaves time for a deploy's other builds.
   static let periodBeforeFirstUse = Duration.seconds(600)
 
   let now: Timestamp
 
-  /// Stores for each record whether something names it.
+  /// Stores for each image whether it is in use, and since when it has not been.
   func noteUses(in transaction: inout StoreTransaction) throws {
     let uses = ImageUses(transaction.view)
     for old in transaction.view.images {
@@ -42,7 +41,8 @@ struct ImageRetention {
     return expired
   }
 
-  /// A service with a short history was deleted and made again, perhaps with a mistyped tag.
+  /// Whether later versions have pushed the image out of its last user's history. A short history does not count,
+  /// because that service was deleted and recreated, perhaps with a mistyped tag.
   private func isReplaced(_ record: ImageRecord, in view: StoreView) -> Bool {
     guard let service = view.service(named: record.lastUser), service.revision >= ClusterService.mostRevisions,
       let successor = try? ImageReference(service.spec.task.container.image)

@@ -3,9 +3,9 @@ package import ClusterStore
 
 /// Decides how a node gets an image that it lacks.
 package enum ImageSupply: Equatable {
-  /// From a node or a backup that has it under this name.
+  /// Copy the image from a node or a backup that has it under this name.
   case copy(String)
-  /// The node's own loaded image of that name stands in for the pinned one.
+  /// Use the node's own loaded image of that name instead of the pinned one.
   case own
   case registry
 

@@ -4,11 +4,11 @@ import OCI
 
 /// The images that a service, a job, a task or a rollback needs.
 package struct ImageUses {
-  /// By the image's name on a node: one service that needs it.
+  /// One service that needs each image, keyed by the image's name on a node.
   private var users: [String: String] = [:]
 
   package init(_ view: StoreView) {
-    // Many objects name the same image, and parsing is most of the work.
+    // Deduplicate before parsing: many objects name the same image, and parsing is most of the work.
     var named: [String: String] = [:]
     func add(_ image: String, of service: String) { named[image] = min(named[image] ?? service, service) }
     for service in view.services {

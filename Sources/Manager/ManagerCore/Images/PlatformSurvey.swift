@@ -5,21 +5,21 @@ import Orchestration
 
 /// Fills in `ClusterNode.imageSupport` while the workers have different architectures.
 ///
-/// A node also rejects an image of another platform by itself, but by then the task's new volumes belong to that node.
-/// So a deploy asks first, and a loop asks for the nodes and images that arrive in other ways.
+/// A node rejects an image of another platform by itself, but by then the task's new volumes belong to that node. So a
+/// deploy checks first, and a loop checks the nodes and images that arrive in other ways.
 package struct PlatformSurvey: Sendable {
-  /// A site without its registry must not wait for it.
+  /// A short timeout, so that a site that cannot reach its registry is not held up.
   private static let timeout = Duration.seconds(5)
-  /// The entries of images that no service has are kept up to this number, because a deploy may be about to use them.
+  /// How many entries of unused images are kept, because a deploy may be about to use them.
   private static let mostUnused = 64
 
   private let context: OperationContext
 
   package init(_ context: OperationContext) { self.context = context }
 
-  /// Until cancelled.
+  /// Runs until cancelled.
   package func run(in loops: LoopContext) async {
-    // Only a change of the nodes can make it needed, so until then a change of a service wakes nothing.
+    // Only a change of the nodes can make the survey necessary, so service changes are not watched until then.
     guard await context.store.until([.node], { _ in isNeeded }) else { return }
     await LeaderLoop("survey-platforms", in: loops).run(wakingOn: .matching(\.mayChangeImageSupport)) {
       guard isNeeded else { return .done }
@@ -31,7 +31,7 @@ package struct PlatformSurvey: Sendable {
     }
   }
 
-  /// - Parameter repeatingRefusals: also asks about an image that lacked a platform, which may have been pushed since.
+  /// - Parameter repeatingRefusals: whether to ask again about an image that lacked a platform, in case it was pushed.
   package func ask(about specs: [ServiceSpec], repeatingRefusals: Bool = true) async throws {
     guard isNeeded else { return }
     let view = context.store.view
@@ -61,7 +61,7 @@ package struct PlatformSurvey: Sendable {
     }.value
   }
 
-  /// Entries from a mixed past are kept up to date, or they would hold tasks back for ever.
+  /// Whether architectures are mixed, or an old refusal is stored that would otherwise block tasks forever.
   private var isNeeded: Bool {
     let workers = context.store.view.nodes.filter(\.isWorker)
     return Set(workers.map(\.description.architecture)).count > 1
@@ -78,7 +78,7 @@ package struct PlatformSurvey: Sendable {
     if let record = view.images[Identifier(name)] {
       let loaded = record.nodes.compactMap(view.node).map(\.description.architecture)
       if loaded.isEmpty || nodes.contains(where: { loaded.contains($0.description.architecture) }) { return true }
-      // The record is that of the last load, and another architecture may have had the same name before.
+      // The record describes only the last load. A node of this architecture may have loaded the same name before.
       for node in nodes {
         let images = try await context.operations(on: node.id, needing: .base).listImages()
         if images.contains(where: { $0.reference == name }) { return true }
@@ -93,7 +93,7 @@ package struct PlatformSurvey: Sendable {
     return try await context.operations(on: node.id, needing: .resilience).hasPlatform(of: name, login: login)
   }
 
-  /// - Parameter answers: by architecture and image.
+  /// - Parameter answers: whether each image is supported, keyed by architecture and then by image.
   private static func record(
     _ answers: [String: [String: Bool]], on nodes: [NodeID], in transaction: inout StoreTransaction
   ) throws {

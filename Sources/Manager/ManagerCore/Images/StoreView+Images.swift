@@ -3,13 +3,13 @@ package import ClusterStore
 import OCI
 
 extension StoreView {
-  /// The record of the image that the service runs. Nil if that was pulled from a registry.
+  /// Returns the record of the image that the service runs, or nil if that image was pulled from a registry.
   package func imageRecord(of service: ClusterService) -> ImageRecord? {
     imageRecord(of: service.spec.task.container.image, pinnedTo: service.imageDigest ?? "")
   }
 
-  /// The record that has the digest. Without one, a local image of that name stands in for the pinned image: it may be
-  /// the build for another architecture, or an archive for a site that reaches no registry.
+  /// Returns the record with the pinned digest. If there is none, a local image of that name stands in: it may be the
+  /// build for another architecture, or an archive for a site that reaches no registry.
   package func imageRecord(of image: String, pinnedTo digest: String = "") -> ImageRecord? {
     guard !images.isEmpty, let name = try? ImageReference(image).description else { return nil }
     let named = images[Identifier(name)]
@@ -17,7 +17,7 @@ extension StoreView {
     return images[Identifier("\(name)@\(digest)")] ?? (named?.origin == .registry ? nil : named)
   }
 
-  /// The record of the name, and those of the images that it had before.
+  /// Returns the record with this name, and the records of earlier images that had the name.
   package func imageRecords(named image: String) -> [ImageRecord] {
     guard !images.isEmpty, let name = try? ImageReference(image).description else { return [] }
     return images.filter { $0.name == name }.sorted(on: \.id)
@@ -31,10 +31,10 @@ extension StoreView {
     }
   }
 
-  /// The nodes that may be asked for a copy of an image.
+  /// Returns the nodes that may be asked for a copy of an image.
   ///
-  /// Without a record, as for an image that 0.2.0 has loaded, those are the managers: root on a manager is an
-  /// administrator. While an old manager prevents records, every node is a source, as it is when that manager leads.
+  /// Without a record, as for an image that 0.2.0 has loaded, only managers are trusted, because root on a manager is
+  /// an administrator. While an old manager prevents records, every node is a source, as it is when that manager leads.
   package func imageSources(_ record: ImageRecord?, for destination: NodeID) -> [NodeID] {
     let keepsRecords = supports(.safeguards)
     return nodes.filter { node in

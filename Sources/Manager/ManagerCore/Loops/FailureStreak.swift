@@ -6,7 +6,7 @@ struct FailureStreak {
   private let stopwatch: Stopwatch
   private(set) var count = 0
   private(set) var reason = ""
-  /// From the first failure to the latest: a retry that is still at work adds nothing.
+  /// The time from the first failure to the latest. A retry that is still running does not count.
   private var lasted = Duration.zero
   private var code: WarrenError.Code?
   private var nextLog = Duration.zero
@@ -17,10 +17,10 @@ struct FailureStreak {
     stopwatch = Stopwatch(clock)
   }
 
-  /// The count keeps two interruptions of a long copy from being a condition.
+  /// Whether to raise a condition. Three failures are required, so two interruptions of a long copy raise none.
   var isPersistent: Bool { lasted >= .seconds(300) && count >= 3 }
 
-  /// - Returns: whether to log it: a new kind of error at once, the same kind at growing intervals.
+  /// - Returns: whether to log the error. A new kind is logged at once, and a repeated kind at growing intervals.
   mutating func add(_ error: any Error) -> Bool {
     count += 1
     reason = "\(error)"

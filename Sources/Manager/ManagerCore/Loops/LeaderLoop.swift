@@ -3,12 +3,12 @@ package import ClusterStore
 package import Logging
 import Metrics
 
-/// Repeats a piece of the leader's work. It retries a pass that throws, and counts, logs and records the failure.
+/// Repeats a piece of the leader's work. A pass that throws is retried, and the failure is logged and counted.
 package struct LeaderLoop: Sendable {
   package enum Next {
     case done
     case again(after: Duration)
-    /// For a periodic check. See `Clock.tick(every:)`.
+    /// Repeats at a fixed interval, for a periodic check. See `Clock.tick(every:)`.
     case tick(every: Duration)
   }
 
@@ -18,8 +18,8 @@ package struct LeaderLoop: Sendable {
   private let counter: Counter
 
   /// - Parameters:
-  ///   - name: a label of the metric, so one of a fixed set.
-  ///   - subject: tells apart loops of one name that run at the same time.
+  ///   - name: the loop's name. It becomes a metric's label, so it must come from a fixed set.
+  ///   - subject: distinguishes loops of the same name that run at the same time.
   ///   - retryDelay: a constant delay in place of the back-off, for work that a failover or a task waits for.
   package init(_ name: String, of subject: String = "", in context: LoopContext, retryDelay: Duration? = nil) {
     key = LoopFailures.Key(loop: name, subject: subject)
@@ -28,15 +28,15 @@ package struct LeaderLoop: Sendable {
     counter = Counter(label: "warren_leader_loop_failures_total", dimensions: [("loop", name)])
   }
 
-  /// Runs passes, the first at once, until one is done or the task is cancelled.
-  /// - Parameter filter: with one, a loop that is done starts again after a matching change, until the store closes.
+  /// Runs passes, the first at once, until one returns `.done` or the task is cancelled.
+  /// - Parameter filter: if given, a finished loop runs again after each matching change, until the store closes.
   package func run(
     wakingOn filter: StoreFilter? = nil, isolation: isolated (any Actor)? = #isolation,
     _ pass: () async throws -> Next
   ) async {
     var delays = backoff
     while !Task.isCancelled {
-      // Before the pass, so that a change during it is not missed.
+      // Start watching before the pass, so that a change during the pass is not missed.
       let changes = filter.map { context.store.watch($0).changes }
       var next: Next
       do {
@@ -57,7 +57,7 @@ package struct LeaderLoop: Sendable {
     }
   }
 
-  /// `run` calls this and `recordSuccess`. Work that has its own timers calls them itself.
+  /// Records a failed pass. `run` calls this and `recordSuccess`; work with its own timers has to call both itself.
   package func recordFailure(_ error: any Error, metadata: Logger.Metadata = [:]) {
     if Task.isCancelled { return }
     counter.increment()

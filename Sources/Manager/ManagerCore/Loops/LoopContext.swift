@@ -4,7 +4,7 @@ package import Logging
 /// What the loops of one leadership share.
 package struct LoopContext: Sendable {
   package let store: ClusterStore
-  /// Writes in it are refused once the leader is deposed.
+  /// The leader's term. Writes made with this term are refused once the leader is deposed.
   package var term: UInt64?
   package var clock: any Clock<Duration> = .continuous
   var failures = LoopFailures()

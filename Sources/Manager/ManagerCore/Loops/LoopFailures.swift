@@ -2,7 +2,7 @@ package import ClusterModel
 import ClusterStore
 import NIOConcurrencyHelpers
 
-/// The leader's loops that are failing now. It is in memory, because the usual cause is that nothing can be stored.
+/// The leader's loops that are failing now. Kept in memory, because the usual cause is that nothing can be stored.
 package struct LoopFailures: Sendable {
   struct Key: Hashable {
     let loop: String
@@ -23,7 +23,7 @@ package struct LoopFailures: Sendable {
 
   package func removeAll() { streaks.withLockedValue { $0 = [:] } }
 
-  /// One for each name of a loop.
+  /// One condition for each name of a loop that keeps failing.
   package var conditions: [Condition] {
     let persistent = streaks.withLockedValue { $0 }.filter(\.value.isPersistent).map { ($0.key.loop, $0.value) }
     return Dictionary(persistent) { $0.since <= $1.since ? $0 : $1 }.map { loop, streak in

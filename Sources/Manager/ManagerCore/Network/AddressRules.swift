@@ -27,9 +27,9 @@ package enum AddressRules {
     }
   }
 
-  /// Gives an address to every task that has just been placed. Services and tasks from before the network was on get
-  /// theirs too, as many as fit.
-  /// - Returns: whether some of those are left.
+  /// Gives an address to every task that has just been placed. Services and tasks that predate the cluster network get
+  /// addresses too, as many as fit in the transaction.
+  /// - Returns: whether some of them are left for another transaction.
   package static func assignAddresses(services: [ServiceID], in transaction: inout StoreTransaction) throws -> Bool {
     let view = transaction.view
     guard let range = view.cluster?.range else { return false }
@@ -80,7 +80,7 @@ package enum AddressRules {
     } catch { return error.message }
   }
 
-  /// What a joining node is told if it uses addresses of the cluster's range.
+  /// Returns a note for a joining node that uses addresses in the cluster's range.
   package static func clashNote(for node: ClusterNode, in view: StoreView) -> String? {
     guard let range = view.cluster?.range, let underlay = node.description.underlay else { return nil }
     if let obstacle = AddressAllocator(range: range, nodes: view.nodes).obstacle(for: node) {
@@ -91,7 +91,7 @@ package enum AddressRules {
       + "but hides any other host whose address it hands out"
   }
 
-  /// Nil while the network is off, and when all are taken.
+  /// Returns nil while the cluster network is off, or if all virtual IPs are taken.
   static func freeVirtualIP(for id: ServiceID, in view: StoreView) -> IPv4Address? {
     guard let range = view.cluster?.range else { return nil }
     return AddressAllocator.virtualIP(for: id, in: range) { address in

@@ -48,7 +48,7 @@ package enum NetworkRules {
     try transaction.put(network)
   }
 
-  /// - Throws: `failedPrecondition` naming the services that are in it.
+  /// - Throws: `failedPrecondition`, naming the services that still use the network.
   package static func delete(_ network: ClusterNetwork, in transaction: inout StoreTransaction) throws {
     if network == .default {
       throw WarrenError(.failedPrecondition, "network default cannot be deleted; services that name none are in it")
@@ -72,8 +72,8 @@ extension StoreView {
       "network \(text.quoted) does not exist; create it with 'warren network create', or see: warren network list")
   }
 
-  /// By lower-case name of the network: the sorted names of the services that are in it by their template, by a task
-  /// that has not ended, or by the revision that an unfinished rollout may return to.
+  /// Maps each network's lower-case name to the sorted names of its services. A service counts through its template, a
+  /// task that has not ended, or the revision that an unfinished rollout may return to.
   package func networkUsers() -> [String: [String]] {
     var users: [String: [String]] = [:]
     for service in services {
@@ -86,8 +86,8 @@ extension StoreView {
     return users.mapValues { $0.sorted() }
   }
 
-  /// A mesh port is open on every node, so it conflicts with every other use of its number. Other ports conflict with
-  /// each other only on one node, which the scheduler sees to.
+  /// Returns who already holds the port. A mesh port is open on every node, so it conflicts with every other use of its
+  /// number. Other ports conflict only on the same node, which the scheduler prevents.
   fileprivate func holder(of port: PublishedPort, other id: ServiceID, published: PortIndex) -> String? {
     if let other = service(withMeshPort: port), other.id != id { return "service \(other.spec.name), on every node" }
     guard port.isMesh else { return nil }

@@ -2,10 +2,10 @@ package import ClusterModel
 package import ClusterStore
 
 package enum PortAssignment {
-  /// Swarm's range, below the kernel's for outgoing connections.
+  /// The range that Swarm uses, which lies below the kernel's ephemeral ports.
   private static let assignedPorts: ClosedRange<UInt16> = 30000...32767
 
-  /// The template with its host ports, of which the new ones also serve IPv6 unless they name an IPv4 address.
+  /// Returns the template with its host ports assigned. A new port also serves IPv6 unless it names an IPv4 address.
   package static func assigningPorts(
     of template: TaskSpec, previous: TaskSpec? = nil, in view: StoreView
   ) throws(WarrenError) -> TaskSpec {
@@ -20,7 +20,7 @@ package enum PortAssignment {
     return result
   }
 
-  /// A port that asks for a number gets the one that it had, else one that no service has.
+  /// Gives each port without a host port the number that it had before, or else one that no service uses.
   private static func numberingPorts(
     of template: TaskSpec, previous: TaskSpec?, in view: StoreView
   ) throws(WarrenError) -> TaskSpec {

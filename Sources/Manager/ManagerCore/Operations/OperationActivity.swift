@@ -1,12 +1,12 @@
 package import ClusterModel
 import NIOConcurrencyHelpers
 
-/// How far the copy of a volume is.
+/// The progress of a volume's copy.
 package struct CopyProgress: Sendable, Equatable {
-  /// For people: `copying pgdata`.
+  /// The current step as shown to the user, such as `copying pgdata`.
   package var step: String
   package var doneBytes: Int64 = 0
-  /// An estimate; 0 when it is not known.
+  /// The estimated total; 0 if it is not known.
   package var totalBytes: Int64 = 0
 
   package init(_ step: String, done: Int64 = 0, of total: Int64 = 0) {
@@ -16,12 +16,12 @@ package struct CopyProgress: Sendable, Equatable {
   }
 }
 
-/// What the leader's operations and its API calls share in memory. It changes too often to be written to the log.
+/// In-memory state that the leader's operations share with API calls, which changes too often for the Raft log.
 package final class OperationActivity: Sendable {
-  /// The work of an operation whose input only its client's call has, such as an archive.
+  /// The work of an operation whose input, such as an archive, is available only in its client's call.
   package typealias Upload = @Sendable (OperationContext) async throws -> Void
 
-  /// A client's claim on the stop of a volume's users.
+  /// A client's claim that keeps a volume's services stopped.
   private struct Lease {
     let volume: String
     let duration: Duration
@@ -32,7 +32,7 @@ package final class OperationActivity: Sendable {
     var progress: [OperationID: CopyProgress] = [:]
     var uploads: [OperationID: Upload] = [:]
     var leases: [String: Lease] = [:]
-    /// How the best of an export's clients has ended.
+    /// The result of each export. One client's success overrides the others' failures.
     var exportResults: [OperationID: ClusterOperation.State] = [:]
   }
 
@@ -56,7 +56,7 @@ package final class OperationActivity: Sendable {
     state.withLockedValue { $0.leases[id] = Lease(volume: volume, duration: duration) }
   }
 
-  /// - Returns: false when it has expired.
+  /// - Returns: false if the lease has expired.
   @discardableResult
   package func renewLease(_ id: String) -> Bool {
     state.withLockedValue { state in

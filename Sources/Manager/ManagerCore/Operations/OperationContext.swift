@@ -25,10 +25,10 @@ package struct OperationContext: Sendable {
   package static let leaderLost = WarrenError(
     .unavailable, "the leader changed; the next one finishes or undoes the command; see: warren operation list")
 
-  /// For what no watch reports: sessions of nodes, and readers of exports.
+  /// The polling interval for what no store watch reports: the sessions of nodes, and the readers of exports.
   package static let pollInterval = Duration.milliseconds(100)
 
-  /// A deposed leader's writes are refused.
+  /// Runs a transaction in this leadership's term, so it is refused if the leader was deposed.
   package func update<Result: Sendable>(_ body: (inout StoreTransaction) throws -> Result) async throws -> Result {
     try await store.update(in: term, body)
   }
@@ -37,15 +37,15 @@ package struct OperationContext: Sendable {
     try await update { try $0.advance(id, change) }
   }
 
-  /// Also returns when the task is cancelled, or the store closes.
+  /// Waits until the operation is finished or `isReady`. Also returns on cancellation, or when the store closes.
   package func wait(for id: OperationID, untilFinishedOr isReady: (ClusterOperation) -> Bool = { _ in false }) async {
     _ = await store.until([.operation]) { view in
       view.operation(id).map { $0.isFinished || isReady($0) } ?? true
     }
   }
 
-  /// Waits for the operation's end.
-  /// - Throws: unless it has succeeded.
+  /// Waits for the operation to end, and returns its findings.
+  /// - Throws: unless the operation has succeeded.
   package func findings(of id: OperationID) async throws -> [Finding] {
     await wait(for: id)
     let operation = try store.view.findOperation(id.rawValue)
@@ -54,7 +54,7 @@ package struct OperationContext: Sendable {
     return operation.findings
   }
 
-  /// - Throws: `failedPrecondition` if the node has no session, or is below the level.
+  /// - Throws: `failedPrecondition` if the node has no session, or its feature level is too low.
   package func operations(on node: NodeID, needing level: FeatureLevel) throws(WarrenError) -> any NodeOperations {
     guard store.view.featureLevel(of: node) >= level else {
       throw WarrenError(.failedPrecondition, "node \(node) is too old for \(level.features); upgrade Warren there")
@@ -65,7 +65,7 @@ package struct OperationContext: Sendable {
 
   package func pause() async throws { try await clock.sleep(for: Self.pollInterval) }
 
-  /// Whether the node has no session, but is not yet known to be down. After a change of leader that is every node.
+  /// Whether the node has no session but is not known to be down, as holds for every node after a change of leader.
   package func isReconnecting(_ node: NodeID) -> Bool {
     !nodes.isConnected(node) && store.view.node(node)?.state == .ready
   }

@@ -4,11 +4,11 @@ import Logging
 
 /// The part of an operation that depends on its kind.
 package protocol OperationPerformer: Sendable {
-  /// One attempt. It ends with the transaction that sets the step `cleaningUp`.
+  /// Makes one attempt, which ends with the transaction that sets the step `cleaningUp`.
   func perform(_ operation: ClusterOperation) async throws
-  /// Removes from the nodes what the operation has given up, whatever its result.
+  /// Removes the data that the operation has discarded from the nodes, whatever its result.
   func cleanUp(after id: OperationID) async throws
-  /// Gives up what the operation holds in the store, in the transaction that finishes it.
+  /// Releases what the operation holds in the store, in the transaction that finishes it.
   func release(_ operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws
 }
 
@@ -27,7 +27,7 @@ package struct OperationRunner: Sendable {
     self.loops = loops
   }
 
-  /// Until cancelled.
+  /// Runs until cancelled.
   package func run() async {
     await withDiscardingTaskGroup { group in
       var begun: Set<OperationID> = []
@@ -42,7 +42,7 @@ package struct OperationRunner: Sendable {
 
   private func carryOut(_ id: OperationID) async {
     defer { context.activity.forget(id) }
-    // Kept across retries, so that work which has failed is not begun again when only its cleanup has to be.
+    // Kept across retries, so that failed work is not repeated when only its cleanup needs another try.
     var failure: WarrenError?
     await LeaderLoop("run-operation", of: id.rawValue, in: loops, retryDelay: .seconds(1)).run {
       do {
@@ -64,8 +64,8 @@ package struct OperationRunner: Sendable {
       "operation.failed", metadata: ["operation": "\(operation.title)", "reason": "\(failure.message)"])
   }
 
-  /// - Returns: why the operation cannot succeed; nil when it has done its work, or was cancelled.
-  /// - Throws: what is worth another attempt.
+  /// - Returns: why the operation cannot succeed; nil if it has done its work or was cancelled.
+  /// - Throws: errors that are worth another attempt.
   private func attempt(_ id: OperationID) async throws -> WarrenError? {
     let operation = try await context.update { transaction in
       try Operations.abandonAttempt(of: id, in: &transaction)
@@ -97,7 +97,7 @@ extension ClusterOperation {
     switch kind {
     // An archive can be read only once.
     case .importVolume: false
-    // A stack's steps only write to the store, where a full queue or disk passes.
+    // A stack's steps only write to the store, where a full queue or disk is temporary.
     case .deleteStack, .pruneStack: [.unavailable, .conflict, .resourceExhausted].contains(code)
     default: [.unavailable, .conflict].contains(code)
     }

@@ -3,31 +3,31 @@ package import ClusterStore
 
 /// The transactions that all kinds of operations share.
 package enum Operations {
-  /// Finished operations stay, so that a client that was away can read their result.
+  /// How many finished operations are kept, so that a client that was away can read their results.
   static let mostFinished = 50
 
   @discardableResult
   package static func start(
     _ operation: ClusterOperation, in transaction: inout StoreTransaction
   ) throws -> OperationID {
-    // Counted apart, so that a prune of many volumes does not push out the result of a failover.
-    // So are updates, since a failed one keeps its backup from being pruned.
+    // Awaited operations have their own quota, so that a prune of many volumes does not evict a failover's result.
+    // Updates have one too, because a failed update keeps its backup from being pruned.
     let isOfUpdate = operation.kind == .updateStack
     let finished = transaction.view.operations.filter { $0.isFinished && $0.isAwaited == operation.isAwaited }
       .filter { ($0.kind == .updateStack) == isOfUpdate }.sorted { $0.meta.version > $1.meta.version }
-    // Later restores of lost data read its time limit.
+    // The first restore of lost data is kept, because later restores read its time limit.
     let kept = transaction.view.firstRestoreOfLostData?.id
     for old in finished.dropFirst(mostFinished) where old.id != kept { try transaction.remove(old) }
     try transaction.put(operation)
     return operation.id
   }
 
-  /// A move or a switchover locks its volumes only after most of the copy.
+  /// Refuses if an operation is copying one of these volumes. A move or switchover locks them only late in the copy.
   package static func requireNone(copying names: [String], in view: StoreView) throws(WarrenError) {
     if let other = view.operation(copying: names) { throw other.busyError }
   }
 
-  /// Does nothing once the operation has committed its effect.
+  /// Requests the operation's cancellation. Does nothing once the operation has committed its effect.
   package static func cancel(_ operation: ClusterOperation, in transaction: inout StoreTransaction) throws {
     guard operation.state == .running, operation.step != .cleaningUp else { return }
     if operation.kind == .deleteStack {
@@ -41,14 +41,14 @@ package enum Operations {
         "the \(operation.title) cannot be cancelled, because it has deployed; wait for it, "
           + "or run 'warren stack rollback \(operation.subject) --to \(update.previousDeploy)'")
     }
-    // The replica may be used up, so only the switch leads to a running service.
+    // A promotion may already have consumed the standby copy, so only finishing it leads to a running service.
     if operation.isPromotion, !operation.copies.isEmpty, transaction.view.isReady(operation.targetNode) { return }
     var operation = operation
     operation.state = .cancelling
     try transaction.put(operation)
   }
 
-  /// Undoes the copy that is under way, if any: its volumes are unlocked, and what it has written is given up.
+  /// Undoes the copy that is under way, if any: unlocks its volumes, and marks what it has written as garbage.
   package static func abandonAttempt(of id: OperationID, in transaction: inout StoreTransaction) throws {
     try transaction.unlockVolumes { $0.dataID.hasPrefix(id.rawValue) }
     try removeGroups(ofMove: id, in: &transaction)
@@ -59,15 +59,15 @@ package enum Operations {
     try transaction.put(operation)
   }
 
-  /// The nodes then delete what is left of the copy.
+  /// Removes a move's temporary standby groups, which makes the nodes delete what is left of the copy.
   package static func removeGroups(ofMove id: OperationID, in transaction: inout StoreTransaction) throws {
     for group in transaction.view.standbyGroups where group.move == id { try transaction.remove(group) }
   }
 
   /// - Parameters:
-  ///   - error: what ended it early.
-  ///   - release: gives up what the operation holds in the store.
-  /// - Returns: false when it has been given more to do meanwhile.
+  ///   - error: the error that ended the operation early, if any.
+  ///   - release: releases what the operation holds in the store.
+  /// - Returns: false if the operation has been given more work meanwhile.
   static func finish(
     _ id: OperationID, error: WarrenError?, in transaction: inout StoreTransaction,
     release: (inout ClusterOperation, inout StoreTransaction) throws -> Void
@@ -96,7 +96,7 @@ extension ClusterOperation {
 }
 
 extension StoreTransaction {
-  /// Changes an operation together with what it does, so that a cancellation is either before both or after both.
+  /// Updates an operation in the same transaction as its effect, so that a cancellation cannot come between the two.
   package mutating func advance(_ id: OperationID, _ change: (inout ClusterOperation) -> Void) throws {
     guard var operation = view.operation(id), operation.state == .running else { throw CancellationError() }
     change(&operation)

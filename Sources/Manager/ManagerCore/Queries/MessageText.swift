@@ -2,7 +2,7 @@ import ClusterModel
 import WarrenAPI
 
 extension Collection where Element: Comparable & CustomStringConvertible {
-  /// Sorted, and short enough for a summary.
+  /// The elements as a sorted list, shortened to fit in a summary.
   package var abridgedList: String { abridged(to: 8) }
 
   package func abridged(to limit: Int) -> String {

@@ -18,7 +18,7 @@ extension StoreView {
       .notFound, "service \(text.quoted) does not exist; no service has this name or id; see: warren service list")
   }
 
-  /// - Parameter text: an id, or the beginning of one that no other task's id has.
+  /// - Parameter text: a task's ID, or a unique prefix of it.
   package func findTask(_ text: String) throws(WarrenError) -> ClusterTask {
     if text.isEmpty { throw WarrenError(.invalidArgument, "no task is named; the id is empty; give a task's id") }
     if let task = task(TaskID(text)) { return task }

@@ -3,7 +3,7 @@ package import ClusterStore
 import Orchestration
 
 extension StoreView {
-  /// Whether every manager can read what needs this level.
+  /// Whether every manager supports this feature level.
   package func supports(_ level: FeatureLevel) -> Bool { (try? require(level)) != nil }
 
   package func require(_ level: FeatureLevel) throws(WarrenError) { try level.require(ofManagersAmong: nodes) }
@@ -15,22 +15,22 @@ extension StoreView {
     throw WarrenError(.notFound, "there is no stack \(name); see: warren stack list")
   }
 
-  /// Sorted by name.
+  /// Returns the stack's services, sorted by name.
   package func services(ofStack name: String) -> [ClusterService] {
     services.filter { $0.spec.stack == name }.sorted(on: \.spec.name)
   }
 
-  /// Those of its slots that are meant to run.
+  /// Returns the service's tasks that are meant to run, without one-off or scheduled runs.
   package func wantedTasks(of service: ClusterService) -> [ClusterTask] {
     tasks(ofService: service.id).filter(\.isMeantToRun)
   }
 
-  /// Those of its slots that have a node and have not ended.
+  /// Returns the service's tasks that have a node and have not ended, without one-off or scheduled runs.
   package func placedTasks(of service: ClusterService) -> [ClusterTask] {
     tasks(ofService: service.id).filter { $0.isPlaced && !$0.status.state.isTerminal }
   }
 
-  /// Oldest first.
+  /// Returns the stack's deploys, oldest first.
   package func deploys(of stack: ClusterStack) -> [StackDeploy] {
     stack.deploys.compactMap { stackDeploys[StackDeploy.id(of: stack.name, number: $0)] }
   }
@@ -46,7 +46,7 @@ extension StoreView {
     }
   }
 
-  /// By stack, the objects that carry its label. The label is how an object joins a stack, whichever client made it.
+  /// Returns the objects with each stack's label. The label makes an object a member, whichever client created it.
   package func labelledMembers() -> [String: [ObjectName]] {
     var members: [String: [ObjectName]] = [:]
     func add(_ object: ObjectName, _ labels: [String: String]) {
@@ -98,7 +98,7 @@ extension TaskSpec {
 }
 
 extension StoreView {
-  /// - Parameter names: with or without the stack's prefix. None stands for all of the stack's services.
+  /// - Parameter names: service names, with or without the stack's prefix. Empty means all of the stack's services.
   package func findServices(_ names: [String], ofStack stack: String) throws -> [ClusterService] {
     let all = services(ofStack: stack).filter { !$0.deleting }
     if all.isEmpty { throw WarrenError(.notFound, "stack \(stack) has no services; deploy it first") }

@@ -2,7 +2,7 @@ package import ClusterModel
 import OCI
 
 extension ClusterSecret {
-  /// - Parameter size: of its value.
+  /// - Parameter size: the size of the secret's value in bytes.
   package func validate(size: Int) throws(WarrenError) {
     try kind.validate(size: size)
     try LabelRules.validate(labels, of: kind.noun)
@@ -15,7 +15,7 @@ extension ClusterSecret {
         "\(name.quoted) is not a registry", "images could not name it",
         "use its host as in an image's name, such as docker.io or registry.local:5000")
     }
-    // RFC 7617, section 2.
+    // HTTP basic authentication forbids colons and control characters (RFC 7617, section 2).
     let isValid = username.unicodeScalars.allSatisfy { $0 != ":" && $0.properties.generalCategory != .control }
     guard isValid, (1...1024).contains(username.utf8.count) else {
       throw .invalid(

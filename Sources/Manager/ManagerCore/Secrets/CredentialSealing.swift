@@ -1,8 +1,8 @@
 import ClusterModel
 import ClusterStore
 
-/// The leader's loop that seals the credentials of volumes that were stored in clear, as soon as every manager can open
-/// them. It changes no task's spec, so none is restarted.
+/// The leader's loop that seals volume credentials which were stored in clear, as soon as every manager can open sealed
+/// ones. No task's spec changes, so no task is restarted.
 package struct CredentialSealing {
   let loops: LoopContext
   let sealer: SecretSealer
@@ -14,7 +14,7 @@ package struct CredentialSealing {
 
   private var store: ClusterStore { loops.store }
 
-  /// Until cancelled.
+  /// Runs until cancelled.
   package func run() async {
     await LeaderLoop("seal-credentials", in: loops).run(wakingOn: .matching(\.mayNeedSealing)) {
       try await sealAll()
@@ -22,7 +22,7 @@ package struct CredentialSealing {
     }
   }
 
-  /// One transaction for each object, because tasks may be large. Volumes come first: nodes get their values from them.
+  /// Uses a transaction per object, because tasks may be large. Volumes go first, since nodes get the values from them.
   func sealAll() async throws {
     guard store.view.supports(.dataRecords) else { return }
     for id in store.view.volumes.filter(\.options.hasClearCredentials).map(\.id) {
@@ -43,7 +43,7 @@ package struct CredentialSealing {
 }
 
 extension StoreChange {
-  /// A task gets its bindings in a transaction that also writes their volumes.
+  /// Task changes need not be watched: a task gets its bindings in a transaction that also writes their volumes.
   fileprivate var mayNeedSealing: Bool {
     switch self {
     case .volume(_, let new): new?.options.hasClearCredentials == true

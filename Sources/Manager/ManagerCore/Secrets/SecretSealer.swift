@@ -6,15 +6,15 @@ package import ClusterStore
 package struct SecretSealer: Sendable {
   package let keys: @Sendable () throws -> SealingKeyring
 
-  /// - Parameter keys: this manager's; throws when it has none.
+  /// - Parameter keys: returns this manager's sealing keys, or throws if it has none.
   package init(keys: @escaping @Sendable () throws -> SealingKeyring) { self.keys = keys }
 
-  /// For a manager without sealing keys.
+  /// The sealer of a manager that has no sealing keys, which always throws.
   package static let unavailable = SecretSealer {
     throw WarrenError(.failedPrecondition, "this manager has no sealing keys; see its log, or ask another manager")
   }
 
-  /// The stored value for the secret's current version.
+  /// Seals `data` as the value of the secret's current version.
   package func seal(_ data: [UInt8], as secret: ClusterSecret, in view: StoreView) throws -> SecretValue {
     let sealed = try keys().shared(in: view).seal(data, for: .secret(secret.currentValue))
     var value = SecretValue(secret: secret.id, version: secret.version, sealedData: sealed)
@@ -22,7 +22,7 @@ package struct SecretSealer: Sendable {
     return value
   }
 
-  /// Also of a secret that a prune has deleted, and whose value a stack's history keeps.
+  /// Unseals a value. Also works after a prune has deleted the secret, while a stack's history keeps the value.
   package func data(of value: SecretValue) throws -> [UInt8] {
     try keys().open(value.sealedData, for: .secret(value.id))
   }
@@ -39,8 +39,8 @@ package struct SecretSealer: Sendable {
 }
 
 extension SealingKeyring {
-  /// Seals with a key that every manager has: the one that sealed the authority's. The first key of a promoted worker
-  /// is its own, which no other manager can use.
+  /// Returns a keyring that seals with the key of the authority's record, which every manager has. A promoted worker's
+  /// first key is its own, and no other manager could open what that key sealed.
   package func shared(in view: StoreView) -> SealingKeyring {
     view.cluster?.authority.map { sealing(like: $0.sealedKey) } ?? self
   }

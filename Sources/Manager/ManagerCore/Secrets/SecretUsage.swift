@@ -59,7 +59,7 @@ package enum SecretUsage {
 }
 
 extension ClusterService {
-  /// Its own, and the one that an unfinished rollout may return to.
+  /// The current template, and the one that an unfinished rollout may return to.
   var templatesInUse: [TaskSpec] {
     guard isRolling, let rollout, let previous = template(of: rollout.from) else { return [spec.task] }
     return [spec.task, previous]

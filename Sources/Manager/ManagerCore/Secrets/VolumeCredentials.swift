@@ -4,7 +4,7 @@ package import ClusterStore
 
 /// The credentials in the options of volumes.
 extension SecretSealer {
-  /// The volume as it is stored. Its credentials stay in clear while a manager is too old to open them.
+  /// Returns the volume with its credentials sealed. They stay in clear while a manager is too old to open them.
   package func sealed(_ volume: ClusterVolume, in view: StoreView) throws -> ClusterVolume {
     guard volume.options.hasClearCredentials, view.supports(.dataRecords) else { return volume }
     var stored = volume
@@ -25,15 +25,15 @@ extension SecretSealer {
 }
 
 package enum VolumeCredentials {
-  /// Gives a stored volume the credentials that a file declares, and so its `NAME@NODE` copies. No task is restarted.
-  /// - Returns: nil when the options differ in more than their credentials.
+  /// Gives a stored volume and its `NAME@NODE` copies the credentials that a file declares. No task is restarted.
+  /// - Returns: nil if the options differ in more than their credentials.
   package static func updateCredentials(
     of stored: ClusterVolume, to declared: VolumeOptions, _ sealer: SecretSealer, in transaction: inout StoreTransaction
   ) throws -> [Finding]? {
     // A value that cannot be opened is replaced.
     if (try? sealer.opened(stored.options)) == declared { return [] }
     let hidden = declared.withoutPasswords
-    // The `***` of an answer is no password.
+    // Only a change of real credentials counts. A declared `***`, copied from an API answer, is not a password.
     guard hidden != declared, hidden == stored.options.withoutPasswords else { return nil }
     let copies = transaction.view.volumes.filter {
       $0.name.lowercased().hasPrefix("\(stored.name.lowercased())@") && $0.options.withoutPasswords == hidden

@@ -4,7 +4,7 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// The workers that hold a session to this manager, as far as they can be asked for something.
+/// The workers that hold a session to this manager, through which it starts operations on them.
 package final class ConnectedWorkers: Sendable {
   package typealias Messages = AsyncStream<Warren_V1_ManagerMessage>
 
@@ -12,15 +12,15 @@ package final class ConnectedWorkers: Sendable {
 
   package init() {}
 
-  /// What can be asked of the node; nil when it has no session here.
+  /// Returns the node's operations, or nil if the node has no session with this manager.
   package func operations(on node: NodeID) -> (any NodeOperations)? {
     table.withLockedValue { $0.hasSession(node) } ? RemoteNode(node: node, workers: self) : nil
   }
 
-  /// A number for a session that is about to begin: of two of a node the later one counts.
+  /// Returns the number for a new session. If a node has two sessions, the one with the higher number wins.
   package func newSession() -> UInt64 { table.withLockedValue { $0.nextNumber() } }
 
-  /// A session has begun; what is yielded has to be sent over it. Call `disconnect` when it ends.
+  /// Registers a session, and returns the messages to send over it. Call `disconnect` when the session ends.
   package func connect(_ node: NodeID, session: UInt64) -> Messages {
     let (messages, sink) = Messages.makeStream()
     let failed = table.withLockedValue { $0.connect(node, session: session, sink) }
@@ -32,15 +32,15 @@ package final class ConnectedWorkers: Sendable {
     return messages
   }
 
-  /// Never call it from a cancellation handler of the session, such as `onTermination`. That holds the task's lock,
-  /// which the table needs, under its own lock, to yield a message.
+  /// Ends a session. Never call this from the session's cancellation handler, such as `onTermination`: the handler
+  /// holds the task's lock, which the table takes under its own lock to yield a message, so the two could deadlock.
   package func disconnect(_ node: NodeID, session: UInt64) {
     let failed = table.withLockedValue { $0.disconnect(node, session: session) }
     for continuation in failed { continuation.resume(throwing: Self.lost(node)) }
   }
 
-  /// Has the node start an operation, and returns what it says as soon as it begins to.
-  /// - Parameter input: sends what the operation reads, if it reads anything.
+  /// Has the node start an operation, and returns its outputs as soon as it has started.
+  /// - Parameter input: sends the operation's input, if it has any.
   func begin(
     _ request: Warren_V1_OperationStart.OneOf_Request, on node: NodeID, login: RegistryLogin? = nil,
     input: @escaping OperationTable.Input = { _ in }
@@ -72,8 +72,8 @@ package final class ConnectedWorkers: Sendable {
     waiting.continuation.resume(throwing: CancellationError())
   }
 
-  /// The node has made the call for an operation that it was told to start.
-  /// - Throws: `notFound` when nobody waits for it, or it is another node's.
+  /// Matches a node's call to the operation that the node was told to start.
+  /// - Throws: `notFound` if no caller waits for the operation, or it belongs to another node.
   package func claim(_ number: UInt64, by node: NodeID) throws(WarrenError) -> OperationTable.Waiting {
     if let waiting = table.withLockedValue({ $0.claim(number, by: node) }) { return waiting }
     throw WarrenError(.notFound, "operation \(number) of node \(node) has no caller; it disconnected; end it")

@@ -1,7 +1,7 @@
 import ClusterModel
 import WarrenProto
 
-/// The kinds of operations on a node. Each has its own limit, so that those which last never use up what others need.
+/// The kinds of operations on a node. Each has its own limit, so that long-running ones cannot crowd out the others.
 package enum OperationKind: CaseIterable, Sendable {
   case followedLog, log, command, other
 
@@ -13,7 +13,7 @@ package enum OperationKind: CaseIterable, Sendable {
     }
   }
 
-  /// How many may be under way on one node. The logs of a service are read side by side, one for each task.
+  /// How many operations of this kind may run on one node. A service's logs are read concurrently, one per task.
   package var limit: Int {
     switch self {
     case .followedLog, .log: ClusterNode.mostTasks
@@ -21,7 +21,7 @@ package enum OperationKind: CaseIterable, Sendable {
     }
   }
 
-  /// For messages.
+  /// The kind's name in error messages.
   var plural: String {
     switch self {
     case .followedLog: "followed logs"

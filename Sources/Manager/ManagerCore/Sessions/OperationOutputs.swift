@@ -3,7 +3,7 @@ package import GRPCCore
 package import WarrenAPI
 package import WarrenProto
 
-/// What a worker says in one operation. For one reader; the operation ends when it lets go of this.
+/// The outputs of one operation on a worker, for a single reader. Releasing this object ends the operation.
 package final class OperationOutputs: Sendable {
   package typealias Source = RPCAsyncSequence<Warren_V1_OperationOutput, any Error>
 
@@ -19,12 +19,12 @@ package final class OperationOutputs: Sendable {
 
   deinit { onRelease() }
 
-  /// - Throws: why the worker could not begin.
+  /// - Throws: the reason why the worker could not start the operation.
   func started() async throws {
     guard case .started? = try await next() else { throw ConnectedWorkers.lost(node) }
   }
 
-  /// Nil at the end of an operation that went well.
+  /// Returns the next output, or nil once the operation has ended successfully.
   func next() async throws -> Warren_V1_OperationOutput.OneOf_Output? {
     while true {
       let message: Warren_V1_OperationOutput?
@@ -41,7 +41,7 @@ package final class OperationOutputs: Sendable {
     }
   }
 
-  /// The outputs that `convert` makes something of, one after the other, as fast as they are read.
+  /// Returns a stream of the outputs for which `convert` returns a value. Outputs are fetched only as they are read.
   func stream<Element: Sendable>(
     _ convert: @escaping @Sendable (Warren_V1_OperationOutput.OneOf_Output) throws -> Element?
   ) -> AsyncThrowingStream<Element, any Error> {

@@ -32,7 +32,7 @@ package struct OperationTable {
 
   func hasSession(_ node: NodeID) -> Bool { sessions[node] != nil }
 
-  /// Returns those whose wait was for the node's former session; nil when the node has a later one already.
+  /// Returns the callers that were waiting on the node's former session, or nil if the node already has a later one.
   mutating func connect(_ node: NodeID, session: UInt64, _ sink: ConnectedWorkers.Messages.Continuation)
     -> [Continuation]?
   {
@@ -52,7 +52,7 @@ package struct OperationTable {
     session.operations.keys.compactMap { waiting.removeValue(forKey: $0)?.continuation }
   }
 
-  /// Returns why the operation cannot begin.
+  /// Tells the node to start an operation. Returns an error if it cannot start.
   mutating func begin(_ start: Warren_V1_OperationStart, on node: NodeID, _ operation: Waiting) -> WarrenError? {
     guard let session = sessions[node] else { return ConnectedWorkers.lost(node) }
     let kind = OperationKind(start.request)

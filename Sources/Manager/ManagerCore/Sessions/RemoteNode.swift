@@ -5,7 +5,7 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// A worker on another machine, asked over its session.
+/// A worker on another machine, whose operations are requested over its session.
 struct RemoteNode: NodeOperations {
   typealias Request = Warren_V1_OperationStart.OneOf_Request
   typealias Output = Warren_V1_OperationOutput.OneOf_Output

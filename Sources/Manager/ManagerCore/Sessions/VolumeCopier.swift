@@ -1,12 +1,12 @@
 package import ClusterModel
 
-/// Reaches the directories of volumes on nodes.
+/// Gives access to the volume operations of each connected node.
 package struct VolumeCopier: Sendable {
   package typealias Report = @Sendable (CopyProgress) async throws -> Void
 
   private let reach: @Sendable (NodeID) -> (any VolumeOperations)?
 
-  /// - Parameter reach: nil for a node that has no session with this manager.
+  /// - Parameter reach: returns nil for a node that has no session with this manager.
   package init(reach: @escaping @Sendable (NodeID) -> (any VolumeOperations)?) { self.reach = reach }
 
   package func isConnected(_ node: NodeID) -> Bool { reach(node) != nil }
