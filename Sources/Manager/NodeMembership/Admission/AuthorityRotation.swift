@@ -4,15 +4,15 @@ package import ClusterStore
 import Logging
 package import ManagerCore
 
-/// Replacing the cluster's authority: begun by a person, ended by the leader when every node has shown a certificate of
-/// the new one.
+/// Replaces the cluster's certificate authority. A user starts the rotation, and the leader ends it once every node has
+/// presented a certificate of the new authority.
 package enum AuthorityRotation {
-  /// How far it is.
+  /// The progress of a rotation.
   package struct State: Sendable, Equatable {
-    /// Of the authority that signs now.
+    /// The pin of the authority that signs new certificates.
     package var pin: String
     package var isUnderWay: Bool
-    /// Nodes that have not asked for a certificate with one of it yet.
+    /// The nodes that have not yet presented a certificate of the new authority in a renewal.
     package var waitingFor: [NodeID]
 
     /// - Throws: `failedPrecondition` when the cluster has no authority.
@@ -26,7 +26,7 @@ package enum AuthorityRotation {
     }
   }
 
-  /// Until cancelled.
+  /// Runs until cancelled.
   package static func run(in loops: LoopContext) async {
     await LeaderLoop("rotate-authority", in: loops).run(wakingOn: [.node, .cluster]) {
       let pin = try await loops.store.update(in: loops.term) { try finishIfDone(in: &$0) }
@@ -47,10 +47,9 @@ package enum AuthorityRotation {
 }
 
 extension NodeAdmission {
-  /// From now on certificates are signed by a new authority, and those of the old one count until all nodes have one of
-  /// the new.
+  /// Starts signing with a new authority. The old one's certificates stay valid until every node has a new certificate.
   ///
-  /// Changes nothing while that is under way: who asks may do so again because the first answer was lost.
+  /// Does nothing during a rotation, because the caller may be retrying after a lost answer.
   package func rotateAuthority() async throws {
     let keys = try sealingKeys()
     try await store.update { transaction in
@@ -58,7 +57,7 @@ extension NodeAdmission {
       let authority = try Self.authority(in: transaction.view, keys)
       if authority.trust.isRotating { return }
       cluster.authority = try authority.rotated(now: now()).record(sealedWith: keys.shared(in: transaction.view))
-      // The rotation makes them all invalid.
+      // The rotation invalidates all contexts.
       cluster.contexts = []
       for context in transaction.view.contexts { try transaction.remove(context) }
       try transaction.put(cluster)

@@ -5,12 +5,12 @@ import ManagerCore
 
 /// The cluster's list of the contexts that it has issued.
 package enum ContextRules {
-  /// A later call within this time is not stored.
+  /// A context's last use is stored at most once in this time.
   package static let usePrecision = Duration.seconds(3600)
   private static let mostContexts = 2000
   private static let keptAfterExpiry = Duration.seconds(30 * 86_400)
 
-  /// With those of earlier releases that the cluster knows, which are administrators.
+  /// Returns all contexts, including the known ones of earlier releases, which all have the administrator's role.
   package static func all(in view: StoreView) -> [IssuedContext] {
     let earlier = (view.cluster?.contexts ?? []).filter { view.contexts[Identifier($0.serial)] == nil }
     return Array(view.contexts)
@@ -24,7 +24,7 @@ package enum ContextRules {
     try check(context, in: transaction.view)
     var context = context
     if let issuer, let cluster = transaction.base.cluster {
-      // A revocation with its issued contexts must not miss this one.
+      // Check the issuer in this transaction, so that a concurrent revocation of it cannot miss the new context.
       if cluster.revoked.contains(where: { $0.serial == issuer }) {
         throw WarrenError(.unauthenticated, "your context was revoked; ask an administrator for another")
       }
@@ -58,7 +58,7 @@ package enum ContextRules {
     }
   }
 
-  /// - Parameter context: as its certificate describes it, should it have no record.
+  /// - Parameter context: the context as its certificate describes it, which is stored if it has no record yet.
   package static func noteUse(
     of context: IssuedContext, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -68,8 +68,8 @@ package enum ContextRules {
     try transaction.put(stored)
   }
 
-  /// - Parameter name: of all contexts that have it, or the serial of one.
-  /// - Returns: those that are revoked now, and the valid ones that they have issued.
+  /// - Parameter name: a name, which selects all contexts with that name, or the serial of one context.
+  /// - Returns: the revoked contexts, and the contexts that they have issued and that remain valid.
   package static func revoke(
     _ name: String, withIssued: Bool, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> (revoked: [IssuedContext], remaining: [IssuedContext]) {

@@ -3,13 +3,13 @@ package import ClusterSecurity
 package import ClusterStore
 package import X509
 
-/// Takes nodes into the cluster, and renews their certificates: each decision is made and stored in one transaction.
+/// Admits nodes to the cluster, and renews their certificates. Each decision is made and stored in one transaction.
 package struct NodeAdmission: Sendable {
-  /// What a node gets.
+  /// The credentials that a node receives.
   package struct Issued: Sendable {
     package var chain: [Certificate]
     package var trust: TrustBundle
-    /// For managers: with them the authority's key is opened, and whatever else is sealed in the store.
+    /// The keys that unseal the authority's key and everything else in the store. Only managers get them.
     package var sealingKeys: SealingKeyring?
   }
 
@@ -17,7 +17,7 @@ package struct NodeAdmission: Sendable {
   let now: @Sendable () -> Timestamp
   package let sealingKeys: @Sendable () throws -> SealingKeyring
 
-  /// - Parameter sealingKeys: this manager's; it is told to throw when it has none.
+  /// - Parameter sealingKeys: returns this manager's sealing keys, or throws if it has none.
   package init(
     store: ClusterStore, now: @escaping @Sendable () -> Timestamp,
     sealingKeys: @escaping @Sendable () throws -> SealingKeyring
@@ -27,8 +27,8 @@ package struct NodeAdmission: Sendable {
     self.sealingKeys = sealingKeys
   }
 
-  /// A stranger with a token. Its node is stored, as one that has not been heard of yet.
-  /// - Throws: why it is not taken in.
+  /// Admits a new node that presents a join token. The node is stored as down until it first reports.
+  /// - Throws: the reason why the node is refused.
   package func join(token: String, request: [UInt8], node: ClusterNode) async throws -> Issued {
     let keys = try sealingKeys()
     return try await store.update { transaction in
@@ -62,7 +62,7 @@ package struct NodeAdmission: Sendable {
     }
   }
 
-  /// - Throws: when another manager, which is up, is reached there: nodes that look for one would find the other.
+  /// - Throws: if a running manager has the same address, because nodes that dial one would reach the other.
   private static func checkAddresses(of node: ClusterNode, in view: StoreView) throws(WarrenError) {
     for other in view.nodes where other.memberID != 0 && other.state == .ready {
       for (address, theirs, option) in [
@@ -77,7 +77,7 @@ package struct NodeAdmission: Sendable {
     }
   }
 
-  /// Never given twice: whoever had a number may have voted under it.
+  /// Allocates a Raft member ID. IDs are never reused, because an earlier holder may have voted under its ID.
   package static func nextMemberID(for node: ClusterNode, _ transaction: inout StoreTransaction) throws -> UInt64 {
     guard var cluster = transaction.view.cluster else { throw noAuthority }
     if node.description.featureLevel < cluster.featureLevel {
@@ -91,9 +91,9 @@ package struct NodeAdmission: Sendable {
     return cluster.lastMemberID
   }
 
-  /// A node with a certificate of this cluster, perhaps one that has run out.
-  /// - Parameter asNewMember: a manager that lost its log gets a new number among the members of Raft: under the old
-  ///   one it may have voted.
+  /// Renews the certificate of one of this cluster's nodes, even if that certificate has expired.
+  /// - Parameter asNewMember: gives a manager that lost its log a new Raft member ID, because it may have voted under
+  ///   the old one.
   package func renew(_ peer: VerifiedCertificate, request: [UInt8], asNewMember: Bool = false) async throws -> Issued {
     let keys = try sealingKeys()
     return try await store.update { transaction in
@@ -104,8 +104,8 @@ package struct NodeAdmission: Sendable {
         peer, request: request, stored: view.node(peer.identity.node), standing: view.standing)
       if var node = view.node(grant.identity.node) {
         (node.keys, node.keysSince) = (grant.keys, view.cluster?.restoration?.at)
-        // Not of the new certificate: its answer may be lost, and a node without it would be locked out when the old
-        // authority goes.
+        // Go by the presented certificate, not the new one: the answer may be lost, and the node would then be locked
+        // out when the old authority is dropped.
         if authority.trust.hasSigned(peer.certificate) { node.authority = authority.pin.text }
         if asNewMember { node.memberID = try Self.newMemberID(of: node, &transaction) }
         try transaction.put(node)
@@ -114,7 +114,7 @@ package struct NodeAdmission: Sendable {
     }
   }
 
-  /// - Throws: while the node's role is not decided: it could be another a moment later.
+  /// - Throws: while the node is being removed or demoted, because its role is about to change.
   private static func checkSettled(_ node: ClusterNode) throws(WarrenError) {
     if node.leaving {
       throw WarrenError(
@@ -139,7 +139,7 @@ package struct NodeAdmission: Sendable {
     return try nextMemberID(for: node, &transaction)
   }
 
-  /// A person's certificate, for a context.
+  /// Issues the client certificate of a user's context.
   package func context(
     request der: [UInt8], role: IssuedContext.Role, validity: Duration
   ) throws -> (name: String, issued: Issued) {
@@ -155,9 +155,9 @@ package struct NodeAdmission: Sendable {
     return (request.node.rawValue, Issued(chain: chain, trust: authority.trust))
   }
 
-  /// Makes a certificate count no more.
+  /// Revokes a certificate by its serial number.
   package func revoke(serial: String, subject: String, expiresAt: Timestamp?) async throws {
-    // Random numbers of 20 bytes: a few digits may be missing at the beginning, and a part of one would revoke nothing.
+    // A serial has 20 random bytes, less any leading zeros. A partial serial is refused, as it would revoke nothing.
     let isSerial = (36...40).contains(serial.utf8.count) && serial.allSatisfy { "0123456789abcdef".contains($0) }
     guard isSerial else {
       throw WarrenError(
@@ -165,7 +165,7 @@ package struct NodeAdmission: Sendable {
         "\(serial.prefix(80).description.quoted) is not a whole serial number of a certificate; those have about 40 of 0-9 and a-f; see: warren context list"
       )
     }
-    // Kept as long as the certificate could be of use.
+    // The revocation is kept for as long as the certificate could be valid.
     let last = now() + AdminContext.longestValidity
     let entry = RevokedCertificate(
       serial: serial, subject: String(subject.prefix(200)), expiresAt: min(expiresAt ?? last, last))
@@ -179,7 +179,7 @@ package struct NodeAdmission: Sendable {
     }
   }
 
-  /// A new token for nodes of this role.
+  /// Issues a join token for nodes of this role.
   package func token(for role: ClusterNode.Role, life: Duration, rotate: Bool) async throws -> (
     secret: JoinSecret, expiresAt: Timestamp
   ) {

@@ -3,13 +3,13 @@ import ClusterSecurity
 package import ClusterStore
 package import X509
 
-/// Facts that are stored only for conditions. An older manager keeps them as unknown fields, so they need no level.
+/// Stores facts that only conditions read. Older managers keep them as unknown fields, so they need no feature level.
 package enum NodeReports {
   private static let mostContexts = 100
-  /// A shorter context is meant to expire.
+  /// A context with a shorter validity is meant to expire, so its expiry raises no condition.
   private static let shortestWatchedContext = Duration.seconds(30 * 86_400)
 
-  /// Changes nothing if they are known.
+  /// Stores a node's faults, within size limits. Writes nothing if they are unchanged.
   package static func record(_ faults: NodeFaults, of id: NodeID, in transaction: inout StoreTransaction) throws {
     guard var node = transaction.view.node(id) else { return }
     var faults = faults
@@ -30,7 +30,7 @@ package enum NodeReports {
     if node != transaction.view.node(id) { try transaction.put(node) }
   }
 
-  /// Replaces a context of the same name that expires earlier.
+  /// Records a context's expiry, in place of any context of the same name that expires earlier.
   package static func record(context name: String, _ certificate: Certificate, in transaction: inout StoreTransaction)
     throws
   {

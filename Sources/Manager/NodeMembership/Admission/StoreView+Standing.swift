@@ -3,7 +3,7 @@ package import ClusterSecurity
 package import ClusterStore
 
 extension StoreView {
-  /// What it says of those who hold certificates.
+  /// The stored facts that decide whether a certificate is still accepted: revocations, removed keys and nodes.
   package var standing: Standing {
     Standing(
       revoked: cluster?.revoked ?? [], removedKeys: cluster?.removedKeys ?? [], restoration: cluster?.restoration

@@ -5,8 +5,8 @@ package import Logging
 package import Raft
 import ServiceLifecycle
 
-/// Hands leadership over while this manager's clock is far from the majority's. The leader checks every worker's
-/// certificate by its own clock.
+/// Hands leadership over while this manager's clock is far from the majority's, because the leader checks every
+/// worker's certificate by its own clock.
 package struct ClockGuard: Service {
   private let log: RaftMember
   private let now: @Sendable () -> Timestamp
@@ -21,7 +21,7 @@ package struct ClockGuard: Service {
   package func run() async throws {
     await cancelWhenGracefulShutdown {
       var wasWrong = false
-      // Polled: nothing reports that a clock was set.
+      // Poll, because no event reports that a clock was set.
       while (try? await ContinuousClock().tick(every: .seconds(1))) != nil {
         let overview = log.overview
         let problem = overview.clockProblem(of: overview.own, now: now())
@@ -35,9 +35,9 @@ package struct ClockGuard: Service {
 }
 
 extension RaftOverview {
-  /// Set when a majority of the voters is further from the member's clock than certificates allow, all in one
-  /// direction.
-  /// - Parameter now: by this manager's clock.
+  /// Returns a message if a majority of the voters' clocks differ from the member's by more than certificates allow,
+  /// all in the same direction.
+  /// - Parameter now: the time on this manager's clock.
   package func clockProblem(of member: MemberID, now: Timestamp) -> String? {
     let times = clocks.merging([own: now]) { $1 }
     guard let time = times[member] else { return nil }

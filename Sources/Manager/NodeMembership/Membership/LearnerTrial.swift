@@ -1,22 +1,22 @@
 import Consensus
 import Raft
 
-/// Which learners may be given a vote: those that were there and up to date at each look for long enough. One that
-/// comes and goes, or falls back under load, would cost the others their quorum at the next loss. Pure; the leader
-/// looks at steady intervals.
+/// Decides which learners may become voters: those that were reachable and up to date at every check for long enough.
+/// An unstable or lagging voter would cost the others their quorum at the next failure. Pure; the leader checks at
+/// steady intervals.
 struct LearnerTrial {
-  /// A learner that lacks no more entries is up to date.
+  /// A learner that lags by at most this many entries counts as up to date.
   static let smallLag: UInt64 = 250
   static let length = Duration.seconds(2)
 
   private let looks: Int
-  /// How often in a row each was well.
+  /// The number of consecutive checks that each learner has passed.
   private var well: [MemberID: Int] = [:]
 
-  /// - Parameter interval: between two looks.
+  /// - Parameter interval: the time between two calls of `look`.
   init(interval: Duration) { looks = Int((Self.length / interval).rounded(.up)) + 1 }
 
-  /// - Returns: those that have proved themselves.
+  /// - Returns: the learners that have passed enough consecutive checks.
   mutating func look(_ overview: RaftOverview) -> MemberSet {
     var now: [MemberID: Int] = [:]
     for learner in overview.configuration.learners where isWell(learner, overview) {

@@ -5,8 +5,8 @@ import Logging
 package import ManagerCore
 package import Raft
 
-/// Sees to it, while this manager leads, that the members of Raft are the managers of the store, and that the store
-/// says which are away.
+/// The leader's loop that keeps the Raft members in line with the store's managers, and records which managers are
+/// down.
 package struct MemberLoop {
   let loops: LoopContext
   let log: RaftMember
@@ -20,10 +20,10 @@ package struct MemberLoop {
 
   private var store: ClusterStore { loops.store }
 
-  /// Between looks at the others: what changes without a change in the store is who is there and how far.
+  /// The polling interval. A member's liveness and lag change without any change in the store.
   private static let interval = Duration.milliseconds(500)
 
-  /// Until cancelled.
+  /// Runs until cancelled.
   package func run() async {
     var trial = LearnerTrial(interval: Self.interval)
     var leading = Duration.zero
@@ -46,7 +46,6 @@ package struct MemberLoop {
   }
 
   private func look(_ trial: inout LearnerTrial, leading: Duration) async throws {
-    // Nothing to see to: the store has not been told of any, or there is one only.
     let members = store.view.nodes.filter { $0.memberID != 0 }
     let managers = members.filter(\.isLastingManager)
     let overview = members.count > managers.count ? await log.rollCall() : log.overview
@@ -69,7 +68,7 @@ package struct MemberLoop {
     }
   }
 
-  /// Those that are members of Raft no more are what people made of them: workers, or nothing.
+  /// Finishes the demotion or removal of nodes that are no longer Raft members.
   private func conclude(_ former: [ClusterNode]) async throws {
     for node in former {
       try await store.update(in: loops.term) { transaction in
@@ -83,7 +82,7 @@ package struct MemberLoop {
     }
   }
 
-  /// A node that is manager only has no worker's session that says whether it is there.
+  /// Marks a manager-only node as up or down from Raft's traffic, because it has no worker session to show that.
   private func note(_ manager: ClusterNode, _ overview: RaftOverview, leading: Duration) async throws {
     let isRestarting = manager.restartTimeLeft(at: store.now()) > .zero
     let grace = isRestarting ? OrderedRestart.limit + downAfter : downAfter
@@ -103,18 +102,18 @@ package struct MemberLoop {
 extension ClusterNode {
   package var member: MemberID { MemberID(rawValue: memberID) }
 
-  /// A manager that is to stay one.
+  /// Whether the node is a manager and is not being removed.
   package var isLastingManager: Bool { isManager && !leaving }
 }
 
 extension RaftOverview {
-  /// How long the leader has listened for the member in vain.
+  /// Returns how long the member has been silent, counting only the time since this manager became the leader.
   func absence(of member: MemberID, leading: Duration) -> Duration {
     member == own ? .zero : min(silence[member] ?? leading, leading)
   }
 
   func hasMember(_ member: MemberID) -> Bool {
-    // Both sides of a change that is under way.
+    // During a membership change, any ID may still belong to the old or the new configuration.
     isChangingMembers || configuration.voters.contains(member) || configuration.learners.contains(member)
   }
 }

@@ -2,34 +2,34 @@ import ClusterModel
 import Consensus
 import Raft
 
-/// What the leader changes next, so that the members of Raft become the managers of the store: one step at a time, each
-/// from what is, so that a crash or another leader in between changes nothing. Pure.
+/// Chooses the leader's next step towards making the store's managers the Raft members. Each step is derived from the
+/// current state, so a crash or a change of leader in between does no harm. Pure.
 ///
-/// A new manager begins as a learner, which counts in no quorum, and becomes a voter once it has proved itself
-/// (`LearnerTrial`).
+/// A new manager starts as a learner, which counts in no quorum, and becomes a voter once it has passed its
+/// `LearnerTrial`.
 struct MemberPlan {
   enum Step: Equatable {
     case change(ConfigurationChange)
-    /// This member is to go: another has to lead first.
+    /// The leader itself is to be removed, so another member has to lead first.
     case handOver(to: MemberID)
   }
 
-  /// The managers of the store.
+  /// The member IDs of the store's managers.
   var wanted: MemberSet
-  /// Of those that are not wanted any more: who goes whatever that costs.
+  /// The unwanted members that are removed even if that costs the quorum.
   var forced: MemberSet = []
-  /// Learners that are to get a vote.
+  /// The learners that have passed their trial, and may become voters.
   var proven: MemberSet = []
   var overview: RaftOverview
-  /// For how long this manager has led: who was not heard of before that may not have been listened to.
+  /// How long this manager has led. A member's silence before that time does not count.
   var leading = Duration.zero
 
-  /// A voter that is away for longer gives its seat up when more others may be lost then.
+  /// A voter that is absent for longer becomes a learner, if the cluster then tolerates more failures.
   static let autopilotPatience = Duration.seconds(300)
 
   private var voters: MemberSet { overview.configuration.voters }
 
-  /// Nil when there is nothing to do, or nothing that can be done now.
+  /// The next step; nil if there is nothing to do, or nothing that can be done now.
   var next: Step? {
     guard overview.isLeader, !overview.isChangingMembers, !wanted.isEmpty else { return nil }
     return removal ?? addition ?? promotion ?? seat
@@ -66,7 +66,7 @@ struct MemberPlan {
     return tolerance(of: rest) > tolerance(of: voters) ? .change(ConfigurationChange([.init(.addLearner, dead)])) : nil
   }
 
-  /// How many more voters may be lost.
+  /// Returns how many more of these voters may fail before the quorum is lost.
   private func tolerance(of voters: MemberSet) -> Int {
     voters.count { overview.isActive($0) } - (voters.count / 2 + 1)
   }

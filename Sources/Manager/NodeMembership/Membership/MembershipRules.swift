@@ -4,13 +4,13 @@ package import Consensus
 import Orchestration
 import Raft
 
-/// Whether a node may be removed or change its role now. Pure: asked inside of the transaction that does it.
+/// Decides whether a node may be removed or change its role now. Pure; called inside the transaction that does so.
 package struct MembershipRules {
-  /// Of the API and of Raft, for a node that was told no others.
+  /// The default API and Raft ports, which a promoted node listens on unless it was given others.
   private static let ports: Set<UInt16> = [OwnPort.api.port, OwnPort.raft.port]
 
   let view: StoreView
-  /// The leader's: only it knows who is there.
+  /// The leader's overview, because only the leader knows which members are reachable.
   let overview: RaftOverview
 
   package init(view: StoreView, overview: RaftOverview) {
@@ -18,9 +18,9 @@ package struct MembershipRules {
     self.overview = overview
   }
 
-  /// - Parameter isOwnWish: the node itself asks, which it does when it leaves.
-  /// - Returns: what people should know of it.
-  /// - Throws: why it may not be.
+  /// - Parameter isOwnWish: whether the node itself asks, as it does in `warren leave`.
+  /// - Returns: notes for the user.
+  /// - Throws: the reason why the node may not be removed.
   package func removal(of node: ClusterNode, force: Bool, isOwnWish: Bool = false) throws(WarrenError) -> [String] {
     let isMember = node.memberID != 0
     let notes = isMember ? try withoutManager(node, force: force, doing: "removing") : []
@@ -77,7 +77,7 @@ package struct MembershipRules {
       .failedPrecondition, "node \(node.id) is being removed from the cluster; wait until that is done, then rejoin it")
   }
 
-  /// The managers that are to stay, but for this one.
+  /// Returns the managers that are not being removed, except for `node`.
   private func lasting(without node: NodeID?) -> [ClusterNode] {
     view.nodes.filter { $0.isLastingManager && $0.memberID != 0 && $0.id != node }
   }
@@ -90,7 +90,7 @@ package struct MembershipRules {
         "\(node.id) is the only manager; without one there is no cluster; make a manager of another node first: warren node promote NODE"
       )
     }
-    // A learner has no vote; whether it is there does not matter yet.
+    // A learner has no vote, so its liveness does not matter yet.
     let voters = rest.filter { overview.configuration.voters.contains($0.member) }
     let isVoter = overview.configuration.voters.contains(node.member)
     let there = voters.count { overview.isActive($0.member) }
@@ -100,7 +100,7 @@ package struct MembershipRules {
     let consequence =
       "\(doing) \(node.id) leaves \(voters.count) managers that vote, of which \(needed) have to be there and \(there) \(there == 1 ? "is" : "are"): "
       + "nothing could be changed until \(missing.isEmpty ? "one joins" : "more of \(missing.joined(separator: ", ")) are back")"
-    // Without anybody to lead after it, it could not go.
+    // Even a forced change needs a remaining voter, which can lead afterwards.
     if force, !voters.isEmpty { return ["it was forced: \(consequence)"] }
     let remedy =
       missing.first.map {
@@ -110,7 +110,7 @@ package struct MembershipRules {
     throw WarrenError(.failedPrecondition, "\(consequence); \(remedy)")
   }
 
-  /// What to tell people of so many managers.
+  /// Returns a note for the user if the number of managers is even.
   package static func notes(managers count: Int) -> [String] {
     guard count.isMultiple(of: 2) else { return [] }
     return ["\(count) managers tolerate no more failures than \(count - 1) would; add one, or remove one"]

@@ -2,14 +2,14 @@ package import ClusterModel
 package import ClusterStore
 import Orchestration
 
-/// What becomes of the stored node when its worker comes or goes. Pure; the caller stores only what differs, so that a
+/// Computes a node's record when its worker connects or goes away. Pure; the caller stores only differences, so a
 /// worker that reconnects to an idle cluster writes nothing.
 package enum NodeRegistration {
-  /// The node as it is to be stored after its worker announced it.
+  /// Returns the record to store after a worker has announced its node.
   ///
-  /// Whether a node is a manager was decided when it joined, or by people: its worker's word does not change it.
-  /// Availability belongs to people and is kept, as are labels they set; a worker's own labels win over stored ones of
-  /// the same name.
+  /// The announcement cannot change whether the node is a manager, which only a join or a user decides. The
+  /// availability and labels that users set are kept, but the worker's own labels override stored ones of the same
+  /// name.
   /// - Parameter hasManagerCertificate: nil if the worker has shown no certificate with this announcement.
   package static func arrived(
     _ announced: ClusterNode, stored: ClusterNode?, hasManagerCertificate: Bool? = nil
@@ -30,20 +30,20 @@ package enum NodeRegistration {
     {
       node.orderedRestart = nil
     }
-    // The daemon that has announced the reboot registers again if the leader changes meanwhile.
+    // Only a new daemon ends the reboot. The one that announced it also registers again, if the leader changes.
     if node.isRebooting, !announced.isRebooting { node.orderedRestart = nil }
     return node
   }
 
-  /// A daemon renews its certificate before it restarts, and may open a session in between. So the certificate does not
-  /// show that the restart is over; the Raft member that the daemon runs does.
+  /// Whether the daemon has restarted in its new role, judged by the Raft member that it runs. The certificate cannot
+  /// show that, because a daemon renews it before restarting and may open a session in between.
   private static func runsInRole(_ announced: ClusterNode, of stored: ClusterNode) -> Bool {
     announced.memberID == (stored.isManager ? stored.memberID : 0)
   }
 
-  /// The first worker that is back after all were down tells that the managers had been cut off from them, or all had
-  /// been without power. The others on which tasks may still run get as much time to come back as after a change of
-  /// leader, before the first one gets those tasks.
+  /// Returns the workers to mark as ready when the first one returns after all were down, as after a partition or a
+  /// power cut. Workers whose tasks may still run then get the same grace as after a change of leader, before their
+  /// tasks move to the first one.
   package static func expected(with arrived: ClusterNode?, in view: StoreView) -> [ClusterNode] {
     guard let arrived, arrived.state == .down else { return [] }
     let others = view.nodes.filter { $0.isWorker && $0.id != arrived.id }
@@ -64,7 +64,7 @@ package enum NodeRegistration {
     return node
   }
 
-  /// Ends the wait for a rebooting node when its time is up. From then on it is lost like any node that is down.
+  /// Ends the wait for a rebooting node when its time is up, after which it counts as lost like any node that is down.
   /// - Parameter leading: how long this manager has led. If the whole site was off, the others are still booting.
   package static func awaitingReboot(_ stored: ClusterNode, now: Timestamp, leading: Duration) -> ClusterNode {
     guard stored.isRebooting, let deadline = stored.orderedRestart?.deadline else { return stored }

@@ -4,10 +4,10 @@ import Consensus
 import Orchestration
 
 package enum NodeRemoval {
-  /// Removes a node with everything that is on it, so that whoever planned it plans it elsewhere, but for jobs that are
-  /// done; and remembers its keys as those of a node that was removed.
+  /// Removes a node and its tasks, so that they are planned again elsewhere. Completed jobs are kept, so that they do
+  /// not run again. The node's keys are recorded as removed.
   package static func removeNode(_ node: ClusterNode, in transaction: inout StoreTransaction) throws {
-    // With more of them than a change may have, which are thousands, the rest goes, too, and is done again.
+    // Beyond this budget, which holds thousands of tasks, completed jobs are removed too and will run again.
     var budget = TransactionBudget(bytes: maximumCommandSize / 2)
     for var task in transaction.view.tasks(onNode: node.id) {
       if task.isDone, budget.take(task) {
@@ -29,7 +29,7 @@ package enum NodeRemoval {
   }
 
   /// Whether a scale-down has yet to remove a higher slot. The planner knows a slot only by its tasks, so without this
-  /// one it would keep the higher slot, and that slot's data, instead.
+  /// task it would keep the higher slot, and that slot's data, instead.
   private static func isOutnumbered(_ task: ClusterTask, in view: StoreView) -> Bool {
     guard task.desiredState != .remove, task.run == nil,
       let replicas = view.service(task.serviceID)?.spec.mode.replicas,

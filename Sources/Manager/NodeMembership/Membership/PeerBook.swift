@@ -10,21 +10,20 @@ package import Raft
 package import RaftTransport
 import ServiceLifecycle
 
-/// Which managers there are and where they are reached, as far as this one knows.
+/// This manager's list of all managers and their addresses.
 ///
-/// From the store; from what members say when they connect, so that a changed address is known before it could be
-/// stored; and after a start from a file, because a manager that has been off must reach the others to learn what it
-/// missed.
+/// The list comes from the store, and from what members announce when they connect, so a changed address is known
+/// before it can be stored. After a start it comes from a file, because the manager needs its peers to catch up.
 package final class PeerBook: Sendable {
   package struct Entry: Codable, Sendable, Hashable {
     package var node: String
     package var member: UInt64
-    /// `host:port`.
+    /// The address as `host:port`.
     package var raftAddress: String
     package var apiAddress: String
 
-    /// Nil for a node that has no number among the members of Raft. Who is to go has one until it has gone: its vote
-    /// counts until then.
+    /// Fails for a node without a Raft member ID. A manager that is being removed keeps its ID, and its vote, until the
+    /// removal is complete.
     package init?(_ node: ClusterNode) {
       guard node.memberID != 0 else { return nil }
       self.node = node.id.rawValue
@@ -44,7 +43,7 @@ package final class PeerBook: Sendable {
     package var nodeID: NodeID { NodeID(node) }
   }
 
-  /// What a member said of itself; it counts until the store says something new.
+  /// An address that a member announced for itself, which applies until the store has a new address for it.
   private struct Announcement {
     var address: HostPort
     var instead: String
@@ -60,7 +59,7 @@ package final class PeerBook: Sendable {
   private let file: PrivateFile
   private let logger: Logger
   private let state: NIOLockedValueBox<State>
-  /// Where the file is written: whoever needs the state may carry Raft's messages, which must not wait for a disk.
+  /// The queue that writes the file, so that callers which carry Raft's messages never wait for the disk.
   let writer = DispatchQueue(label: "warren.managers")
 
   /// - Throws: `dataLoss` when the file cannot be read.
@@ -81,7 +80,7 @@ package final class PeerBook: Sendable {
 
   private static func path(in dataDirectory: String) -> String { "\(dataDirectory)/managers.json" }
 
-  /// For a manager that is about to become one and was told of the others, itself among them.
+  /// Writes the initial file for a node that is becoming a manager. `entries` includes that node.
   package static func write(_ entries: [Entry], dataDirectory: String) throws {
     try PrivateFile(path(in: dataDirectory)).write(try PrivateFile.json(entries))
   }
@@ -90,7 +89,7 @@ package final class PeerBook: Sendable {
   package func member(of node: NodeID) -> MemberID? { entries.first { $0.nodeID == node }?.memberID }
   package func entry(of member: MemberID) -> Entry? { entries.first { $0.memberID == member } }
 
-  /// From now on the two know what is in the book.
+  /// Passes the book's addresses and names to the transport and the Raft member, now and after every change.
   package func attach(to member: RaftMember, _ transport: any RaftTransport) {
     state.withLockedValue { state in
       state.user = (member, transport)
@@ -98,8 +97,7 @@ package final class PeerBook: Sendable {
     }
   }
 
-  /// What another manager has said of all of them; it counts until the store says something new. Returns when it is in
-  /// the file.
+  /// Adopts another manager's list until the store has something new. Returns once the file is written.
   package func learn(_ entries: [Entry]) {
     state.withLockedValue { state in
       if entries == state.entries { return }
@@ -109,7 +107,7 @@ package final class PeerBook: Sendable {
     writer.sync {}
   }
 
-  /// A member has said where it is reached. Does not wait for the file.
+  /// Records the address that a member has announced. Does not wait for the file to be written.
   package func moved(_ member: MemberID, to address: HostPort) {
     state.withLockedValue { state in
       guard let place = state.entries.firstIndex(where: { $0.memberID == member }),
@@ -129,12 +127,12 @@ package final class PeerBook: Sendable {
     }
   }
 
-  /// What the store says, which must not be older than what it said before. Returns when it is in the file.
-  /// - Parameter former: managers of earlier groups.
+  /// Adopts the store's list, which must not be older than in the previous call. Returns once the file is written.
+  /// - Parameter former: the managers from before a recovery or restore.
   func update(from nodes: some Sequence<ClusterNode>, former: [Cluster.FormerManager] = []) {
     let stored = nodes.compactMap(Entry.init).sorted(on: \.member)
     if stored.isEmpty { return }
-    // A machine that has joined anew is not told any more what it was before.
+    // Skip a former manager whose address has rejoined, so that it is no longer told that it was superseded.
     let former = former.filter { gone in !stored.contains { $0.raftAddress == gone.raftAddress } }
     state.withLockedValue { state in
       let isNews = state.former != former
@@ -161,7 +159,7 @@ package final class PeerBook: Sendable {
     writer.async { self.save() }
   }
 
-  /// As the book is by then: what is written last is the newest.
+  /// Writes the current entries, not those from when the write was queued, so the last write is always the newest.
   private func save() {
     do { try file.write(try PrivateFile.json(entries)) } catch {
       logger.error("managers.not-kept", metadata: ["file": "\(file.path)", "error": "\(error)"])
@@ -180,7 +178,7 @@ package final class PeerBook: Sendable {
   }
 }
 
-/// Keeps a book as the store has it.
+/// Keeps a `PeerBook` in sync with the store.
 package struct PeerBookKeeper: Service {
   let book: PeerBook
   let store: ClusterStore
@@ -194,8 +192,8 @@ package struct PeerBookKeeper: Service {
 
   package func run() async throws {
     await cancelWhenGracefulShutdown {
-      // Before that the store is as it was when this manager went off, and the book knows more. A barrier waits for a
-      // leader by itself; the pause is for a log that refuses at once.
+      // Wait until the store has caught up, because until then the book is more recent. A barrier itself waits for a
+      // leader; the pause is for a log that refuses at once.
       while !Task.isCancelled, (try? await log.readBarrier()) == nil { try? await Task.sleep(for: .seconds(1)) }
       await store.follow([.node]) { book.update(from: $0.nodes, former: $0.cluster?.formerManagers ?? []) }
     }

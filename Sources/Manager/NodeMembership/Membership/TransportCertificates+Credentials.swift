@@ -9,14 +9,13 @@ import X509
 
 extension TransportCertificates {
   /// - Parameters:
-  ///   - book: which member a node is; who is not in it is none.
-  ///   - store: has the keys of removed nodes. Which keys the others have it may not know: they renew them while this
-  ///     manager is away, and it learns that from them only.
+  ///   - book: maps nodes to Raft members. A node that is not listed is not a member.
+  ///   - store: supplies the keys of removed nodes. It may lack the other managers' current keys, because they renew
+  ///     them while this manager is away.
   package init(_ credentials: NodeCredentials, book: PeerBook, store: ClusterStore) throws {
     let trust = credentials.trust
     let cluster = credentials.identity.cluster
-    // What a removed node says counts no more, be it of itself or of others; nor what is said with a certificate that
-    // was revoked.
+    // Accept only a manager of this cluster whose certificate is not revoked and whose key is not a removed node's.
     let manager = { @Sendable (shown: NIOSSLCertificate) -> NodeIdentity? in
       guard let certificate = try? Certificate(derEncoded: shown.toDERBytes()),
         let identity = certificate.claimedIdentity,

@@ -7,7 +7,7 @@ package import WarrenAPI
 import WarrenProto
 
 extension Backup {
-  /// - Parameter term: at the time; a log that begins with the backup goes on in it.
+  /// - Parameter term: the current Raft term, in which a log that is restored from this backup continues.
   package init(
     _ view: StoreView, term: Term, madeBy node: NodeID, version: String, at now: Timestamp, keys: SealingKeyring
   ) throws {
@@ -28,9 +28,8 @@ extension Backup {
     self.init(header: header, state: state)
   }
 
-  /// The state, checked as far as a manager can check it: it is of the cluster that the header names, and its authority
-  /// opens with the keys.
-  /// - Throws: `dataLoss`; nobody can use it then.
+  /// Decodes the state, and checks that it belongs to the header's cluster and that the keys unseal its authority.
+  /// - Throws: `dataLoss` if the backup is unusable.
   package func view() throws -> StoreView {
     let view = try StoreView(snapshot: state, index: header.index)
     guard let stored = view.cluster, stored.id == cluster, let authority = stored.authority else {

@@ -3,11 +3,11 @@ package import ClusterStore
 import DataRules
 import Protection
 
-/// What `cluster restore --from` does to a refounded state, because the machines are gone with their data. Pure.
+/// Adapts a refounded state for `cluster restore --from`, where the machines are lost with their data. Pure.
 package struct MachineLoss: Sendable {
-  /// The new machine.
+  /// The node of the machine that is being restored to.
   let node: ClusterNode
-  /// Only the managers are lost.
+  /// Whether the workers have survived, so that only the managers are lost.
   let keepsWorkers: Bool
   let request: RestoreRequest
 
@@ -20,8 +20,8 @@ package struct MachineLoss: Sendable {
   /// Whether the machine is a worker of the cluster, which has kept its data.
   private func isSurvivor(in before: StoreView) -> Bool { keepsWorkers && before.node(node.id)?.isManager == false }
 
-  /// The node whose place the new machine takes: the one with its name, else the former manager with the most data.
-  /// A worker keeps its place, since it may return.
+  /// Returns the node that the new machine replaces: the one with its name, or else the former manager with the most
+  /// data. A worker of another name is never replaced, since it may return.
   package func predecessor(in before: StoreView) -> ClusterNode? {
     guard node.isWorker, !isSurvivor(in: before) else { return nil }
     let rank = { (old: ClusterNode) in (before.volumes.count { $0.nodeID == old.id }, old.id) }
@@ -47,7 +47,7 @@ package struct MachineLoss: Sendable {
       if task.isDone { view.rewrite(task) } else { view.remove(task) }
     }
     for record in view.volumes where record.nodeID.map(survivors.contains) == false {
-      // Its standby is newer than any backup, and takes over with `volume failover`.
+      // A volume whose standby is on this survivor is not lost: that copy is newer than any backup, and can fail over.
       let standby = refounded.standbyGroup(of: refounded.outermost(record).id)?.standbyNode
       if standby != node.id || !isSurvivor(in: before) { markLost(record, in: &view) }
     }
@@ -79,7 +79,7 @@ package struct MachineLoss: Sendable {
     if record.isRetired { return view.remove(record) }
     var record = record
     record.transfer = nil
-    // A task that was placed with it may have written to it after this state was saved.
+    // A task that was bound to the volume may have written to it after this state was saved.
     let wasUsed = record.hasData || record.bindings > 0
     if record.isPath || wasUsed && (record.options.isEmpty || record.hostPath != nil) {
       record.hold = .lost
@@ -108,7 +108,7 @@ package struct MachineLoss: Sendable {
       return constraint.key == .id ? "\(RelativePaths.constraint)\(own.id)" : text
     }
     for var service in view.services {
-      // In place, because a new revision could be rolled back to the node that is gone.
+      // Every revision is rewritten in place, because a rollback could otherwise return to the node that is gone.
       service.pins = service.pins.mapValues { $0 == old.id ? own.id : $0 }
       service.spec.task.placement.constraints = service.spec.task.placement.constraints.map(rewrite)
       for (index, revision) in service.revisions.enumerated() {

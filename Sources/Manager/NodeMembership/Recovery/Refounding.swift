@@ -4,23 +4,21 @@ import ManagerCore
 import Orchestration
 import Raft
 
-/// What becomes of a cluster's state when the cluster goes on under one manager without the others, from what that one
-/// has or from a backup. Pure.
+/// Computes a cluster's state for continuing under a single manager, from that manager's log or from a backup. Pure.
 ///
-/// The cluster stays what it is: its authority, tokens, services, secrets and workers. Its managers are a new group,
-/// with member numbers that are higher than any before: so whatever the old ones remember, sign or vote counts no more
-/// with anybody who has heard of the new group.
+/// The cluster keeps its authority, tokens, services, secrets and workers. Its managers form a new Raft group with
+/// member IDs higher than any before, so every node that knows of the new group ignores the old managers.
 package struct Refounding: Sendable, Equatable {
-  /// The manager that the new group begins with.
+  /// The manager that founds the new group.
   package var manager: NodeID
-  /// Whether it runs containers: its tasks are forgotten otherwise.
+  /// Whether that manager runs containers. If not, its tasks are removed.
   package var runsContainers: Bool
   package var now: Timestamp
-  /// When the backup was made; nil when it is the manager's own state.
+  /// When the backup was made; nil if the state comes from the manager's own log.
   package var backup: Timestamp?
 
-  /// Entries that may have been written after those in the state. Versions of objects are numbers of entries: none is
-  /// to mean two things.
+  /// How far the log index jumps, past any entries written after this state. Object versions are log indexes, and must
+  /// never be reused.
   private static let gap: LogIndex = 1_000_000
 
   package init(manager: NodeID, runsContainers: Bool, now: Timestamp, backup: Timestamp? = nil) {
@@ -30,17 +28,16 @@ package struct Refounding: Sendable, Equatable {
     self.backup = backup
   }
 
-  /// The number of the new group's first member: the time, since nobody knows which numbers were given after the state
-  /// that is left was written; more than any known one, should the clock be wrong. In milliseconds, so that of two
-  /// groups that are founded at once one has the higher number and fences the other. Earlier versions took seconds,
-  /// which are fewer.
+  /// Returns the member ID of the new group's founder: the current time, because IDs may have been assigned after this
+  /// state was written. The ID exceeds every known one even if the clock is wrong. It counts milliseconds, so that of
+  /// two groups founded in the same second one fences the other. Earlier versions used seconds, which give lower IDs.
   package func founder(of view: StoreView) -> UInt64 {
     let known = view.nodes.map(\.memberID).max() ?? 0
     let least = max(known, view.cluster?.lastMemberID ?? 0, view.cluster?.founder ?? 0) + 1000
     return max(least, UInt64(clamping: now.nanosecondsSinceEpoch / 1_000_000))
   }
 
-  /// The managers that it goes on without.
+  /// Returns the managers that the cluster continues without.
   package func givenUp(in view: StoreView) -> [ClusterNode] {
     view.nodes.filter { $0.id != manager && $0.holdsLog }.sorted(on: \.id)
   }
@@ -60,7 +57,7 @@ package struct Refounding: Sendable, Equatable {
     }
     if var own = before.node(manager) {
       if backup != nil {
-        // Another machine may come back under this name: it is not the one that goes on.
+        // The restored machine may not be the one that had this name, so the old one is fenced in case it returns.
         if own.memberID != 0 {
           cluster.formerManagers.append(
             Cluster.FormerManager(node: own.id, memberID: own.memberID, raftAddress: own.raftAddress))
@@ -69,15 +66,15 @@ package struct Refounding: Sendable, Equatable {
       }
       own.roles = runsContainers ? [.manager, .worker] : [.manager]
       own.memberID = number
-      // Whatever was to become of it, there is no other now.
+      // A pending removal is cancelled, because this is now the only manager.
       (own.leaving, own.forced) = (false, false)
       view.rewrite(own)
     }
     for node in others { view.remove(node) }
     (cluster.founder, cluster.lastMemberID) = (number, number)
     if let backup {
-      // Workers that were away since an earlier restoration may have their certificate from before that one. Of the
-      // others the backup knows all keys but those that are newer than it.
+      // A worker that has been away since an earlier restore may have a certificate from before that restore. For the
+      // other workers, the backup knows every key except those issued after it.
       let earlier = cluster.restoration
       for var node in view.nodes where node.keysSince != nil && node.keysSince == earlier?.at {
         node.keysSince = backup
@@ -93,15 +90,16 @@ package struct Refounding: Sendable, Equatable {
     view.rewrite(cluster)
     endOperations(in: &view)
     forgetDueRuns(in: &view)
-    // Their volumes may have been moved or replaced since, and a node must not start them on the old directories.
+    // A task's volumes may have been moved or replaced since, so its node must not start it on the old directories.
     for var task in view.tasks where cluster.verifiesData && !task.status.state.isTerminal {
       guard !task.volumeIDs.isEmpty || backup != nil && task.isPlaced && task.status.state < .starting else { continue }
       task.awaitsVerification = true
       view.rewrite(task)
     }
-    // It may have been placed since. If it were placed elsewhere now, its real node's reports would all be refused.
+    // Drop pending tasks: one may have been placed since, and that node's reports would be refused if it were placed
+    // again elsewhere.
     for task in view.tasks where task.status.state == .pending && task.nodeID == nil { view.remove(task) }
-    // Nobody is left who could say that they have stopped.
+    // Remove the tasks of nodes that are gone, because no worker is left to report that they have stopped.
     for var task in view.tasks {
       guard let node = task.nodeID, view.node(node) == nil || node == manager && !runsContainers else { continue }
       if task.isDone {
@@ -114,7 +112,7 @@ package struct Refounding: Sendable, Equatable {
     return view
   }
 
-  /// Tasks wait for the workers only after a backup. A manager's own state is at most moments older than their disks.
+  /// Decides which workers to wait for. That is needed only after a backup: a manager's own state is nearly current.
   private func dataRecovery(of view: StoreView) -> DataRecovery {
     let workers = Set(view.dataNodes.map(\.id))
     let changes = view.tasks.map(\.meta) + view.services.map(\.meta) + view.volumes.map(\.meta) + view.nodes.map(\.meta)
@@ -128,7 +126,7 @@ package struct Refounding: Sendable, Equatable {
     return recovery
   }
 
-  /// What was still to run in this state may have run since.
+  /// Drops the runs that were still due in this state, because they may have run since.
   private func forgetDueRuns(in view: inout StoreView) {
     for task in view.tasks where task.run != nil && task.status.state <= .assigned { view.remove(task) }
     for var service in view.services where service.scheduleState.nextRunAt != nil {
@@ -137,7 +135,8 @@ package struct Refounding: Sendable, Equatable {
     }
   }
 
-  /// The disks may be newer than this state: a directory that an operation would delete may be the only copy by now.
+  /// Fails all unfinished operations. The disks may be newer than this state, so a directory that an operation would
+  /// delete may be the only copy by now.
   private func endOperations(in view: inout StoreView) {
     for var operation in view.operations where !operation.isFinished {
       let reason = "the \(operation.title) was ended by the recovery of the cluster; repeat it if it is still wanted"

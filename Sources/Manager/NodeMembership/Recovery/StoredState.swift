@@ -6,9 +6,9 @@ package import RaftStorage
 
 /// The cluster's state outside a running manager.
 package enum StoredState {
-  /// What a log holds that nobody has open: its snapshot, and all entries after it, be they known to be committed or
-  /// not.
-  /// - Throws: `.dataLoss` when they cannot be understood.
+  /// Returns the state of a closed log: its snapshot and all later entries, whether or not they are known to be
+  /// committed.
+  /// - Throws: `.dataLoss` if they cannot be decoded.
   package static func view(snapshot: (index: LogIndex, data: [UInt8])?, entries: [Entry]) throws -> StoreView {
     let store = ClusterStore(now: { .epoch })
     let machine = SessionStateMachine(store)
@@ -17,15 +17,15 @@ package enum StoredState {
     return store.view
   }
 
-  /// What a log is known to have committed.
-  /// - Throws: `.dataLoss` when it is damaged.
+  /// Returns the state up to the log's known commit index.
+  /// - Throws: `.dataLoss` if the log is damaged.
   package static func view(committedIn storage: any MemberStorage) throws -> StoreView {
     let snapshot = try storage.readSnapshot().map { (index: $0.info.index, data: $0.data) }
     let entries = try storage.readEntries(after: snapshot?.index ?? 0, byteLimit: .max)
     return try view(snapshot: snapshot, entries: entries.filter { $0.index <= storage.hardState.commit })
   }
 
-  /// What a log begins with whose state is to be `view`.
+  /// Returns the snapshot that a new log starts with to have `view` as its state.
   package static func snapshot(of view: StoreView) throws -> [UInt8] {
     try SessionStateMachine(ClusterStore(view: view)).snapshot()()
   }
