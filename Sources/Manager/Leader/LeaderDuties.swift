@@ -14,8 +14,8 @@ package import Protection
 import ServiceLifecycle
 import Stacks
 
-/// What only the leader does: it tells workers what to run, decides what runs where, and sees to the managers. Begun
-/// anew with each leadership, so that nothing of an earlier one is left.
+/// Runs the leader's work: dispatching to workers, the control loops and Raft membership. Everything is created anew
+/// for each leadership, so that no state carries over from an earlier one.
 package final class LeaderDuties: Service {
   private let store: ClusterStore
   private let log: RaftMember
@@ -46,7 +46,7 @@ package final class LeaderDuties: Service {
     alertSender = AlertSender(sealer: sealer, transport: alertTransport)
   }
 
-  /// Gives operations their way to the nodes. Call it before `run`.
+  /// Gives operations access to the nodes. Must be called before `run`.
   package func attach(to nodes: VolumeCopier) { self.nodes.withLockedValue { $0 = nodes } }
   package func attach(_ backups: BackupContext) { self.backups.withLockedValue { $0 = backups } }
   package func attach(images: @escaping ImageProvider) { imageProvider.withLockedValue { $0 = images } }
@@ -55,11 +55,11 @@ package final class LeaderDuties: Service {
   /// Nil while this manager does not lead.
   package var activeDispatcher: Dispatcher? { current.withLockedValue { $0 } }
 
-  /// Returns once a leadership that has begun is taken up here.
-  /// - Throws: `unavailable` when that takes long, or is over.
+  /// Waits until this manager has started the duties of its new leadership.
+  /// - Throws: `unavailable` if that takes too long, or the leadership has ended.
   package func begun() async throws {
     let deadline = ContinuousClock.now + .seconds(2)
-    // Looked at instead of waited for: it is a matter of a few milliseconds, once in a term.
+    // Polling is good enough here: it takes a few milliseconds, once in a term.
     while activeDispatcher == nil, ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
     _ = try dispatcher()
   }
@@ -70,19 +70,19 @@ package final class LeaderDuties: Service {
     throw WarrenError(.unavailable, "this manager is not the leader, which holds the workers' sessions; try again")
   }
 
-  /// Until cancelled or shut down.
+  /// Runs until cancelled or shut down.
   package func run() async throws {
     await cancelWhenGracefulShutdown {
       var duties: Task<Void, Never>?
       for await leadership in self.log.leadershipChanges() {
-        // One after the other: what an earlier term began must be over.
+        // The duties of an earlier term must end before the next term's begin.
         duties?.cancel()
         await duties?.value
         duties = leadership.isLeader ? Task { await self.serve(leadership) } : nil
       }
       duties?.cancel()
       await duties?.value
-      // A log that failed says why by itself; whoever returned before it did would be taken for the reason.
+      // Wait for the shutdown: if the log has failed, returning first would hide its error behind this service's exit.
       try? await gracefulShutdown()
     }
   }
@@ -91,7 +91,7 @@ package final class LeaderDuties: Service {
     logger.notice("leadership.begun", metadata: ["term": "\(leadership.term)"])
     let grantor = LeaderGrantor(store: store) { [log] in
       _ = try await log.readBarrier()
-      // A barrier also succeeds on a follower.
+      // A barrier also succeeds on a follower, so check the leadership too.
       let now = log.leadership
       guard now.isLeader, now.term == leadership.term else {
         throw WarrenError(.unavailable, "the leader changed; retry the request")
@@ -148,7 +148,7 @@ package final class LeaderDuties: Service {
         group.addTask { await BackupLoops(context: backups, loops: loops).run() }
       }
       group.addTask { [store] in
-        // This also waits until the view has all that earlier leaders committed.
+        // This update also waits until the view has everything that earlier leaders committed.
         await LeaderLoop("unlock-volumes", in: loops, retryDelay: .seconds(1)).run {
           try await store.update { try $0.unlockVolumes { $0.term != leadership.term } }
           return .done
