@@ -53,11 +53,11 @@ import Testing
     ("192.168.1.0", "network address"), ("192.168.1.255", "broadcast address"), ("192.168.2.50", "network of no node"),
     ("192.168.1.12", "in use by node n2"),
   ])
-  func refusesAnUnusableAddress(text: String, reason: String) {
+  func anUnusableFloatingAddressIsRefused(text: String, reason: String) {
     #expect(refusal(text, ["n1": free]).contains(reason))
   }
 
-  @Test mutating func anAnswerMeansInUseUnlessTheAddressIsOurs() throws {
+  @Test mutating func aFloatingAddressThatAnswersIsRefusedUnlessTheClusterHoldsIt() throws {
     var answered = free
     answered.answeredBy = "02:00:00:00:00:07"
     var held = free
@@ -68,7 +68,7 @@ import Testing
     #expect(refusal("\(ip)", ["n2": answered]).isEmpty)
   }
 
-  @Test func oneNodeOfTheLANNeedsKeepalived() throws {
+  @Test func aFloatingAddressNeedsKeepalivedOnOneNodeOfItsLAN() throws {
     var lacking = free
     lacking.hasKeepalived = false
     #expect(refusal("\(ip)", ["n1": lacking]).contains("install keepalived' on n1"))
@@ -78,7 +78,7 @@ import Testing
     #expect(choice.warnings.last == "only n2 can hold 192.168.1.50, so it cannot move")
   }
 
-  @Test mutating func peersAreTheOtherWorkersOfTheLANEvenWhenDown() throws {
+  @Test mutating func keepalivedsPeersAreTheOtherWorkersOnTheLANEvenWhenDown() throws {
     #expect(AddressProjection.addressRecords(of: "n1", in: site.cluster.view).isEmpty)
     try enable()
     try site.lose("n2")
@@ -86,7 +86,7 @@ import Testing
     #expect(AddressProjection.addressRecords(of: "n1", in: site.cluster.view) == [IngressRecord.address(plan)])
   }
 
-  @Test mutating func twoHoldersAreAConditionOnlyIfBothStayUp() throws {
+  @Test mutating func twoHoldersOfTheFloatingAddressRaiseAConditionOnlyIfBothStayUp() throws {
     try enable()
     try report("n1", .holding)
     try site.pass(60)
@@ -99,7 +99,7 @@ import Testing
     #expect(kinds.isEmpty)
   }
 
-  @Test mutating func noHolderIsAConditionAfterTheElection() throws {
+  @Test mutating func anUnheldFloatingAddressRaisesAConditionOnceTheElectionIsOver() throws {
     try enable()
     try report("n1", .holding, for: IPv4Address("192.168.1.49"))
     try report("n2", .keepalivedMissing)
@@ -110,7 +110,7 @@ import Testing
     #expect(kinds == ["address-unheld"])
   }
 
-  @Test mutating func aHolderWithoutItsDaemonIsACondition() throws {
+  @Test mutating func aFloatingAddressHeldByALostNodeRaisesACondition() throws {
     try enable()
     try report("n1", .holding)
     try report("n2", .backup)

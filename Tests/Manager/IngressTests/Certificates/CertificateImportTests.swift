@@ -11,7 +11,7 @@ import Testing
 
   init() throws { site = try CertificateSite() }
 
-  @Test func aChainIsSortedAndLosesWhatIsNotPartOfIt() throws {
+  @Test func anImportedChainIsSortedAndUnrelatedCertificatesAreDropped() throws {
     let root = try TestCertificate([])
     let middle = try TestCertificate([], issuer: root)
     let leaf = try TestCertificate(["App.Example.com"], from: site.now, issuer: middle)
@@ -22,7 +22,7 @@ import Testing
     #expect(try site.importing(leaf.pem, key: leaf.key).joined().contains("no intermediate"))
   }
 
-  @Test func badFilesAreRefused() throws {
+  @Test func anInvalidCertificateOrKeyIsNotImported() throws {
     let good = try TestCertificate([app], from: site.now)
     let other = try TestCertificate([])
     func refusal(_ chain: String, _ key: String) -> String { site.refusal { try site.importing(chain, key: key) } }
@@ -38,7 +38,7 @@ import Testing
     #expect(site.view.certificates.isEmpty)
   }
 
-  @Test func anImportIsNeverOrderedAndWarnsBeforeItExpires() throws {
+  @Test func anImportedCertificateIsNeverRenewedAndWarnsBeforeItExpires() throws {
     try site.importing(names: "*.example.com")
     for (days, kinds) in [(59.0, []), (2, ["certificate-expiring"]), (30, ["certificate-expired"])] {
       try site.run(hours: days * 24)
@@ -48,7 +48,7 @@ import Testing
     #expect(site.orders.isEmpty && site.conditions.isEmpty && site.view.certificates.count == 1)
   }
 
-  @Test func ofOverlappingCertificatesTheOneThatTraefikServesIsReported() throws {
+  @Test func aHostWithTwoCertificatesReportsTheOneThatTraefikServes() throws {
     try site.importing(names: "zz.example.com", app, age: 30)
     let newer = try TestCertificate([app], from: site.now)
     let warnings = try site.importing(newer.pem, key: newer.key)
@@ -57,7 +57,7 @@ import Testing
     #expect(CertificateQueries.hostCertificates(now: site.now, in: site.view)[app]?.expiresAt == older.notAfter)
   }
 
-  @Test func aRunningOrderDoesNotReplaceAnImport() throws {
+  @Test func aRunningOrderDoesNotReplaceAnImportedCertificate() throws {
     let order = try #require(try site.start().first)
     try site.importing(names: app)
     try site.finish(order)

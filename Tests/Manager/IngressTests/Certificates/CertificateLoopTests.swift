@@ -17,7 +17,7 @@ import Testing
     let isInstalled = true
     let orders: NIOLockedValueBox<[LegoOrder]>
     let now: Timestamp
-    /// Answers the first order, unless it returns nil.
+    /// Supplies the result of the first order. Nil means that the order succeeds as usual.
     let first: @Sendable () async throws -> OrderResult?
 
     func order(_ order: LegoOrder) async throws -> OrderResult {
@@ -74,7 +74,7 @@ import Testing
     return orders.withLockedValue { $0 }
   }
 
-  @Test func aCertificateWaitsForAStoreThatCannotWrite() async throws {
+  @Test func aFailedWriteOfAnIssuedCertificateIsRetriedWithoutANewOrder() async throws {
     let made = try await lead {
       // The second sleeper is the order, after its write has failed.
       if clock.sleepers == 2 { log.fail(with: nil) }
@@ -85,7 +85,7 @@ import Testing
     #expect(made.map(\.variables) == [["A_KEY": "1"]])
   }
 
-  @Test func newSettingsEndARunningOrder() async throws {
+  @Test func newSettingsCancelARunningCertificateOrderAndStartAnother() async throws {
     let made = try await lead(first: {
       try await add(provider: "two")
       try await ManualClock().sleep(for: .seconds(1))

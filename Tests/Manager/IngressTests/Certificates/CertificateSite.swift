@@ -14,7 +14,7 @@ final class CertificateSite {
   static let app = "app.example.com"
 
   var stack: StackFixture
-  /// Nil for success.
+  /// The cause with which orders fail; nil if they succeed.
   var failure: OrderError.Cause?
   var days = 90.0
   /// How far the leader's clock is ahead of the server's.
@@ -25,7 +25,7 @@ final class CertificateSite {
   var now: Timestamp { stack.cluster.now }
   var conditions: [Condition] { HTTPSConditions.find(ConditionInputs(view: view, now: now)) }
 
-  /// The first names of what the proxies get.
+  /// The first name of each certificate that the proxies get.
   var served: [String] {
     CertificateQueries.certificateRecords(sealer: stack.sealer, in: stack.view).compactMap { record -> String? in
       if case .certificate(let served) = record { view.certificates[Identifier(served.id)]?.name } else { nil }
@@ -69,13 +69,13 @@ final class CertificateSite {
     try update { try CertificateOrders.finish(order, with: .success(issued), now: now, in: &$0) }
   }
 
-  /// Lets the time pass in equal steps.
+  /// Advances the time in equal steps, and runs the due orders at each.
   func run(hours: Double = 0, steps: Int = 4) throws {
     for _ in 0..<steps {
       stack.cluster.jump(to: now + .seconds(hours * 3600) / steps)
       for order in try start() {
         orders.append(now)
-        // Its leader is killed.
+        // An interrupted order is never finished, as if its leader had been killed.
         if failure != .interrupted { try finish(order) }
       }
     }

@@ -29,7 +29,7 @@ import Testing
     ("rateLimited :: too many", "rate limit"), ("caa :: forbidden", "CAA record"),
     ("serverInternal :: could not complete registration", "lego reported an error"),
   ])
-  func theServersProblemNamesTheCause(problem: String, words: String) {
+  func anACMEServersErrorIsSummarizedByItsCause(problem: String, words: String) {
     let error = error("acme: error: 400 :: urn:ietf:params:acme:error:\(problem)")
     var failure = OrderFailure(since: .epoch)
     failure.cause = error.cause.rawValue
@@ -38,12 +38,12 @@ import Testing
     #expect(CertificateProblem(failure, of: certificate).summary.contains(words))
   }
 
-  @Test func credentialsAreRemovedFromErrors() {
+  @Test func credentialsAreRemovedFromLegosErrors() {
     let error = error("token very secret at https://me:pw@dns.test/set?token=very+secret refused", usesDNS: true)
     #expect(error == OrderError(.dnsProvider, "failed: token $A_TOKEN at https://dns.test/set?... refused"))
   }
 
-  @Test(arguments: [false, true]) func eachVersionGetsItsArgumentsAndLayout(isVersion5: Bool) {
+  @Test(arguments: [false, true]) func eachLegoVersionGetsItsOwnArgumentsAndFileLayout(isVersion5: Bool) {
     let command = LegoCommand(order: Self.order(usesDNS: true), isVersion5: isVersion5)
     #expect((isVersion5 ? command.run.first : command.run.last) == "run")
     #expect(command.accountKey == "accounts/ca.test_14000/a@example.com/\(isVersion5 ? "" : "keys/")a@example.com.key")
@@ -51,7 +51,7 @@ import Testing
     #expect(environment == ["A_TOKEN": "very secret", "https_proxy": "p"])
   }
 
-  @Test func variablesAreTakenLiterally() throws {
+  @Test func dnsProviderVariablesAreReadWithoutExpansion() throws {
     let text = "\u{FEFF}# note\r\n\r\nexport A_KEY = 'x #y' # note\r\nA_JSON={\"k\": \"a\\n$b#=\"} # note\n"
     let variables = try ProviderVariables.parse(Array(text.utf8), ofSecret: "s")
     #expect(variables == ["A_KEY": "x #y", "A_JSON": #"{"k": "a\n$b#="}"#])
@@ -61,7 +61,7 @@ import Testing
     "", "HIDDEN", "HIDDEN==", "LD_PRELOAD=HIDDEN", "PATH=HIDDEN", "LEGO_SERVER=HIDDEN", "A_KEY_FILE=HIDDEN",
     "A_KEY=\"HIDDEN", "A_KEY=HIDDEN\0",
   ])
-  func otherVariablesAreRefusedWithoutQuotingThem(text: String) {
+  func invalidDNSProviderVariablesAreRefusedWithoutShowingThem(text: String) {
     let error = #expect(throws: WarrenError.self) { try ProviderVariables.parse(Array(text.utf8), ofSecret: "s") }
     #expect(error?.message.contains("HIDDEN") == false)
   }

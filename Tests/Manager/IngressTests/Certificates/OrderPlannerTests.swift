@@ -15,7 +15,7 @@ import WarrenProto
 
   init() throws { site = try CertificateSite() }
 
-  @Test func aNameIsOrderedOnceAndRenewedAtTwoThirds() throws {
+  @Test func aCertificateIsOrderedOnceAndRenewedAtTwoThirdsOfItsLifetime() throws {
     try site.run()
     let index = site.view.index
     try site.run(hours: 60 * 24 - 1)
@@ -25,7 +25,7 @@ import WarrenProto
     #expect(site.orders.count == 2)
   }
 
-  @Test func onlyHTTPOrdersWaitForTheProxies() throws {
+  @Test func onlyOrdersWithAnHTTPChallengeWaitForTheProxies() throws {
     try site.add("*.example.org")
     #expect(try site.start(proxiesAnswer: false).map(\.certificate.name) == ["*.example.org"])
     var gate = ChallengeGate()
@@ -42,7 +42,7 @@ import WarrenProto
   }
 
   @Test(arguments: [OrderError.Cause.dns, .port80, .interrupted])
-  func failuresBackOffAndLeaveOneAttemptForTheUser(cause: OrderError.Cause) throws {
+  func failedCertificateOrdersBackOffAndLeaveOneAttemptForTheUser(cause: OrderError.Cause) throws {
     site.failure = cause
     try site.run(hours: 0.9, steps: 100)
     #expect(site.orders.count == 4 && site.conditions.map(\.severity) == [.critical])
@@ -53,7 +53,7 @@ import WarrenProto
     #expect(site.conditions.isEmpty)
   }
 
-  @Test func neitherRetriesNorDeletionsExceedFiveFailuresAnHour() throws {
+  @Test func atMostFiveOrdersFailInAnHourDespiteRetriesAndDeletions() throws {
     site.failure = .dns
     for pass in 0..<40 {
       try site.run(hours: 0.1, steps: 2)
@@ -63,7 +63,7 @@ import WarrenProto
     for (first, sixth) in zip(site.orders, site.orders.dropFirst(5)) { #expect(sixth - first >= .seconds(3600)) }
   }
 
-  @Test func theSixthCertificateOfAWeekIsRefused() throws {
+  @Test func aSixthCertificateForTheSameNameInAWeekIsRefused() throws {
     try site.run()
     for _ in 0..<4 {
       try site.renew()
@@ -74,7 +74,7 @@ import WarrenProto
     try site.renew()
   }
 
-  @Test func certificatesOfOneDayAreRenewedInTime() throws {
+  @Test func certificatesThatLastOneDayAreRenewedInTime() throws {
     site.days = 1
     try site.run(hours: 160, steps: 40)
     #expect(site.orders.count == 10 && site.conditions.isEmpty)
@@ -104,7 +104,7 @@ import WarrenProto
     #expect(site.orders.count == 1 && site.view.certificates.isEmpty)
   }
 
-  @Test func aNewServerReplacesCertificatesUnlessItIsForStaging() throws {
+  @Test func aNewACMEServerReplacesCertificatesUnlessItIsForStaging() throws {
     try site.run()
     try site.stack.enableIngress { $0.email = "b@example.com" }
     try site.stack.enableIngress { $0.acmeServer = "https://staging.test/dir" }
@@ -115,7 +115,7 @@ import WarrenProto
     #expect(site.orders.count == 2)
   }
 
-  @Test func correctingAMistypedServerOrdersNothing() throws {
+  @Test func correctingAMistypedACMEServerOrdersNoNewCertificate() throws {
     try site.run()
     try site.stack.enableIngress { $0.acmeServer = "https://ca.test/dri" }
     site.failure = .acmeServer
@@ -138,7 +138,7 @@ import WarrenProto
     #expect(site.orders.count == 3)
   }
 
-  @Test func aLeaderWithLegoOrdersAtOnce() throws {
+  @Test func anOrderThatLackedLegoIsRetriedAsSoonAsLegoIsInstalled() throws {
     site.failure = .legoMissing
     try site.run(hours: 1, steps: 20)
     #expect(site.conditions.first?.summary.contains("lego is not installed") == true)
@@ -148,7 +148,7 @@ import WarrenProto
     #expect(site.served == [app])
   }
 
-  @Test(arguments: [-400, 400]) func aWrongClockIsAConditionAndRepeatsNoOrder(days: Int) throws {
+  @Test(arguments: [-400, 400]) func aWrongClockRaisesAConditionAndRepeatsNoCertificateOrder(days: Int) throws {
     site.skew = .seconds(days * 86_400)
     try site.run(hours: 48)
     #expect(site.orders.count == 1 && site.conditions.map(\.kind) == ["certificate-clock"])
@@ -159,7 +159,7 @@ import WarrenProto
     #expect(site.orders.count == 2)
   }
 
-  @Test func aBackoffFromTheFutureEnds() throws {
+  @Test func anOrdersBackoffStillEndsAfterTheClockIsSetBack() throws {
     site.failure = .dns
     try site.run(hours: 1, steps: 20)
     site.stack.cluster.jump(to: site.now + .seconds(-400 * 86_400))
@@ -168,7 +168,7 @@ import WarrenProto
     #expect(site.served == [app])
   }
 
-  @Test func aRotatedSecretEndsTheBackoffAndCannotBeDeleted() throws {
+  @Test func aRotatedDNSSecretEndsTheOrdersBackoffAndCannotBeDeleted() throws {
     try site.add(app)
     site.failure = .dnsProvider
     try site.run(hours: 24, steps: 6)
@@ -182,7 +182,7 @@ import WarrenProto
       site.refusal { try site.update { try SecretRules.delete(secret, in: &$0) } }.contains("renew certificate \(app)"))
   }
 
-  @Test func badAdditionsAreRefused() {
+  @Test func addingACertificateWithAnInvalidProviderOrNameIsRefused() {
     #expect(site.refusal { try site.add(app, provider: "exec") }.contains("runs a program"))
     #expect(site.refusal { try site.add(app, provider: "--http") }.contains("not a code"))
     #expect(site.refusal { try site.add("*.example.com", app) }.contains("already covers"))

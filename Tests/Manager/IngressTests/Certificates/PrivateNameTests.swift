@@ -24,7 +24,7 @@ import Testing
     return false
   }
 
-  @Test func privateNamesNeedNoOrder() async throws {
+  @Test func privateHostNamesGetCertificatesWithoutAnACMEOrder() async throws {
     try site.publish("nas.lan", "nas", "*.apps.internal")
     try site.run()
     #expect(site.orders.isEmpty && site.conditions.isEmpty)
@@ -35,7 +35,7 @@ import Testing
   }
 
   @Test(arguments: ["bank.example.com", "www.app", "lan.example.com"])
-  func theRootVouchesForNoPublicName(_ name: String) async throws {
+  func thePrivateRootCannotVouchForAPublicName(_ name: String) async throws {
     let bundle = try site.update {
       try PrivateIssuer(for: ["app"], sealer: site.stack.sealer, now: site.now, in: &$0).issue(for: [name])
     }
@@ -43,7 +43,7 @@ import Testing
     #expect(try await !isTrusted(chain, by: root))
   }
 
-  @Test func aDeviceKeepsItsRootThroughRenewalsAndNewNames() async throws {
+  @Test func anInstalledPrivateRootStaysValidThroughRenewalsAndNewNames() async throws {
     try site.publish("nas.lan")
     try site.run()
     let trusted = try root
@@ -53,7 +53,7 @@ import Testing
     #expect(try await isTrusted(certificate.chain, by: trusted))
   }
 
-  @Test func aDeployWarnsOnceOfANameThatChangesTheRoot() throws {
+  @Test func aDeployWarnsOnceOfAHostNameThatNeedsANewPrivateRoot() throws {
     try site.publish("nas.lan")
     try site.run()
     let spec = try StackFixture.published("web", "nas.lan:80", "tv.lan:80", "printer:80")

@@ -17,15 +17,16 @@ import Testing
     query.time(in: Data(#"{"suggestedWindow": {"start": "\#(start)", "end": "\#(end)"}}"#.utf8))
   }
 
-  @Test func theIdentifierIsThatOfTheRFC() { #expect(query.identifier == "aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE") }
+  @Test
+  func aRenewalQuerysIdentifierMatchesTheRFC() { #expect(query.identifier == "aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE") }
 
-  @Test func theTimeIsWithinTheWindow() {
+  @Test func theRenewalTimeLiesWithinTheServersSuggestedWindow() {
     #expect(time(from: "1970-01-01T01:00:00.5Z", to: "1970-01-01T01:04:16Z") == Timestamp(seconds: 3600 + 0x21))
     #expect(time(from: "2027-01-02T00:00:00Z", to: "2027-01-01T00:00:00Z") == nil)
     #expect(time(from: "soon", to: "later") == nil)
   }
 
-  @Test func aServersWishBringsTheRenewalForward() throws {
+  @Test func anACMEServersSuggestedTimeBringsTheRenewalForward() throws {
     let site = try CertificateSite()
     try site.run()
     var certificate = try #require(site.view.certificates.first)

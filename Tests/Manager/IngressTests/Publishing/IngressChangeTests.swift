@@ -9,7 +9,7 @@ import WarrenProto
 @testable import Stacks
 
 @Suite struct IngressChangeTests {
-  @Test func enablingAgainKeepsWhatIsNotNamed() throws {
+  @Test func enablingTheIngressAgainKeepsTheSettingsThatAreNotGiven() throws {
     var fixture = try StackFixture()
     try fixture.enableIngress { $0.constraints = ["node.id==n1"] }
     try fixture.update(IngressProxy.service) {
@@ -31,7 +31,7 @@ import WarrenProto
     try fixture.enableIngress { $0.trustedProxies = ["127.0.0.1"] }
     #expect(fixture.view.ingressProxy?.spec.task.trustsLoopback == true)
     #expect(fixture.view.ingressSettings?.trustedProxies == ["127.0.0.1"])
-    // As release 0.4.0 has stored it.
+    // Store the arguments as release 0.4.0 did, without the loopback source.
     try fixture.update(IngressProxy.service) {
       $0.task.container.args = $0.task.container.args.map { $0.replacing(",\(IngressProxy.loopbackSource)", with: "") }
     }
@@ -41,7 +41,7 @@ import WarrenProto
     #expect(fixture.view.ingressProxy?.spec.task.trustsLoopback == false)
   }
 
-  @Test func badSettingsStoreNothing() throws {
+  @Test func invalidIngressSettingsAreRefusedAndNothingIsStored() throws {
     let changes: [(inout Warren_V1_EnableIngressRequest) -> Void] = [
       { $0.email = "" }, { $0.email = "../a@example.com" }, { $0.email = "a@b@example.com" },
       { $0.acmeServer = "http://ca.test/dir" }, { $0.acmeServer = "https://user:word@ca.test" },
@@ -55,7 +55,7 @@ import WarrenProto
     }
   }
 
-  @Test func anOldManagerIsNamed() throws {
+  @Test func theIngressAndHostNamesAreRefusedWhileAManagerIsTooOld() throws {
     var fixture = try StackFixture()
     try fixture.setManager(level: .safeguards)
     let enabling = #expect(throws: WarrenError.self) { try fixture.enableIngress() }
@@ -63,7 +63,7 @@ import WarrenProto
     #expect(enabling?.reason == .managersTooOld && publishing?.reason == .managersTooOld)
   }
 
-  @Test(arguments: [true, false]) func aTakenPortIsRefused(isMesh: Bool) throws {
+  @Test(arguments: [true, false]) func enablingTheIngressIsRefusedIfAServicePublishesPort443(isMesh: Bool) throws {
     var fixture = try StackFixture()
     var port = PublishedPort(hostPort: 443, containerPort: 443)
     port.isMesh = isMesh
@@ -72,7 +72,7 @@ import WarrenProto
     #expect(error?.message.contains("port 443, which service own publishes") == true)
   }
 
-  @Test func aUsersStackOfTheSameNameIsLeftAlone() throws {
+  @Test func theIngressAndAUsersStackOfTheSameNameNeverReplaceEachOther() throws {
     var fixture = try StackFixture()
     try fixture.publish(StackFixture.service("own"), stack: IngressProxy.stack)
     #expect(throws: WarrenError.self) { try fixture.enableIngress() }
@@ -83,7 +83,7 @@ import WarrenProto
     #expect(throws: WarrenError.self) { try fixture.publish(StackFixture.service("own"), stack: IngressProxy.stack) }
   }
 
-  @Test func settingsFollowARollbackAndADeletion() throws {
+  @Test func ingressSettingsFollowARollbackOrDeletionOfTheProxysStack() throws {
     var fixture = try StackFixture()
     try fixture.enableIngress { $0.image = "traefik:one" }
     try fixture.enableIngress { $0.image = "traefik:two" }
@@ -95,7 +95,7 @@ import WarrenProto
     #expect(fixture.view.cluster?.ingress == nil && fixture.view.services.isEmpty && fixture.view.networks.isEmpty)
   }
 
-  @Test func theServersCAIsStoredAsPlainPEM() throws {
+  @Test func theACMEServersCAIsStoredAsNormalizedPEM() throws {
     var fixture = try StackFixture()
     let lines = try TestCertificate(["ca.test"], from: .epoch).pem.split(separator: "\n")
     try fixture.enableIngress { $0.acmeCa = "\u{FEFF}" + lines.joined(separator: " \r\n") }
@@ -105,7 +105,7 @@ import WarrenProto
   @Test(arguments: [
     ("traefik:v3.7.9", "traefik:v3.7"), ("mirror.test:5000/traefik:3.8.1", "mirror.test:5000/traefik:3.8"),
     ("traefik:v3.7", "traefik:v3.7"),
-  ]) func anUnwatchedProxyIsAConditionUntilItsCommandIsRun(image: String, minor: String) throws {
+  ]) func aProxyWithoutUpdateChecksRaisesAConditionUntilItIsEnabledAgain(image: String, minor: String) throws {
     var fixture = try StackFixture()
     func nextStep(in view: StoreView) -> String? {
       Conditions.find(ConditionInputs(view: view, now: .epoch)).first { $0.kind == "proxy-outdated" }?.nextStep

@@ -13,7 +13,7 @@ import Testing
     return fixture
   }
 
-  @Test func aNameMovesInOneDeployAndRestartsNothing() throws {
+  @Test func aHostNameMovesBetweenServicesInOneDeployWithoutRestarts() throws {
     var fixture = try enabled()
     try fixture.publish(StackFixture.published("a"), StackFixture.published("b", "x.test:80"))
     let tasks = Set(fixture.view.tasks.map(\.id))
@@ -24,7 +24,7 @@ import Testing
     #expect(fixture.view.ingressHosts.map(\.id) == ["x.test renamed"])
   }
 
-  @Test func aRollbackCannotTakeANameBack() throws {
+  @Test func aRollbackCannotTakeAHostNameBackFromAnotherStack() throws {
     var fixture = try enabled()
     try fixture.publish(StackFixture.published("a", "x.test:80"))
     try fixture.publish(StackFixture.published("a"))
@@ -33,7 +33,7 @@ import Testing
     #expect(error?.code == .alreadyExists)
   }
 
-  @Test func ofTwoConcurrentClaimsOneIsRejected() throws {
+  @Test func theSecondOfTwoConcurrentClaimsToAHostNameIsRejected() throws {
     var view = try enabled().view
     var commands: [StoreCommand] = []
     for name in ["a", "b"] {
@@ -46,7 +46,7 @@ import Testing
     #expect(throws: StoreRejection.self) { try view.apply(commands[1], index: 9001) }
   }
 
-  @Test func labelsShareANameOnlyByPath() throws {
+  @Test func servicesShareAHostNameOnlyIfTheirRulesDifferInPath() throws {
     var fixture = try enabled()
     let api = StackFixture.labelled("api", rule: "Host(`x.test`) && PathPrefix(`/api`)")
     try fixture.publish(StackFixture.published("a", "x.test:80"), api)
@@ -62,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func whileTheIngressIsOffOnlyHTTPSCounts() throws {
+  @Test func traefikLabelsAreIgnoredUntilTheIngressIsEnabled() throws {
     var fixture = try StackFixture()
     let labelled = StackFixture.labelled("b", rule: "Host(`x.test`)")
     let warnings = try fixture.publish(StackFixture.published("a", "x.test:80"), labelled)
@@ -74,14 +74,14 @@ import Testing
     #expect(conditions.map(\.kind) == ["route-broken", "route-broken"])
   }
 
-  @Test func labelsInReachOfAnotherTraefikStayItsOwn() throws {
+  @Test func theIngressIgnoresLabelsThatAUsersOwnTraefikReaches() throws {
     var fixture = try enabled()
     let own = StackFixture.service("own", image: "docker.io/traefik:v2")
     try fixture.publish(own, StackFixture.labelled("b", rule: "Host(`y.test`)"), StackFixture.published("a", "x.test"))
     #expect(fixture.view.ingressHosts.map(\.name) == ["x.test"])
   }
 
-  @Test func aNewTraefikSaysWhichNamesItTakes() throws {
+  @Test func deployingAnotherTraefikWarnsOfTheHostNamesThatItTakesOver() throws {
     var fixture = try enabled()
     var guarded = StackFixture.labelled("a", rule: "Host(`x.test`) && PathPrefix(`/admin`)")
     guarded.https = [try HTTPSName("x.test:80")]
@@ -109,7 +109,7 @@ import Testing
     ["routers.a.tls.options", "modern@file", "no TLS options"], ["routers.a.middleware", "auth", "spelling"],
     ["services.a.loadbalancer.server.port", "8088", "port on the node"],
   ])
-  func aCommonMistakeInALabelIsAProblem(_ row: [String]) throws {
+  func aCommonMistakeInATraefikLabelGivesAWarning(_ row: [String]) throws {
     var fixture = try enabled()
     var spec = StackFixture.labelled("a", rule: "Host(`x.test`)")
     spec.task.ports = [PublishedPort(hostPort: 8088, containerPort: 80)]
@@ -118,7 +118,7 @@ import Testing
     #expect(warnings.first?.text.contains(row[2]) == true)
   }
 
-  @Test func theEvidentPortComesFromExposeThenPortsThenTheImage() throws {
+  @Test func aHostsDefaultPortComesFromExposeThenPortsThenTheImage() throws {
     var fixture = try enabled()
     var spec = try StackFixture.published("a", "x.test")
     try fixture.publish(spec)
@@ -138,7 +138,7 @@ import Testing
     #expect(error?.message.contains("ports 82, 83") == true)
   }
 
-  @Test func aNodeWhoseProxyWasOrphanedKeepsItsRecordsAndAnExcludedOneHasNone() throws {
+  @Test func aNodeWithAnOrphanedProxyKeepsItsRoutesAndAnExcludedNodeGetsNone() throws {
     var fixture = try StackFixture()
     try fixture.enableIngress { $0.constraints = ["node.id==n1"] }
     try fixture.publish(StackFixture.published("a", "x.test:80"))
@@ -151,7 +151,7 @@ import Testing
     #expect(projection.records(of: "n2", in: fixture.view).isEmpty)
   }
 
-  @Test func onlyTheProxyGainsReachAndOnlyItsNodeGetsRecords() throws {
+  @Test func onlyTheProxyReachesPublishedServicesAndOnlyItsNodeGetsRoutes() throws {
     var fixture = try enabled()
     let guest = try StackFixture.published("guest", "y.test:80") {
       $0.task.network = .none

@@ -4,7 +4,7 @@ import Testing
 @testable import Ingress
 
 @Suite struct TraefikLabelsTests {
-  /// Both sides are without `traefik.http.routers.`.
+  /// Adapts router labels. The keys of both the input and the result omit `traefik.http.routers.`.
   private func adapt(_ routers: [String: String]) throws -> [String: String] {
     let prefix = "traefik.http.routers."
     var all = ["traefik.enable": "True"]
@@ -14,11 +14,11 @@ import Testing
     return Dictionary(uniqueKeysWithValues: adapted.map { (String($0.key.dropFirst(prefix.count)), $0.value) })
   }
 
-  @Test func labelsNeedEnable() {
+  @Test func traefikLabelsAreIgnoredWithoutTraefikEnable() {
     #expect(TraefikLabels(["traefik.http.routers.a.rule": "Host(`a.test`)"], entryPoints: ["websecure"]) == nil)
   }
 
-  @Test func resolversAndRedirectingTwinsAreDropped() throws {
+  @Test func certificateResolversAndRedirectOnlyRoutersAreDroppedFromLabels() throws {
     let adapted = try adapt([
       "a.rule": "Host(`a.test`)", "a.entrypoints": "http", "B.rule": "Host(`a.test`)", "B.entryPoints": "https, own",
       "B.tls.certResolver": "le", "B.tls.domains[0].main": "a.test", "B.middlewares": "auth@docker",
@@ -34,7 +34,7 @@ import Testing
     #expect(try adapt(["a.rule": "Host(`a.test`)", "a.entrypoints": "vpn"]).isEmpty)
   }
 
-  @Test func onlyValidNamesThatAreNotNegatedCount() {
+  @Test func aTraefikRuleYieldsOnlyValidHostNamesThatAreNotNegated() {
     let rule = TraefikRule("Host(`A.test`,`b.test`) && !Host(`c.test`) || HostRegexp(`d.test`) || Host(`--x`)")
     #expect(rule.hosts == ["a.test", "b.test"])
     #expect(rule.text.hasPrefix("(Host(`A.test`) || Host(`b.test`)) && !Host(`c.test`)"))
