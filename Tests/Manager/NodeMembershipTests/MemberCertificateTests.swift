@@ -10,9 +10,9 @@ import Testing
 @testable import ManagerTestKit
 @testable import NodeMembership
 
-/// For which member a certificate speaks.
+/// Tests which Raft member a certificate identifies.
 @Suite struct MemberCertificateTests {
-  @Test func aKeyThatIsNewToThisManagerIsTheNodesUntilTheNodeIsRemoved() async throws {
+  @Test func aPeerManagersUnknownKeyIsAcceptedUntilItIsRemovedOrRevoked() async throws {
     let directory = NSTemporaryDirectory() + "warren-member-" + UUID().uuidString
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let now = NetworkFixture.start
@@ -22,7 +22,7 @@ import Testing
     defer { withExtendedLifetime(log) {} }
     let book = try PeerBook(dataDirectory: directory, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     var other = ClusterNode(id: "m2", roles: [.manager], description: NodeDescription(hostname: "m2"))
-    // It has renewed its certificate since this manager was here last.
+    // m2 has renewed its certificate while this manager was away, so the stored key is outdated.
     (other.memberID, other.keys) = (2, ["an earlier key"])
     let stored = other
     book.update(from: [stored])
@@ -46,7 +46,7 @@ import Testing
     #expect(certificates.member(try shown(.worker, "m2").certificate) == nil)
     let stranger = try shown(.manager, "m3")
     #expect(certificates.member(stranger.certificate) == nil)
-    // It may be of a newer group, and then says so.
+    // An unknown manager is accepted as a manager, because it may belong to a newer group and has to be able to say so.
     #expect(certificates.isManager(stranger.certificate) && certificates.isManager(renewed.certificate))
     #expect(certificates.isManager(try shown(.worker, "m2").certificate) == false)
 
@@ -57,7 +57,7 @@ import Testing
     }
     #expect(certificates.member(renewed.certificate) == nil)
     #expect(certificates.isManager(renewed.certificate) == false && certificates.isManager(stranger.certificate))
-    // It was another's, too: left by an attempt to join, under another name.
+    // A removed key is accepted if the node's record has it too, as after an earlier join attempt under another name.
     try await store.update { transaction in
       guard var node = transaction.view.node("m2") else { return }
       node.keys = [renewed.key]

@@ -6,8 +6,7 @@ import Testing
 @testable import NodeMembership
 
 @Suite struct MemberPlanTests {
-  /// Member 1 leads; all of `voters` and `learners` were heard of a moment ago and have everything, unless said
-  /// otherwise.
+  /// Returns an overview in which member 1 leads. All members are reachable and up to date, except `away` and `behind`.
   private func overview(
     voters: MemberSet, learners: MemberSet = [], away: [MemberID: Duration] = [:], behind: [MemberID: UInt64] = [:],
     isChanging: Bool = false
@@ -28,13 +27,13 @@ import Testing
     #expect(MemberPlan(wanted: [1, 2], overview: overview(voters: [1])).next == step(.addLearner, 2))
   }
 
-  @Test func aLearnerThatHasProvedItselfBecomesAVoter() {
+  @Test func aLearnerThatHasPassedItsTrialBecomesAVoter() {
     let learner = overview(voters: [1], learners: [2])
     #expect(MemberPlan(wanted: [1, 2], overview: learner).next == nil)
     #expect(MemberPlan(wanted: [1, 2], proven: [2], overview: learner).next == step(.addVoter, 2))
   }
 
-  @Test func aLearnerProvesItselfInTwoSecondsWithoutABreak() {
+  @Test func aLearnerPassesItsTrialAfterTwoUninterruptedHealthySeconds() {
     let well = overview(voters: [1], learners: [2], behind: [2: 250])
     var never = overview(voters: [1], learners: [2])
     never.silence = [:]
@@ -53,12 +52,12 @@ import Testing
     }
   }
 
-  @Test func whoIsNoManagerAnyMoreGoes() {
+  @Test func aRaftMemberThatIsNoLongerAManagerIsRemoved() {
     #expect(MemberPlan(wanted: [1, 2], overview: overview(voters: [1, 2, 3])).next == step(.remove, 3))
     #expect(MemberPlan(wanted: [1], overview: overview(voters: [1], learners: [3])).next == step(.remove, 3))
   }
 
-  @Test func aRemovalThatWouldCostTheQuorumWaits() {
+  @Test func aMembersRemovalThatWouldCostTheQuorumWaitsUnlessForced() {
     let alone = overview(voters: [1, 2, 3], away: [2: .seconds(60)])
     #expect(MemberPlan(wanted: [1, 2], overview: alone).next == nil)
     #expect(MemberPlan(wanted: [1, 2], forced: [3], overview: alone).next == step(.remove, 3))
@@ -66,7 +65,7 @@ import Testing
     #expect(MemberPlan(wanted: [1, 2], overview: gone).next == step(.remove, 3))
   }
 
-  @Test func aLeaderThatGoesLetsAnotherLeadFirst() {
+  @Test func aLeaderThatIsToBeRemovedHandsLeadershipOverFirst() {
     #expect(
       MemberPlan(wanted: [2, 3], overview: overview(voters: [1, 2, 3], behind: [2: 9])).next == .handOver(to: 3))
     #expect(
@@ -74,7 +73,7 @@ import Testing
         == nil)
   }
 
-  @Test func oneStepAtATime() {
+  @Test func noMembershipChangeIsPlannedDuringAnotherOrOnAFollower() {
     #expect(MemberPlan(wanted: [1, 2], overview: overview(voters: [1], isChanging: true)).next == nil)
     var follower = overview(voters: [1])
     follower.isLeader = false
@@ -82,7 +81,7 @@ import Testing
     #expect(MemberPlan(wanted: [], overview: overview(voters: [1])).next == nil)
   }
 
-  @Test func aVoterThatIsAwayForLongGivesItsSeatUpWhenThatHelps() {
+  @Test func aLongAbsentVoterBecomesALearnerIfThatImprovesFaultTolerance() {
     func next(_ voters: MemberSet, silentFor silence: Duration? = .seconds(300), leading: Duration = .seconds(300))
       -> MemberPlan.Step?
     {
@@ -90,16 +89,16 @@ import Testing
       overview.silence[2] = silence
       return MemberPlan(wanted: voters, overview: overview, leading: leading).next
     }
-    // One more may be lost then.
+    // Without the absent voter, a cluster of four tolerates one failure instead of none.
     #expect(next([1, 2, 3, 4]) == step(.addLearner, 2))
-    // Two more.
+    // Without the absent voter, a cluster of six tolerates two failures instead of one.
     #expect(next([1, 2, 3, 4, 5, 6]) == step(.addLearner, 2))
-    // One more either way.
+    // A cluster of five tolerates one more failure with or without the absent voter.
     #expect(next([1, 2, 3, 4, 5]) == nil)
-    // Of two that are left, none may be lost either way.
+    // A cluster of three tolerates no further failure with or without the absent voter.
     #expect(next([1, 2, 3]) == nil)
     #expect(next([1, 2, 3, 4], silentFor: .seconds(299)) == nil)
-    // Others are not listened to before one leads, and who was off when the leader started was never heard of.
+    // Silence counts only since this manager became the leader, also for a member that it has never heard from.
     #expect(next([1, 2, 3, 4], silentFor: .seconds(3600), leading: .seconds(299)) == nil)
     #expect(next([1, 2, 3, 4], silentFor: nil, leading: .seconds(299)) == nil)
     #expect(next([1, 2, 3, 4], silentFor: nil) == step(.addLearner, 2))

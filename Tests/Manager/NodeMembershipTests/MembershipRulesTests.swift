@@ -6,9 +6,9 @@ import Testing
 @testable import Consensus
 @testable import NodeMembership
 
-/// Who may go, or change its role, and what people are told.
+/// Tests which nodes may be removed or change their role, and what the user is told.
 @Suite struct MembershipRulesTests {
-  /// Managers m1, m2, … with their numbers, as voters of whom `away` are gone; workers beside them.
+  /// Builds the rules for `workers` and the managers m1, m2, …, which vote and are up except for `learners` and `away`.
   private static func rules(
     managers: Int, learners: Set<Int> = [], away: Set<Int> = [], workers: [ClusterNode] = [], tasksOn: NodeID? = nil,
     publishing port: PublishedPort? = nil
@@ -50,20 +50,20 @@ import Testing
     return node
   }
 
-  @Test func theLastManagerStays() throws {
+  @Test func theLastManagerCannotBeRemovedOrDemotedEvenByForce() throws {
     let rules = try Self.rules(managers: 1)
     for force in [false, true] {
       let removal = #expect(throws: WarrenError.self) { try rules.removal(of: Self.manager(1), force: force) }
       #expect(removal?.message.contains("only manager") == true)
       #expect(throws: WarrenError.self) { try rules.demotion(of: Self.manager(1), force: force) }
-      // The other never came up.
+      // The second manager is only a learner, so it cannot take over.
       #expect(throws: WarrenError.self) {
         try Self.rules(managers: 2, learners: [2]).removal(of: Self.manager(1), force: force)
       }
     }
   }
 
-  @Test func whoWouldTakeTheQuorumAlongStaysUnlessForced() throws {
+  @Test func removingAManagerThatTheQuorumNeedsIsRefusedUnlessForced() throws {
     let rules = try Self.rules(managers: 3, away: [3])
     let refusal = #expect(throws: WarrenError.self) { try rules.removal(of: Self.manager(2), force: false) }
     #expect(
@@ -72,7 +72,7 @@ import Testing
     #expect(refusal?.message.hasSuffix("remove it first: warren node remove m3") == true)
     #expect(throws: WarrenError.self) { try rules.demotion(of: Self.manager(2), force: false) }
     #expect(try rules.removal(of: Self.manager(2), force: true).first?.contains("it was forced") == true)
-    // The one that is gone may go, and of five of which one is gone, anyone.
+    // The absent manager may be removed. So may any manager of five while only one is absent.
     #expect(try rules.removal(of: Self.manager(3), force: false).count == 1)
     #expect(try Self.rules(managers: 5, away: [5]).removal(of: Self.manager(2), force: false).count == 1)
     #expect(throws: WarrenError.self) {
@@ -80,7 +80,7 @@ import Testing
     }
   }
 
-  @Test func anEvenNumberIsRemarkedOn() throws {
+  @Test func aChangeThatLeavesAnEvenNumberOfManagersGetsANote() throws {
     #expect(
       try Self.rules(managers: 3).removal(of: Self.manager(2), force: false).first?.hasPrefix("2 managers tolerate")
         == true)
@@ -90,7 +90,7 @@ import Testing
     #expect(try Self.rules(managers: 2, workers: [Self.worker()]).promotion(of: Self.worker()).isEmpty)
   }
 
-  @Test func aWorkerThatIsUpStaysUnlessForcedOrItLeaves() throws {
+  @Test func aRunningWorkerIsRemovedOnlyByForceOrWhenItLeavesIdle() throws {
     let idle = try Self.rules(managers: 1, workers: [Self.worker()])
     #expect(throws: WarrenError.self) { try idle.removal(of: Self.worker(), force: false) }
     #expect(try idle.removal(of: Self.worker(), force: true).isEmpty)
@@ -104,7 +104,7 @@ import Testing
     #expect(try busy.removal(of: Self.worker(.down), force: false).isEmpty, "its tasks run elsewhere by now, or will")
   }
 
-  @Test func whereATaskHasAManagersPortNoManagerIsMade() throws {
+  @Test func aWorkerIsNotPromotedWhileATaskPublishesAManagersPort() throws {
     for (host, port, isTaken) in [("", 8080, true), ("", 7946, true), ("", 8081, false), ("127.0.0.1", 8080, false)]
       as [(String, UInt16, Bool)]
     {
@@ -119,7 +119,7 @@ import Testing
     }
   }
 
-  @Test func whatIsUnderWayIsNotTurnedRound() throws {
+  @Test func aRoleChangeIsRefusedWhileANodeIsLeavingBeingDemotedOrDown() throws {
     let rules = try Self.rules(managers: 3)
     var leaving = Self.manager(2)
     leaving.leaving = true

@@ -9,11 +9,11 @@ import Testing
   }
 
   /// A worker that could claim the manager role would get a manager's certificate at its next renewal.
-  @Test func aWorkerDoesNotMakeItselfAManager() {
+  @Test func aWorkerCannotMakeItselfAManagerByRegistering() {
     #expect(NodeRegistration.arrived(Self.node([.manager, .worker]), stored: Self.node([.worker])).roles == [.worker])
   }
 
-  @Test func aManagerKeepsItsRoleAndMayAlsoBecomeAWorker() {
+  @Test func aRegisteringManagerKeepsItsRoleAndMayAlsoBecomeAWorker() {
     #expect(
       NodeRegistration.arrived(Self.node([.worker]), stored: Self.node([.manager, .worker])).roles == [
         .manager, .worker,
@@ -24,7 +24,7 @@ import Testing
       ])
   }
 
-  @Test func registrationKeepsTheDrainAndTheAdmittedKeys() {
+  @Test func aNodesRegistrationKeepsItsDrainAndItsAdmittedKeys() {
     var stored = Self.node([.worker])
     (stored.availability, stored.drainDeadline, stored.keys) = (.drain, Timestamp(seconds: 9), ["k"])
     var announced = Self.node([.worker])

@@ -20,7 +20,7 @@ import Testing
     return node
   }
 
-  @Test func whatTheStoreSaidIsKnownAfterARestart() throws {
+  @Test func theManagersAddressesAreRememberedAcrossARestart() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try book().update(from: [manager("m1", 1, at: "a:1"), manager("m2", 2, at: "b:1")])
     let later = try book()
@@ -29,14 +29,14 @@ import Testing
     #expect(mode == 0o600)
   }
 
-  @Test func aMemberThatMovedIsFoundUntilTheStoreKnowsBetter() throws {
+  @Test func aManagersAnnouncedAddressAppliesUntilTheStoreHasANewOne() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let first = try book()
     first.update(from: [manager("m1", 1, at: "a:1"), manager("m2", 2, at: "b:1")])
     first.moved(2, to: HostPort(host: "c", port: 1))
     first.moved(9, to: HostPort(host: "c", port: 1))
     #expect(first.entry(of: 2)?.raftAddress == "c:1")
-    // Somebody else's change must not bring the old address back.
+    // A change to another manager must not bring m2's old address back.
     first.update(from: [manager("m1", 1, at: "d:1"), manager("m2", 2, at: "b:1")])
     #expect(first.entry(of: 2)?.raftAddress == "c:1" && first.entry(of: 1)?.raftAddress == "d:1")
     #expect(try book().entry(of: 2)?.raftAddress == "c:1")
@@ -44,8 +44,8 @@ import Testing
     #expect(first.entry(of: 2)?.raftAddress == "e:1")
   }
 
-  /// It is heard where Raft's messages are.
-  @Test func nobodyWaitsForTheDiskWhenAMemberMoves() throws {
+  /// A move is reported on the path that carries Raft's messages, which must not block.
+  @Test func recordingAManagersNewAddressDoesNotWaitForTheDisk() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let first = try book()
     first.update(from: [manager("m1", 1, at: "a:1"), manager("m2", 2, at: "b:1")])
@@ -59,7 +59,7 @@ import Testing
     #expect(try book().entry(of: 2)?.raftAddress == "c:1")
   }
 
-  @Test func workersAndAnEmptyStoreSayNothing() throws {
+  @Test func thePeerBookIgnoresWorkersAndAnEmptyStore() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let book = try book()
     book.update(from: [
@@ -69,7 +69,7 @@ import Testing
     #expect(book.entries.map(\.node) == ["m1"])
   }
 
-  @Test func aFileThatCannotBeReadIsRefusedAndNamed() throws {
+  @Test func aDamagedPeerBookFileIsRefusedByName() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try PeerBook.write([], dataDirectory: directory)
     try Data("nonsense".utf8).write(to: URL(fileURLWithPath: directory + "/managers.json"))

@@ -41,7 +41,7 @@ import Testing
     return try reader.finish()
   }
 
-  @Test func comesBackInPiecesOfAnySize() async throws {
+  @Test func aClusterBackupIsReadBackFromPiecesOfAnySize() async throws {
     let backup = try backup()
     let bytes = try await file(backup)
     for pieces in [1, 7, 16, 17, 20, 33, bytes.count - 1, bytes.count] {
@@ -54,13 +54,13 @@ import Testing
     #expect(try read.view() == view(keys).withAuthority(of: read.view()))
   }
 
-  @Test func whatIsOnlyCheckedKeepsNoState() async throws {
+  @Test func aReaderThatOnlyVerifiesABackupKeepsNoState() async throws {
     var reader = BackupReader("FILE", keepsState: false)
     for byte in try await file(backup()) { try reader.add([byte]) }
     #expect(try reader.finish().state.isEmpty)
   }
 
-  @Test func everyCutIsNoticed() async throws {
+  @Test func aBackupTruncatedAtAnyPointIsRefused() async throws {
     let bytes = try await file(backup())
     for count in 0..<bytes.count {
       let error = #expect(throws: WarrenError.self) { try read(Array(bytes.prefix(count))) }
@@ -71,7 +71,7 @@ import Testing
     #expect(#expect(throws: WarrenError.self) { try read(bytes + [0]) }?.code == .dataLoss)
   }
 
-  @Test func everyChangedByteIsNoticed() async throws {
+  @Test func aBackupWithAnyByteChangedIsRefused() async throws {
     let bytes = try await file(backup())
     for place in bytes.indices {
       var bytes = bytes
@@ -80,7 +80,7 @@ import Testing
     }
   }
 
-  @Test func whatIsNoBackupIsToldFromALaterVersions() throws {
+  @Test func aForeignFileAndALaterVersionsBackupGetDifferentErrors() throws {
     for foreign in ["", "hello, this is a text and no backup", "warren", "warren-backup x and more"].map({
       Array($0.utf8)
     }) + [
@@ -93,19 +93,19 @@ import Testing
         == .invalidArgument)
     let later = #expect(throws: WarrenError.self) { try read(Array("warren-backup 2\nwhatever it has in it".utf8)) }
     #expect(later?.code == .failedPrecondition && later?.message.contains("later version") == true)
-    // A header of four gigabytes is not waited for.
+    // A header length of four gigabytes is refused at once.
     #expect(
       #expect(throws: WarrenError.self) { try read(Backup.magic + [0xff, 0xff, 0xff, 0xff, 1]) }?.code == .dataLoss)
   }
 
-  @Test func keysThatDoNotOpenTheAuthorityAreNoticed() throws {
+  @Test func aBackupWhoseKeysDoNotUnsealItsAuthorityIsRefused() throws {
     let backup = try Backup(view(SealingKeyring()), term: 1, madeBy: "m1", version: "1", at: Self.now, keys: keys)
     #expect(throws: WarrenError.self) { try backup.view() }
   }
 }
 
 extension StoreView {
-  /// Signatures are random: no two authorities are the same.
+  /// Copies the other view's cluster record, because keys are random and no two authorities are equal.
   fileprivate func withAuthority(of other: StoreView) -> StoreView {
     var view = self
     if let cluster = other.cluster { view.set(cluster) }

@@ -16,7 +16,7 @@ import Testing
     return node
   }
 
-  /// m1 runs containers, as w1 does; m2 and m3 are managers.
+  /// A cluster with the managers m1, m2 and m3, of which m1 and m3 also run containers, and the worker w1.
   private var before: StoreView {
     var view = StoreView()
     view.index = 50
@@ -44,7 +44,7 @@ import Testing
     Refounding(manager: manager, runsContainers: containers, now: now, backup: backup)
   }
 
-  @Test func theOthersAreGivenUpAndTheRestStays() throws {
+  @Test func aRecoveryRemovesTheOtherManagersAndKeepsTheWorkers() throws {
     let after = try refounding()(before)
     #expect(Set(after.nodes.map(\.id)) == ["m1", "w1"])
     #expect(after.node("w1") == before.node("w1"))
@@ -62,32 +62,32 @@ import Testing
     #expect(after.index > before.index && cluster.meta.version == after.index)
   }
 
-  @Test func numbersGoOnFromTheHighestKnownWhenTheClockIsWrong() throws {
+  @Test func aFoundersMemberIDExceedsAllKnownOnesEvenIfTheClockIsWrong() throws {
     #expect(refounding(now: .epoch).founder(of: before) == 1007)
     let again = try refounding(now: .epoch)(refounding()(before))
     #expect(again.cluster?.founder == 1_800_000_001_000)
   }
 
-  /// With the same number neither would fence the other.
-  @Test func twoThatAreFoundedInTheSameSecondDiffer() {
+  /// With the same founder ID, neither group would fence the other.
+  @Test func twoRecoveriesInTheSameSecondGetDifferentFounderIDs() {
     #expect(
       refounding("m2", now: Self.now + .milliseconds(1)).founder(of: before) > refounding("m1").founder(of: before))
   }
 
-  @Test func aMachineThatWasOfTheSameNameIsNotTheOneThatIsRestored() throws {
+  @Test func aRestoreFencesTheFormerManagerOfTheSameName() throws {
     let backup = Timestamp(seconds: 1_799_000_000)
     let after = try refounding(backup: backup)(before)
     #expect(
       after.node("m1")?.keys == [] && after.cluster?.restoration == Cluster.Restoration(from: backup, at: Self.now))
     #expect(after.cluster?.formerManagers.map(\.node) == ["m2", "m3", "m1"])
     #expect(after.tasks(onNode: "m1").map(\.id) == ["t0"], "its containers may still be there")
-    // The log has none of the new name: the manager announces itself.
+    // The state has no node of the new name, because the manager announces itself when it starts.
     let renamed = try refounding("m9", backup: backup)(before)
     #expect(Set(renamed.nodes.map(\.id)) == ["w1"] && Set(renamed.tasks.map(\.id)) == ["t3"])
   }
 
-  /// A worker that was away all the time has its certificate from before the first one.
-  @Test func whatAnEarlierRestorationForgotStillCounts() throws {
+  /// A worker that was away all the time has a certificate from before the first restore.
+  @Test func aSecondRestoreKeepsTheTimeOfTheFirstRestoresBackup() throws {
     let first = Timestamp(seconds: 1_799_000_000)
     var once = try refounding(backup: first, now: first + .seconds(60))(before)
     var back = try #require(once.node("w1"))
@@ -100,7 +100,7 @@ import Testing
     #expect(twice.cluster?.restoration == Cluster.Restoration(from: first, at: Self.now))
   }
 
-  @Test func oneThatWasAboutToGoIsTheOneThatStays() throws {
+  @Test func aRecoveryCancelsThePendingRemovalOfTheSurvivingManager() throws {
     var view = before
     var own = try #require(view.node("m1"))
     (own.leaving, own.forced, own.roles) = (true, true, [.worker])
@@ -109,7 +109,7 @@ import Testing
     #expect(after.isLastingManager && !after.forced)
   }
 
-  @Test func whoWasRemovedStaysRemoved() throws {
+  @Test func aRecoveryKeepsTheKeysOfRemovedNodesOnRecord() throws {
     var view = before
     var cluster = try #require(view.cluster)
     cluster.remember(removed: ["key of m4"])
@@ -119,23 +119,23 @@ import Testing
       "those that are given up are not among them: what they have is kept")
   }
 
-  @Test func aManagerWithoutContainersKeepsNoTasks() throws {
+  @Test func aManagerThatIsRecoveredWithoutContainersKeepsNoTasks() throws {
     let after = try refounding(containers: false)(before)
     #expect(after.node("m1")?.roles == [.manager] && Set(after.tasks.map(\.id)) == ["t3"])
   }
 
-  @Test func aStateWithoutAClusterIsRefused() {
+  @Test func recoveringAStateWithoutAClusterIsRefused() {
     #expect(#expect(throws: WarrenError.self) { try refounding()(StoreView()) }?.code == .dataLoss)
   }
 
-  @Test func whatALogIsMadeOfIsReadBack() throws {
+  @Test func aRecoveredStateIsReadBackFromItsSnapshot() throws {
     let after = try refounding()(before)
     let read = try StoredState.view(snapshot: (after.index + 3, try StoredState.snapshot(of: after)), entries: [])
     #expect(Set(read.nodes.map(\.id)) == ["m1", "w1"] && read.cluster == after.cluster && read.tasks.count == 2)
   }
 
-  /// As a manager that was away has it, which has to know the newest authority before it speaks with anybody.
-  @Test func whatALogHasCommittedIsReadWithTheEntriesAfterItsSnapshot() async throws {
+  /// A returning manager reads its state this way, because it needs the newest authority before it contacts its peers.
+  @Test func aLogsStateIncludesTheCommittedEntriesAfterItsSnapshot() async throws {
     let scratch = ScratchStore()
     let (store, log) = try await scratch.open()
     for name in ["a", "b", "c"] { try await store.update { try $0.put(makeService(name)) } }
@@ -146,7 +146,7 @@ import Testing
     try await log.close()
   }
 
-  @Test func workersHaveTenMinutesToFindTheNewGroup() throws {
+  @Test func workersHaveTenMinutesToReconnectAfterARecovery() throws {
     let after = try refounding()(before)
     let graces = [-2000, -990, 0, 60, 600, 5000].map {
       Dispatcher.refoundedGrace(of: after, now: Self.now + .seconds($0))
