@@ -8,9 +8,9 @@ import Testing
 @testable import NodeDaemon
 @testable import WarrenAPI
 
-/// What a person sees: the built binary against a real daemon that runs no containers.
+/// Runs the built binary against a real daemon that runs no containers.
 @Suite struct BinaryTests {
-  @Test func `A cluster is made, used and resumed`() async throws {
+  @Test func `A new cluster serves commands and keeps its services after a kill`() async throws {
     let manager = try await ManagerProcess()
     #expect(manager.greeting.hasPrefix("✓ Cluster initialized successfully\n"))
 
@@ -52,7 +52,7 @@ import Testing
     #expect(code == 0 && log.isEmpty == false || code == 0)
   }
 
-  @Test func `Failures have their exit codes and one line each`() async throws {
+  @Test func `A failed command prints one error line and exits with its code`() async throws {
     let manager = try await ManagerProcess()
     func refused(_ code: Int32, _ words: String, _ result: WarrenProcess.Result) {
       #expect(result.code == code, "\(result)")
@@ -81,7 +81,7 @@ import Testing
     #expect(stuck.code == 6 && stuck.errors.contains("error: a did not converge in"), "\(stuck)")
   }
 
-  @Test func `An update that is paused fails again when it is asked for again`() async throws {
+  @Test func `Repeating a paused service update fails and says that it is paused`() async throws {
     let manager = try await ManagerProcess()
     #expect(try await manager.run("service", "create", "web", "--image", "nginx", "--detach").code == 0)
     #expect(try await manager.run("service", "update", "web", "--image", "nginx:2", "--detach").code == 0)
@@ -90,7 +90,7 @@ import Testing
     #expect(again.code == 1 && again.errors.contains("error: the update of web is paused; paused by hand"), "\(again)")
   }
 
-  @Test func `Who waits for a service notices what others do with it`() async throws {
+  @Test func `A command that waits for a service ends when another scales or deletes it`() async throws {
     let manager = try await ManagerProcess()
     let environment = ["WARREN_SOCKET": manager.socket]
     #expect(try await manager.run("service", "create", "web", "--image", "nginx", "--replicas", "0").code == 0)
@@ -109,7 +109,7 @@ import Testing
     #expect(gone.code == 3 && gone.errors.contains("error: db was deleted meanwhile"), "\(gone)")
   }
 
-  @Test func `Who waits for a drain notices that the node takes tasks again`() async throws {
+  @Test func `Waiting for a drain fails when the node is active again`() async throws {
     let manager = try await ManagerProcess()
     let reason = try await WarrenClient.connected(to: manager.socket) {
       try await DrainWait(client: $0, node: "n1").activation()
@@ -156,7 +156,7 @@ import Testing
       manager.greeting.hasPrefix("✓ Cluster initialized successfully\n") && manager.greeting.contains("Node ID: n1"))
   }
 
-  @Test func `A join that reaches nobody leaves nothing behind`() async throws {
+  @Test func `A join that reaches no manager leaves no files behind`() async throws {
     let directory = try temporaryDirectory()
     let refused = try await WarrenProcess.run(
       [
@@ -169,8 +169,8 @@ import Testing
     #expect(try FileManager.default.contentsOfDirectory(atPath: directory) == [])
   }
 
-  /// What the attempt leaves behind is not taken for a member that was given up.
-  @Test func `A cluster that is made after an attempt to join another is still there after a restart`() async throws {
+  /// The failed attempt's joining key must not make the next start delete the log as a replaced member's.
+  @Test func `A cluster that is created after a failed join survives a restart`() async throws {
     let directory = try temporaryDirectory()
     try DataDirectory(directory + "/data").prepare()
     _ = try SecurityDirectory(dataDirectory: directory + "/data").joiningKey()
@@ -181,7 +181,7 @@ import Testing
     #expect(try await manager.run("service", "inspect", "web").code == 0)
   }
 
-  @Test func `An address that another program listens on is named, and nothing is made`() async throws {
+  @Test func `A start on a taken address names it and creates no data directory`() async throws {
     let busy = try await ManagerProcess()
     let data = busy.directory + "/other"
     let token = try await busy.run("cluster", "join-token", "worker", "-q").output.trimmingCharacters(in: .newlines)
@@ -213,8 +213,7 @@ import Testing
   }
 
   @Test(.timeLimit(.minutes(5)), arguments: [["events", "-f"], ["node", "list", "--watch"]])
-  func `What follows ends quietly when nobody reads any more, though nothing happens`(arguments: [String]) async throws
-  {
+  func `An idle streaming command exits quietly when its output is closed`(arguments: [String]) async throws {
     let manager = try await ManagerProcess()
     let process = try WarrenProcess.start(arguments, environment: ["WARREN_SOCKET": manager.socket])
     #expect(!process.output.read().isEmpty)
@@ -223,7 +222,7 @@ import Testing
     #expect(process.errors.readToEnd().isEmpty)
   }
 
-  @Test(.timeLimit(.minutes(5))) func `Who watches the contexts sees one come`() async throws {
+  @Test(.timeLimit(.minutes(5))) func `Watching the context list shows a newly added context`() async throws {
     let home = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: home) }
     let process = try WarrenProcess.start(["context", "list", "--watch"], environment: ["XDG_CONFIG_HOME": home])
@@ -235,7 +234,7 @@ import Testing
     #expect(try await onOwnThread { process.wait() } == .code(0))
   }
 
-  @Test func `A change is finished though nobody reads what is printed`() async throws {
+  @Test func `Deleting services completes although the output is closed`() async throws {
     let manager = try await ManagerProcess()
     let names = ["a", "b", "c"]
     for name in names {
@@ -256,11 +255,11 @@ import Testing
     #expect(process.wait() == .code(1))
   }
 
-  @Test func `Completion names what there is, and is silent without a daemon`() async throws {
+  @Test func `Shell completion lists services, and is silent without a daemon`() async throws {
     let manager = try await ManagerProcess()
     _ = try await manager.run("service", "create", "web", "--image", "nginx", "--replicas", "0", "--detach")
     let names = ["---completion", "service", "ps", "--", "positional@0", "2", "2", "warren", "service", "ps", "w"]
-    // It gives up after half a second, which is short on a busy machine.
+    // Completion gives up after half a second, which a busy machine may exceed, so retry.
     try await eventually("the service is named") {
       let found = try await WarrenProcess.run(names, environment: ["WARREN_SOCKET": manager.socket])
       return found.code == 0 && found.output.contains("web")

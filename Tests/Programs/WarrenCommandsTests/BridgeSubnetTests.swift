@@ -14,14 +14,14 @@ import Testing
     #expect(settings.subnet == expected)
   }
 
-  @Test func theOptionWins() {
+  @Test func aSubnetGivenAsAnOptionIsNotReplacedByAFreeOne() {
     var settings = DaemonSettings.empty
     settings.subnet = "10.99.0.0/24"
     settings.chooseSubnet(avoiding: [])
     #expect(settings.subnet == "10.99.0.0/24")
   }
 
-  @Test func anOlderNodeKeepsItsSubnet() throws {
+  @Test func aNodeWithoutAStoredSubnetKeepsTheOldDefault() throws {
     let configuration = try DaemonConfiguration(nodeID: "n", dataDirectory: "/data", settings: .empty, hostname: "n")
     #expect(configuration.subnet == "10.88.0.0/16")
   }

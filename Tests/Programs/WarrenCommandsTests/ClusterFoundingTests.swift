@@ -10,7 +10,7 @@ import Testing
 @testable import Consensus
 @testable import NodeDaemon
 
-/// What a start makes of keys, and what it leaves alone.
+/// Tests which keys and certificates a manager's start creates, and which it keeps.
 @Suite struct ClusterFoundingTests {
   private let directory = NSTemporaryDirectory() + "warren-founding-" + UUID().uuidString
   private let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
@@ -37,7 +37,7 @@ import Testing
         announcement: NodeAnnouncement(configuration: configuration, member: 1, store: store, logger: logger)))
   }
 
-  /// As a start of a manager that is alone.
+  /// Runs the steps with which a single manager starts.
   private struct Founder {
     let founding: ClusterFounding
     let announcement: NodeAnnouncement
@@ -55,7 +55,7 @@ import Testing
     get throws { try #require(try SecurityDirectory(dataDirectory: directory).keptSealingKeys()) }
   }
 
-  @Test func firstStartMakesAnAuthorityAndACertificateOfIt() async throws {
+  @Test func aManagersFirstStartCreatesAnAuthorityAndItsOwnCertificate() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore { store, founding in
       let credentials = try #require(try await founding.run())
@@ -69,7 +69,7 @@ import Testing
     }
   }
 
-  @Test func laterStartsWriteNothing() async throws {
+  @Test func aManagersSecondStartKeepsItsCertificateAndWritesNothing() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore { store, founding in
       let first = try #require(try await founding.run())
@@ -79,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func storeOfAVersionWithoutAuthorityGetsOne() async throws {
+  @Test func aStoreWithoutACertificateAuthorityGetsOneAtStart() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore(isManagerOnly: false) { store, founding in
       let node = ClusterNode(id: "n1", roles: [.manager, .worker], description: NodeDescription(hostname: "h"))
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  @Test func nodeThatRunsContainersIsDownUntilItsWorkerIsThere() async throws {
+  @Test func aManagerThatRunsContainersIsDownUntilItsWorkerConnects() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore(isManagerOnly: false) { store, founding in
       _ = try #require(try await founding.run())
@@ -113,8 +113,8 @@ import Testing
     func leadershipChanges() -> AsyncStream<Leadership> { AsyncStream { $0.finish() } }
   }
 
-  /// After a reboot no container would come up.
-  @Test func aFullDiskDoesNotKeepAKnownNodeFromItsStart() async throws {
+  /// Otherwise no container would start after a reboot with a full disk.
+  @Test func aManagerWithAFullDiskStartsIfItsKeysAreAlreadyStored() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore(isManagerOnly: false) { store, founding in
       let credentials = try #require(try await founding.run())
@@ -130,7 +130,7 @@ import Testing
       let index = store.view.index
       try await founding.announcement.store(keys: keys)
       #expect(store.view.index == index, "what the worker has told is no change")
-      // Another one was booted.
+      // The machine has booted another kernel, so the node's record needs a write.
       try await change(\.kernel)
       store.attach(to: FullLog())
       await #expect(throws: WarrenError.self) { try await founding.announcement.store(keys: keys) }
@@ -141,7 +141,7 @@ import Testing
     }
   }
 
-  @Test func lostSealingKeysDoNotStopTheNodeNorAreTheyReplaced() async throws {
+  @Test func aManagerWithLostSealingKeysStartsAndDoesNotReplaceThem() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore { store, founding in
       let first = try #require(try await founding.run())
@@ -159,7 +159,7 @@ import Testing
     }
   }
 
-  @Test func lostIdentityIsMadeAnew() async throws {
+  @Test func aManagerThatLostItsIdentityFileIssuesItselfANewCertificate() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore { store, founding in
       let first = try #require(try await founding.run())
@@ -170,7 +170,7 @@ import Testing
     }
   }
 
-  @Test func anotherClustersStoreIsRefused() async throws {
+  @Test func aManagerRefusesToStartOnAnotherClustersStore() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore { store, founding in
       try await store.update { try $0.put(Cluster(id: "c2")) }

@@ -65,7 +65,7 @@ import Testing
     #expect(!text.contains("\n") && !text.contains(".;"))
   }
 
-  @Test func `A token in the wrong place is not shown, a digest is`() async throws {
+  @Test func `An error message hides a join token but shows a digest`() async throws {
     let token = String(repeating: "0af1", count: 16)
     let text = try #require(await outcome(["worker", "start", "--manager", "m1:8080", token]).message)
     #expect(text.contains("'<token>'") && !text.contains(token), "\(text)")
@@ -90,13 +90,13 @@ import Testing
     ["service", "create", "a", "--image", "web", "--env", "DB PASSWORD=hunter2"],
     ["service", "update", "a", "--env-add", "DB: hunter2"],
     ["service", "exec", "-e", "DB hunter2==", "a", "ls"],
-  ]) func `Of a variable that is none only the name is shown`(arguments: [String]) async throws {
+  ]) func `The error for a malformed variable shows its name but not its value`(arguments: [String]) async throws {
     let (message, code) = await outcome(arguments)
     let text = try #require(message)
     #expect(code == 2 && text.contains("'DB'") && !text.contains("hunter2"), "\(text)")
   }
 
-  @Test func `Help is no error`() async throws {
+  @Test func `A request for help prints the options and exits with 0`() async throws {
     let (message, code) = await outcome(["service", "create", "--help"])
     #expect(code == 0)
     #expect(try #require(message).contains("--publish"))
@@ -118,7 +118,7 @@ import Testing
     #expect(ExitCodes.outcome(of: ExitCode(42), root: WarrenCommand.self) == (nil, 42))
   }
 
-  @Test func `All flags of create end up in the spec`() async throws {
+  @Test func `All flags of service create end up in the spec`() async throws {
     let parsed = try await WarrenCommand.asyncParseAsRoot(
       [
         "service", "create", "web", "--image", "nginx", "--replicas", "3", "--env", "A=b", "--publish",
@@ -186,7 +186,7 @@ import Testing
     return commands.compactMap { words in words.firstIndex(of: "warren").map { Array(words[($0 + 1)...]) } }
   }
 
-  @Test func `Every example parses`() async throws {
+  @Test func `Every example in the help parses as a command`() async throws {
     let discussions = Set(Self.commands(under: WarrenCommand.self).map { $0.configuration.discussion })
     let examples = discussions.flatMap { $0.split(separator: "Example:\n").last?.split(separator: "\n") ?? [] }
     let commandLines = Set(examples.flatMap(Self.commandLines))
@@ -204,7 +204,7 @@ import Testing
     for section in ServiceField.Section.allCases { #expect(help.contains("\n\(section.rawValue.uppercased()):\n")) }
   }
 
-  @Test func `Building only the named options gives the same service`() async throws {
+  @Test func `The fast parse of only the named options gives the same spec as a full parse`() async throws {
     let words = [
       "service", "update", "web", "--image=a", "-r", "3", "--no-init", "--env-add", "A=1", "--cap-add-rm", "KILL",
       "--readiness", "tcp://:80", "--readiness-retries=2", "--", "sh", "--user",

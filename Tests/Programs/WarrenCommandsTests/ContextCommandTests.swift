@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// Tokens and contexts as people meet them, with the real binary over TLS.
+/// Tests tokens and contexts with the real binary over TLS.
 @Suite(.timeLimit(.minutes(10))) struct ContextCommandTests {
   private struct Person {
     let home: String
@@ -54,7 +54,7 @@ import Testing
     #expect(gone.code == 3 && gone.errors.contains("there is no context prod"))
   }
 
-  @Test func whatIsNotAContextIsRefusedAndNotKept() async throws {
+  @Test func importingAnInvalidContextFailsAndStoresNothing() async throws {
     let home = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: home) }
     let person = Person(home: home)
@@ -67,8 +67,8 @@ import Testing
     #expect(try await person.run("context", "revoke").code == 2)
   }
 
-  /// To the letter what scripts of the Go original read.
-  @Test func joinTokenSaysHowToJoin() async throws {
+  /// The wording must match exactly, because scripts written for the Go original parse it.
+  @Test func joinTokenPrintsTheTokenItsExpiryAndTheJoinCommand() async throws {
     let manager = try await ManagerProcess()
     for (role, command) in [("worker", "warren worker start --manager"), ("manager", "warren manager join --leader")] {
       let answer = try await manager.run("cluster", "join-token", role)
@@ -90,7 +90,7 @@ import Testing
     #expect(try await manager.run("cluster", "join-token", "worker", "-q").output.count == 65)
   }
 
-  @Test func theAuthorityIsReplacedWithOneCommand() async throws {
+  @Test func rotateCAReplacesTheAuthorityAndRenewsCertificates() async throws {
     let manager = try await ManagerProcess()
     let done = try await manager.run("cluster", "rotate-ca", "--timeout", "5m")
     #expect(
@@ -99,7 +99,7 @@ import Testing
     #expect(log.contains("certificate.renewed") && log.contains("authority.replaced"))
   }
 
-  @Test func anAddressThatIsTakenIsSaidInOneLine() async throws {
+  @Test func clusterInitFailsIfAnotherProgramHasItsAPIAddress() async throws {
     let manager = try await ManagerProcess()
     let address = try await manager.run("cluster", "join-token", "worker").output.split(separator: " ").first {
       $0.hasPrefix("127.0.0.1:")

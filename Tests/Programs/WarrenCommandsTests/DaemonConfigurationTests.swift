@@ -16,7 +16,7 @@ import Testing
     try DaemonConfiguration(nodeID: "n1", dataDirectory: "/d", settings: settings, hostname: "edge-1")
   }
 
-  @Test func `Nothing said means the defaults`() throws {
+  @Test func `A daemon without options uses the default addresses, socket and bridge`() throws {
     let configuration = try configuration(DaemonSettings())
     #expect(configuration.runsContainers)
     #expect(
@@ -44,7 +44,7 @@ import Testing
     (DaemonSettings(nameServers: ["dns.local"]), "--dns"),
     (DaemonSettings(bridge: "a-name-that-is-too-long"), "--bridge"),
     (DaemonSettings(metricsAddress: "9090"), "--metrics-addr"), (DaemonSettings(nodeDownSeconds: 0.5), "--node-down"),
-  ]) func `A wrong option is named`(settings: DaemonSettings, option: String) throws {
+  ]) func `An invalid daemon option is refused by name`(settings: DaemonSettings, option: String) throws {
     let error = try #require(throws: WarrenError.self) { try configuration(settings) }
     #expect(error.code == .invalidArgument && error.message.contains(option))
   }
@@ -58,24 +58,24 @@ import Testing
   @Test(arguments: [
     ("[fd00::1]:80", HostPort(host: "fd00::1", port: 80)), (":80", HostPort(host: "", port: 80)),
     ("node.local:65535", HostPort(host: "node.local", port: 65535)),
-  ]) func `Addresses`(text: String, address: HostPort) throws {
+  ]) func `A host and port are parsed and printed back unchanged`(text: String, address: HostPort) throws {
     #expect(try HostPort(parsing: text, option: "--x") == address)
     #expect(address.description == text)
   }
 
   @Test(arguments: ["", "80", "a:b", "a:65536", "::1:80", "[a]:80", "a b:80", "http://a:80"])
-  func `What is no address is refused`(text: String) {
+  func `Text that is not a host and port is refused as an address`(text: String) {
     #expect(throws: WarrenError.self) { try HostPort(parsing: text, option: "--x") }
   }
 
-  @Test func `What is said now wins over what was said before`() {
+  @Test func `New daemon settings override the stored ones and keep the rest`() {
     let before = DaemonSettings(managerOnly: true, socket: "/a", labels: ["zone": "a"])
     #expect(
       DaemonSettings(socket: "/b").completed(by: before)
         == DaemonSettings(managerOnly: true, socket: "/b", labels: ["zone": "a"]))
   }
 
-  @Test func `Settings are kept in a directory of one's own`() throws {
+  @Test func `Daemon settings are stored in a directory that only its owner can enter`() throws {
     let path = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: path) }
     chmod(path, 0o755)
@@ -93,7 +93,7 @@ import Testing
     #expect(throws: WarrenError.self) { try DataDirectory(path + "/settings.json").prepare() }
   }
 
-  @Test func `A directory of something else is not taken`() throws {
+  @Test func `A directory with foreign files is refused as a data directory`() throws {
     let path = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: path) }
     let directory = DataDirectory(path)
@@ -111,7 +111,7 @@ import Testing
     let path = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: path) }
     var first: BridgeClaim? = try BridgeClaim("b-0", directory: path)
-    // Their nftables tables have one name.
+    // Both bridge names map to the same nftables table.
     for bridge in ["b-0", "b_0"] {
       let error = try #require(throws: WarrenError.self) { try BridgeClaim(bridge, directory: path) }
       #expect(error.code == .failedPrecondition && error.message.contains("--bridge"))
@@ -120,13 +120,13 @@ import Testing
     first = nil
     _ = try BridgeClaim("b-0", directory: path)
     #expect(first == nil)
-    // Nobody makes files there, root neither.
+    // Not even root can create files in /dev/pts.
     let denied = try #require(throws: WarrenError.self) { try BridgeClaim("b-0", directory: "/dev/pts") }
     #expect(denied.code == .permissionDenied)
   }
 
-  /// Then nothing is left of it when the process is ended.
-  @Test func `A new file has no name before it is whole`() throws {
+  /// A process that is killed midway then leaves no partial file.
+  @Test func `A new file appears in its directory only when it is finished`() throws {
     let path = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: path) }
     let file = try NewFile(path + "/new")
@@ -137,7 +137,7 @@ import Testing
     #expect(FileManager.default.contents(atPath: path + "/new") == Data([1, 2]))
   }
 
-  @Test func `A new file needs no proc file system`() throws {
+  @Test func `A new file can be finished without the proc file system`() throws {
     let path = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: path) }
     let file = try NewFile(path + "/new", openFiles: path + "/none")
@@ -147,7 +147,7 @@ import Testing
     #expect(FileManager.default.contents(atPath: path + "/new") == Data([1, 2]))
   }
 
-  @Test func `A disk without room is noticed`() throws {
+  @Test func `The disk check fails when too little space is free`() throws {
     try DiskRoom.check("/tmp", least: 1)
     let error = try #require(throws: WarrenError.self) { try DiskRoom.check("/tmp", least: .max) }
     #expect(error.code == .resourceExhausted && error.message.contains("/tmp"))
@@ -183,11 +183,14 @@ import Testing
     ("edge-1:8080", "edge-1:8080", true), ("edge-1:8080", "edge-1:8081", false),
     ("edge-1:8080", "localhost:8080", true),
     ("127.0.0.1:8080", "10.0.0.1:8080", false), (":8080", "10.0.0.1:8080", true), ("edge-1:8080", "edge-2:8080", false),
-  ]) func `Which addresses mean the same daemon`(registered: String, wanted: String, same: Bool) {
+  ])
+  func `A daemon's address matches itself, wildcards and localhost on its port`(
+    registered: String, wanted: String, same: Bool
+  ) {
     #expect(DaemonSocket.matches(registered, wanted) == same)
   }
 
-  @Test func `A log line is fields, or JSON`() {
+  @Test func `A daemon's log line is escaped key-value fields or JSON`() {
     let fields = [("node", "n1"), ("reason", "it \"broke\"\nbadly")]
     #expect(
       DaemonLogHandler.line(time: "T", level: .info, message: "task.started", fields: fields, json: false)
@@ -197,7 +200,7 @@ import Testing
         == "{\"time\":\"T\",\"level\":\"info\",\"event\":\"x\",\"a\":\"\\u0001\"}\n")
   }
 
-  @Test func `Completion asks the cluster that the line names`() {
+  @Test func `Shell completion uses the connection options on the command line`() {
     #expect(
       CompletionConnection.arguments(["service", "ps", "--socket", "/s", "x", "--manager=h:1", "--socket"]) == [
         "--socket", "/s", "--manager=h:1",

@@ -6,7 +6,6 @@ import Testing
 
 @testable import NodeDaemon
 
-/// How a daemon's parts end together.
 @Suite(.timeLimit(.minutes(1))) struct DaemonPartsTests {
   private struct Failure: Error {}
 
@@ -16,11 +15,11 @@ import Testing
   }
 
   private struct Deaf: Service {
-    /// Minds neither a shutdown nor that it is cancelled.
+    /// Ignores both a graceful shutdown and a cancellation.
     func run() async throws { await Task { for await _ in AsyncStream<Never>.makeStream().stream {} }.value }
   }
 
-  @Test func onePartThatDoesNotStopIsLeftAndNamed() async throws {
+  @Test func aDaemonPartThatDoesNotStopIsAbandonedAndLogged() async throws {
     let left = NIOLockedValueBox<[Logger.Metadata]>([])
     let logger = Logger(label: "test") { _ in
       EventLog { event in
@@ -33,7 +32,7 @@ import Testing
     #expect(left.withLockedValue { $0 } == [["parts": "Deaf", "after": "0.001 seconds"]])
   }
 
-  @Test func aSlowPartIsWaitedFor() async throws {
+  @Test func aStoppingDaemonWaitsForASlowPart() async throws {
     let hasEnded = NIOLockedValueBox(false)
     let slow = Works {
       try? await gracefulShutdown()

@@ -11,7 +11,7 @@ import Testing
 @testable import NodeDaemon
 @testable import WarrenAPI
 
-/// What becomes of a data directory when its node is promoted, demoted or removed, also when that is cut short.
+/// Tests how a data directory changes when its node is promoted, demoted or removed, including after an interruption.
 @Suite struct DataDirectoryTransitionTests {
   private static let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
@@ -46,7 +46,7 @@ import Testing
     Set(try FileManager.default.contentsOfDirectory(atPath: directory.path))
   }
 
-  @Test func aManagersLogUnderAWorkersCertificateGoes() throws {
+  @Test func aDemotedManagerDeletesItsLogAndTheClustersKeys() throws {
     try Self.withDirectory { directory in
       try Self.makeLog(in: directory)
       try PeerBook.write(Self.managers.map(PeerBook.Entry.init), dataDirectory: directory.path)
@@ -65,7 +65,7 @@ import Testing
     }
   }
 
-  @Test func aDirectoryInUseIsLeftAlone() throws {
+  @Test func aDemotionLeavesTheLogAloneWhileTheDirectoryIsLocked() throws {
     try Self.withDirectory { directory in
       try Self.makeLog(in: directory)
       try Self.keep(.worker, in: directory)
@@ -76,7 +76,7 @@ import Testing
     }
   }
 
-  /// What a manager answers to a worker that was promoted.
+  /// Returns a manager's answer to the certificate renewal of a promoted worker.
   private static func promoted(_ directory: DataDirectory, nodeDown: Duration? = nil, raftProfile: String? = nil) throws
     -> CertificateCalls.Renewed
   {
@@ -85,7 +85,7 @@ import Testing
       credentials: credentials, managers: managers, nodeDown: nodeDown, raftProfile: raftProfile)
   }
 
-  @Test func aPromotedWorkerTakesOverWhatIsTheSameOnAllManagers() throws {
+  @Test func aPromotedWorkerAdoptsTheManagersSettingsUnlessItHasItsOwn() throws {
     try Self.withDirectory { directory in
       try Self.keep(.worker, in: directory)
       try directory.keep(DaemonSettings(labels: ["zone": "a"]))
@@ -95,7 +95,7 @@ import Testing
       #expect(
         settings.nodeDownSeconds == 4 && settings.raftProfile == "wan" && settings.labels == ["zone": "a"]
           && settings.changedRole == true)
-      // It was a manager before, and was told something else by people.
+      // Settings that the node already has are kept, even if the cluster's differ.
       try directory.prepareForManager(
         "n1", as: Self.promoted(directory, nodeDown: .seconds(9), raftProfile: "lan"), keys: SealingKeyring())
       #expect(try directory.settings() == settings)
@@ -104,7 +104,7 @@ import Testing
     }
   }
 
-  @Test func aPromotedWorkerGetsALogOnceAndALostOneIsNotReplaced() throws {
+  @Test func aPromotedWorkerThatLaterLosesItsLogIsToldToRejoin() throws {
     try Self.withDirectory { directory in
       try Self.keep(.worker, in: directory)
       try directory.prepareForManager("n1", as: Self.promoted(directory), keys: SealingKeyring())
@@ -119,8 +119,8 @@ import Testing
     }
   }
 
-  /// Whoever is told to run `warren manager rejoin` must not hear from it that nothing is wrong.
-  @Test(arguments: [true, false]) func aLogThatIsRefusedCanBeReplaced(isCopy: Bool) throws {
+  /// A user who is told to run `warren manager rejoin` must not then hear from that command that the log is intact.
+  @Test(arguments: [true, false]) func aManagerWhoseLogIsRefusedAtStartMayRejoin(isCopy: Bool) throws {
     try Self.withDirectory { directory in
       let identity = LogIdentity(clusterID: "c1", nodeID: "n1", memberID: 2)
       let log = try LogDatabase.create(
@@ -134,7 +134,7 @@ import Testing
         try FileManager.default.removeItem(atPath: "\(directory.path)/raft")
         try FileManager.default.moveItem(atPath: "\(directory.path)/copy", toPath: "\(directory.path)/raft")
       } else {
-        // As when the leader says that entries are lost.
+        // The log is disowned, as happens when the leader reports that entries are lost.
         try LogLocation(dataDirectory: directory.path).disown()
       }
       let refused = #expect(throws: WarrenError.self) {
@@ -145,8 +145,8 @@ import Testing
     }
   }
 
-  /// It was demoted and promoted again: the member that runs here was given up.
-  @Test func anotherMemberBeginsAnew() throws {
+  /// The manager was demoted and promoted again, so its old Raft member was removed.
+  @Test func aManagerThatIsGivenAHigherMemberIDDropsItsOldLog() throws {
     try Self.withDirectory { directory in
       try Self.makeLog(in: directory)
       try Self.keep(.manager, in: directory)
@@ -169,13 +169,13 @@ import Testing
     }
   }
 
-  @Test func nothingOfARemovedNodeIsLeftAlsoAfterACrash() throws {
+  @Test func aRemovedNodesStateIsDeletedEvenAfterACrash() throws {
     try Self.withDirectory { directory in
       try Self.makeLog(in: directory)
       try Self.keep(.manager, in: directory)
       try directory.keep(DaemonSettings(labels: ["zone": "a"]))
       try SupersededMark(directory.path).write(by: "m2:7946")
-      // Cut short after it was decided.
+      // Simulate a crash just after the removal was marked.
       try PrivateFile("\(directory.path)/departed").write([])
       try directory.finishTransition()
       #expect(try names(directory).isSubset(of: ["raft.lock", "worker.lock"]))

@@ -3,7 +3,7 @@ import Glibc
 import TestKit
 import Testing
 
-/// A manager that is alone, and what its user sees when the disk fails it.
+/// Tests what the user of a single manager sees when its disk fails.
 @Suite struct DiskFaultTests {
   private func create(_ name: String, _ manager: ManagerProcess) async throws -> WarrenProcess.Result {
     try await manager.run("service", "create", name, "--image", "nginx", "--replicas", "0", "--detach")
@@ -15,7 +15,7 @@ import Testing
   }
 
   @Test(.timeLimit(.minutes(5)))
-  func `A failed sync ends the daemon with one line, and it starts again with all it acknowledged`() async throws {
+  func `A failed disk sync ends the daemon with one error and loses no acknowledged write`() async throws {
     let syncs = try FailingSyncs()
     let manager = try await ManagerProcess(environment: syncs.environment)
     for name in ["a", "b"] { #expect(try await create(name, manager).code == 0) }
@@ -33,7 +33,7 @@ import Testing
     try await manager.restart(["start"])
     #expect(manager.greeting.hasPrefix("✓ Node resumed: n1\n"))
     let found = try await names(manager)
-    // What was on its way may be there or not.
+    // The write of "c" was not acknowledged, so it may or may not have survived.
     #expect(found.subtracting(["c"]) == ["a", "b"])
     #expect(try await create("d", manager).code == 0)
     #expect(manager.stop().code == 0)
@@ -41,7 +41,7 @@ import Testing
 
   /// Needs root: mounts a small tmpfs.
   @Test(.timeLimit(.minutes(5)))
-  func `A full disk refuses changes, still answers, and takes them again once there is room`() async throws {
+  func `A manager with a full disk serves reads and refuses changes until there is room`() async throws {
     let directory = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let data = directory + "/data"
@@ -64,7 +64,7 @@ import Testing
     #expect(try await names(manager) == ["before"])
 
     unlink(filler)
-    // It notices by itself.
+    // The daemon notices the free space without a restart.
     while try await create("after", manager).code != 0 {}
     #expect(try await names(manager) == ["before", "after"])
     #expect(manager.stop(SIGKILL).code == SIGKILL)

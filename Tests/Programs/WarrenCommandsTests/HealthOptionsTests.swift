@@ -14,14 +14,17 @@ struct HealthOptionsTests {
     ("grpc://:9000/my.Service", .grpc(port: 9000, service: "my.Service")),
     ("exec:pg_isready -q", .exec(["pg_isready", "-q"])),
     ("shell:test -f /tmp/up", .exec(["/bin/sh", "-c", "test -f /tmp/up"])),
-  ]) func isRead(_ text: String, _ probe: HealthCheck.Probe) throws {
+  ]) func aValidHealthCheckTextParsesToItsProbe(_ text: String, _ probe: HealthCheck.Probe) throws {
     #expect(try HealthCheckText.parse(text) == probe)
   }
 
   @Test(arguments: [
     "", "8080", "http:8080", "http://localhost:8080/", "http://:0/", "http://:70000/", "tcp://:80/path", "udp://:53",
     "https://:443/", "http://:/",
-  ]) func isRefused(_ text: String) { #expect(throws: ValueError.self) { try HealthCheckText.parse(text) } }
+  ])
+  func aMalformedHealthCheckTextIsRefused(_ text: String) {
+    #expect(throws: ValueError.self) { try HealthCheckText.parse(text) }
+  }
 
   private func spec(_ arguments: String...) async throws -> TaskSpec { try await spec(arguments) }
 
@@ -37,7 +40,7 @@ struct HealthOptionsTests {
     return spec.task
   }
 
-  @Test func whatIsGivenIsInTheTemplate() async throws {
+  @Test func healthCheckOptionsEndUpInTheTaskTemplate() async throws {
     let task = try await spec(
       "--readiness", "http://:80/ready", "--readiness-interval", "5s", "--readiness-timeout", "1s",
       "--readiness-retries", "2",
@@ -51,7 +54,7 @@ struct HealthOptionsTests {
     #expect(usual == TaskSpec(container: ContainerSpec(image: "web")))
   }
 
-  @Test func anUpdateChangesWhatIsGiven() async throws {
+  @Test func anUpdateChangesOnlyTheHealthCheckOptionsThatItNames() async throws {
     var task = try await spec(
       "--readiness", "http://:80/ready", "--readiness-interval", "5s", "--liveness", "tcp://:80")
     task = try await changed(task, "--readiness-retries", "7", "--liveness", "none")
@@ -66,7 +69,7 @@ struct HealthOptionsTests {
     ["--readiness", "tcp://:80", "--readiness-interval", "1ms"],
     ["--readiness", "tcp://:80", "--readiness-retries", "0"], ["--readiness", "exec:"],
     ["--liveness", "http://:80/a b"], ["--liveness", "tcp://:80", "--liveness-start-period", "25h"],
-  ]) func whatCannotBeIsNamed(_ arguments: [String]) async throws {
+  ]) func anInvalidHealthCheckIsRefusedByName(_ arguments: [String]) async throws {
     let error = await #expect(throws: WarrenError.self) { try await spec(arguments).validate() }
     #expect(error?.code == .invalidArgument && error?.message.contains(arguments[0].dropFirst(2)) == true)
   }

@@ -19,24 +19,24 @@ struct LeadingOptionsTests {
     ("service list --context prod", "service list --context prod"),
     ("docker exec web ls -c x", "docker exec web ls -c x"),
   ])
-  func `Options move behind the subcommand`(typed: String, moved: String) throws {
+  func `Leading connection options are moved after the subcommand`(typed: String, moved: String) throws {
     #expect(try read(typed).arguments.joined(separator: " ") == moved)
   }
 
   @Test(arguments: ["--context prod docker", "docker --context=prod", "docker -c prod", "--context a docker -c=prod"])
-  func `Docker's commands get the context apart from their arguments`(start: String) throws {
+  func `A leading context is passed to docker commands outside their arguments`(start: String) throws {
     let leading = try read(start + " container ls")
     #expect(leading.arguments == ["docker", "container", "ls"] && leading.contextForDocker == "prod")
   }
 
   @Test(arguments: ["--context", "--context= status", "--context --stale status", "docker -c"])
-  func `A missing value is named`(line: String) {
+  func `A leading option without a value is refused`(line: String) {
     let error = #expect(throws: WarrenError.self) { try read(line) }
     #expect(error?.message.contains("needs a value") == true)
   }
 
   @Test(arguments: ["--context prod leave", "--timeout 5 compose down", "--socket /s docker ps"])
-  func `A command refuses an option that it would ignore or misread`(line: String) async throws {
+  func `A command refuses a leading option that it would ignore or misread`(line: String) async throws {
     let arguments = try read(line).arguments
     await #expect(throws: (any Error).self) { _ = try await WarrenMain.parse(arguments) }
   }

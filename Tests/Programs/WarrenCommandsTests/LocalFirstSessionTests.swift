@@ -12,11 +12,11 @@ import Worker
 @testable import Consensus
 @testable import NodeDaemon
 
-/// Where the worker of a manager's own node takes its tasks from.
+/// Tests which manager the worker on a manager's node opens its session with.
 @Suite struct LocalFirstSessionTests {
   private static let node = ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1"))
 
-  /// A session of a node whose manager leads or does not, and what it dials.
+  /// Runs `body` with a session, a switch for whether the local manager leads, and the addresses that were dialled.
   private static func run(
     _ body: (
       LocalFirstSession, ClusterStore, _ leads: NIOLockedValueBox<Bool>, _ others: NIOLockedValueBox<[ManagerAddress]>,
@@ -46,7 +46,7 @@ import Worker
     try await body(session, store, leads, others, dialled)
   }
 
-  @Test func aManagerThatLeadsIsAskedInItsOwnProcess() async throws {
+  @Test func theLeadersOwnWorkerOpensItsSessionInProcess() async throws {
     try await Self.run { session, store, _, others, dialled in
       others.withLockedValue { $0 = [ManagerAddress(node: "m2", address: "m2:8080")] }
       var assignments = try await session.open(Self.node).makeAsyncIterator()
@@ -60,7 +60,7 @@ import Worker
     }
   }
 
-  @Test func theOthersAreAskedWhileItDoesNot() async throws {
+  @Test func aFollowersOwnWorkerDialsTheOtherManagers() async throws {
     try await Self.run { session, _, leads, others, dialled in
       leads.withLockedValue { $0 = false }
       let alone = await #expect(throws: WarrenError.self) { _ = try await session.open(Self.node) }
@@ -68,7 +68,7 @@ import Worker
       others.withLockedValue { $0 = [ManagerAddress(node: "m2", address: "m2:8080")] }
       let nobody = await #expect(throws: WarrenError.self) { _ = try await session.open(Self.node) }
       #expect(nobody?.code == .unavailable && dialled.withLockedValue { $0 } == ["m2:8080"])
-      // Once it leads again, its own process is nearer.
+      // Once the local manager leads again, the session is opened in-process.
       leads.withLockedValue { $0 = true }
       _ = try await session.open(Self.node)
       #expect(dialled.withLockedValue { $0.count } == 1)

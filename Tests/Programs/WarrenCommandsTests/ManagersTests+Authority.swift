@@ -8,15 +8,15 @@ extension ManagersTests {
       in: .whitespacesAndNewlines)
   }
 
-  /// All go on meanwhile, also the one that was off when it began; at the end the old authority counts no more.
-  @Test func theAuthorityIsReplacedWhileManagersComeAndGo() async throws {
+  /// All managers keep working, including one that was off at the start. Afterwards the old authority is invalid.
+  @Test func anAuthorityRotationCompletesAfterAStoppedManagerReturns() async throws {
     let managers = try await three()
     let old = try await token(of: managers[0])
     let away = managers[2]
     #expect(away.stop().code == 0)
     let begun = try await managers[1].run("cluster", "rotate-ca", "--detach")
     #expect(begun.code == 0 && begun.output.contains("✓ New authority: "), "\(begun.errors)")
-    // Those that run have new certificates, and speak to one another with them.
+    // The running managers have new certificates, and use them with each other.
     try await eventually("only the one that is off is waited for") {
       try await managers[0].run("cluster", "rotate-ca", "--timeout", "1s").errors.contains("new authority yet: m3;")
     }
@@ -26,7 +26,7 @@ extension ManagersTests {
     let socket = managers[1].socket
     async let whole = WarrenProcess.run(
       ["cluster", "rotate-ca", "--timeout", "600s"], environment: ["WARREN_SOCKET": socket])
-    // It knows the old root only, and is known by a certificate of that only.
+    // The returning manager trusts only the old root, and has only a certificate from that root.
     try await away.restart(["start"])
     #expect(try await create("back", at: away) == 0)
     let end = try await whole
@@ -34,14 +34,14 @@ extension ManagersTests {
 
     for (number, manager) in managers.enumerated() { #expect(try await create("after\(number)", at: manager) == 0) }
     for manager in managers { #expect(try await services(at: manager).count == 6) }
-    // With another one gone, the two that are left need each other.
+    // With a third manager stopped, the quorum depends on the one that returned.
     #expect(managers[0].stop().code == 0)
     #expect(try await create("two", at: away) == 0)
     try await managers[0].restart(["start"])
     #expect(try await services(at: managers[0]).count == 7)
     let late = try await join(old, at: managers[1].apiAddress)
-    // Who notices depends on whether the manager's certificate still carries the old authority: the manager or the one
-    // that joins.
+    // Either the manager or the joining node refuses, depending on whether the manager's certificate chain still
+    // includes the old authority.
     let refusals = ["token is of another cluster", "not the cluster that the token is of"]
     #expect(late.code != 0 && refusals.contains { late.errors.contains($0) }, "\(late.errors)")
   }
@@ -63,7 +63,7 @@ extension ManagersTests {
     return result
   }
 
-  @Test func whatIsTakenIsNamedAndNothingChanges() async throws {
+  @Test func aManagerCannotJoinWithATakenAddressNodeIDOrDirectory() async throws {
     let (first, other) = (try await manager("m1"), try await manager("x1"))
     let token = try await token(of: first)
     let before = try await info(first)
@@ -80,7 +80,7 @@ extension ManagersTests {
       ["cannot listen to other managers on \(first.raftAddress)", "--bind-addr"],
       ["--node-id", "m2", "--bind-addr", first.raftAddress])
     try await refuses(["there is a node m1 in the cluster already", "--node-id"], ["--node-id", "m1"])
-    // A second cluster's, while its manager runs, and afterwards.
+    // Another cluster's data directory is refused, both while its manager runs and afterwards.
     let data = other.directory + "/data"
     try await refuses([data], ["--node-id", "x1"], data: data)
     #expect(other.stop().code == 0)

@@ -10,7 +10,7 @@ import Testing
   {
     let node = ["--node-id", id, "--manager-only", "--metrics-addr", "off"]
     guard let token else { return try await ManagerProcess(["cluster", "init"] + node) }
-    // Not in the arguments, which others can see.
+    // The token is passed in the environment, because other users can see the arguments.
     return try await ManagerProcess(
       ["manager", "join", "--leader", address] + node, directory: directory, environment: ["WARREN_TOKEN": token])
   }
@@ -21,7 +21,7 @@ import Testing
     return try JSONDecoder().decode(ClusterView.self, from: Data(result.output.utf8))
   }
 
-  /// What all of them say. A machine under load may elect another leader between two questions.
+  /// Waits until all managers report the same cluster. A loaded machine may elect another leader between two calls.
   func agreement(of managers: [ManagerProcess]) async throws -> ClusterView {
     var view = try await info(managers[0])
     try await eventually("all say the same") {
@@ -48,7 +48,7 @@ import Testing
     let token = try await first.run("cluster", "join-token", "manager", "-q").output.trimmingCharacters(
       in: .whitespacesAndNewlines)
     #expect(token.count == 64)
-    // Both at once.
+    // The second and third manager join concurrently.
     let address = first.apiAddress
     async let second = manager("m2", joining: token, at: "127.0.0.1:1,\(address)")
     async let third = manager("m3", joining: token, at: address)
@@ -75,7 +75,7 @@ import Testing
     #expect(view.servers.map(\.id) == ["m1", "m2", "m3"])
     for (number, manager) in managers.enumerated() { #expect(try await create("s\(number)", at: manager) == 0) }
     for manager in managers { #expect(try await services(at: manager).count == 3) }
-    // What only the leader can say is passed on, also when it is a refusal.
+    // A follower forwards the request to the leader, and passes a refusal back too.
     for manager in managers {
       let refusal = try await manager.run("node", "remove", "nobody")
       #expect(refusal.code == 3 && refusal.errors.contains("node \"nobody\" does not exist"), "\(refusal.errors)")
@@ -96,7 +96,7 @@ import Testing
     for manager in managers + [dead] { #expect(manager.stop().code == 0) }
   }
 
-  @Test func withoutAQuorumTheMissingAreNamedAndNothingIsLost() async throws {
+  @Test func withoutAQuorumWritesFailNamingTheMissingManagersAndNothingIsLost() async throws {
     let managers = try await three()
     #expect(try await create("before", at: managers[2]) == 0)
     _ = managers[0].stop(SIGKILL)
@@ -120,14 +120,14 @@ import Testing
     _ = moved.stop()
     let address = "127.0.0.1:\(unusedPort())"
     try await moved.restart(["start", "--bind-addr", address])
-    // With another one gone, the two that are left have to find each other.
+    // With the third manager stopped, the quorum depends on finding the one that moved.
     _ = managers[2].stop(SIGKILL)
     #expect(try await create("after", at: moved) == 0)
     let result = try await managers[0].run("cluster", "info")
     #expect(result.output.contains("    Address: \(address)\n"), "\(result.output)")
   }
 
-  @Test func whatCannotJoinSaysWhyAndChangesNothing() async throws {
+  @Test func aFailedManagerJoinSaysWhyAndChangesNothing() async throws {
     let first = try await manager("m1")
     let worker = try await first.run("cluster", "join-token", "worker", "-q").output.trimmingCharacters(
       in: .whitespacesAndNewlines)

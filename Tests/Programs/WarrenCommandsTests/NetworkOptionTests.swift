@@ -23,13 +23,13 @@ import Testing
     return spec.task.memberships.map(\.name)
   }
 
-  @Test func modesKeepTheirMeaningAndNeedNoNewFeatureLevel() async throws {
+  @Test func theBridgeAndHostNetworkModesNeedNoNewFeatureLevel() async throws {
     #expect(try await create("--network", "bridge") == create())
     let host = try await create("--network", "host").task
     #expect(host.network == .host && host.requiredFeatureLevel == .base)
   }
 
-  @Test func anUpdateAddsAndMoves() async throws {
+  @Test func aServiceUpdateAddsAndRemovesNetworksButNotTheLastOne() async throws {
     let (plain, back) = (try await create(), try await create("--network", "back"))
     #expect(try await networks(of: plain, after: "--network-add", "back") == ["default", "back"])
     #expect(try await networks(of: plain, after: "--network-rm", "default", "--network-add", "back") == ["back"])
@@ -43,11 +43,11 @@ import Testing
     ["--network-alias", "a..b", "--replicas", "1"], ["--publish", "127.0.0.1:80:80,mode=mesh", "--replicas", "1"],
     ["--publish", "80:80,mode=everywhere", "--replicas", "1"],
   ])
-  func contradictionsAreRefused(_ words: [String]) async {
+  func invalidOrContradictoryNetworkOptionsAreRefused(_ words: [String]) async {
     await #expect(throws: (any Error).self) { try await create(words[0], words[1], words[2], words[3]) }
   }
 
-  @Test func aComposeFileDeclaresNetworks() throws {
+  @Test func aComposeFilesNetworksAndAliasesEndUpInTheSpecs() throws {
     let text = """
       services:
         app:

@@ -25,7 +25,7 @@ import WarrenProto
 
   private func row() -> ServiceRow { ServiceRow(service: service) }
 
-  @Test func `A list is a header and one row each`() throws {
+  @Test func `A table has a header and one row for each object`() throws {
     let text = try Output.render([service], rows: [row()], format: .table)
     let lines = text.split(separator: "\n")
     #expect(lines.count == 2)
@@ -33,7 +33,7 @@ import WarrenProto
     #expect(lines[1].hasPrefix("web    0/2        nginx   abc   8080->80/tcp   "))
   }
 
-  @Test func `A service without tasks says what it starts after`() {
+  @Test func `A waiting service's row says which services it starts after`() {
     var waiting = service
     waiting.waitingFor = ["db"]
     #expect(
@@ -41,7 +41,7 @@ import WarrenProto
         && service.waitingWords.isEmpty)
   }
 
-  @Test func `What a list counts is in its objects, also when it is nothing`() throws {
+  @Test func `JSON and YAML lists include a service's task counts even when zero`() throws {
     let json = try Output.render([service], rows: [row()], format: .json)
     #expect(json.contains("\"tally\": {\n      \"running\": 0,\n      \"desired\": 2\n    }"), "\(json)")
     #expect(
@@ -69,7 +69,7 @@ import WarrenProto
     #expect(words(.running) == "node edge-1 is down" && words(.failed) == "")
   }
 
-  @Test func `Following goes on where it was broken off`() {
+  @Test func `Following logs resumes after an interruption without repeating lines`() {
     func entry(_ task: String, _ nanos: Int32) -> Warren_V1_LogEntry {
       .with { ($0.taskID, $0.at) = (task, .init(seconds: 7, nanos: nanos)) }
     }
@@ -89,19 +89,19 @@ import WarrenProto
     #expect(news == [true, false, true])
   }
 
-  @Test func `An object without a schema has its fields in order`() throws {
+  @Test func `JSON output sorts the fields of an object without a schema`() throws {
     let fields = Dictionary(
       uniqueKeysWithValues: "hgfedcba".map { (String($0), Google_Protobuf_Value(stringValue: "\"\($0)")) })
     let text = try Output.json(Google_Protobuf_Struct(fields: fields))
     #expect(text.hasPrefix(#"{"a":"\"a","b":"\"b","c":"#) && text.hasSuffix(#""h":"\"h"}"#), "\(text)")
   }
 
-  @Test func `Whole numbers have no fraction, and others keep theirs`() throws {
+  @Test func `JSON output prints whole numbers without a fraction and keeps other fractions`() throws {
     let json = #"{"limits":{"cpus":0.5,"huge":1e+30},"ports":[80,443],"running":2}"#
     #expect(try Output.json(try Google_Protobuf_Struct(jsonString: json)) == json)
   }
 
-  @Test func `An empty list says so, as an array where that is asked for`() throws {
+  @Test func `An empty list prints a notice as a table, and an empty array as JSON or YAML`() throws {
     let none: [ServiceRow] = []
     let payload: [Warren_V1_Service] = []
     #expect(try Output.render(payload, rows: none, format: .table) == "No services found\n")
@@ -111,11 +111,11 @@ import WarrenProto
     #expect(NodeRow.emptyText == "No nodes found")
   }
 
-  @Test func `Quiet prints ids`() throws {
+  @Test func `A quiet list prints only IDs`() throws {
     #expect(try Output.render([service], rows: [row()], format: .table, quiet: true) == "abc\n")
   }
 
-  @Test func `JSON is the message in protobuf's form`() throws {
+  @Test func `JSON output uses protobuf's JSON mapping`() throws {
     #expect(
       try Output.render([service], rows: [row()], format: .json) == """
         [
@@ -157,7 +157,7 @@ import WarrenProto
         """)
   }
 
-  @Test func `YAML has the same values and keeps strings strings`() throws {
+  @Test func `YAML output quotes strings that would read as other types`() throws {
     #expect(
       try Output.render(service, text: "", format: .yaml) == """
         id: abc
@@ -185,10 +185,10 @@ import WarrenProto
         """)
   }
 
-  @Test func `Pretty JSON leaves strings alone`() {
+  @Test func `Pretty-printing JSON does not change the contents of strings`() {
     #expect(
       PrettyJSON.format(#"{"a":"{,:\"}","b":[],"c":{}}"#) == "{\n  \"a\": \"{,:\\\"}\",\n  \"b\": [],\n  \"c\": {}\n}")
-    // Each accent belongs to the quote before it, if one asks for characters.
+    // A combining accent forms one `Character` with the quote before it, which must not hide that quote.
     #expect(
       PrettyJSON.format("{\"a\":\"\u{301}b, c\",\"d\":\"e\\\"\u{301} f\"}")
         == "{\n  \"a\": \"\u{301}b, c\",\n  \"d\": \"e\\\"\u{301} f\"\n}")
@@ -203,7 +203,7 @@ import WarrenProto
     #expect(lines[2] == String(repeating: "n", count: 80) + "   a b [31m")
   }
 
-  @Test func `Cluster info keeps the original's words`() {
+  @Test func `Cluster info keeps the wording of the Go original`() {
     let info = Warren_V1_GetClusterInfoResponse.with {
       $0.leaderID = "manager-1"
       $0.leaderAddress = "host:7946"
@@ -224,7 +224,7 @@ import WarrenProto
         """)
   }
 
-  @Test func `Cluster info says who is away, and that an even number helps nobody`() {
+  @Test func `Cluster info shows unreachable managers and notes an even number of voters`() {
     let info = Warren_V1_GetClusterInfoResponse.with {
       $0.servers = [
         .with { ($0.id, $0.suffrage, $0.healthy) = ("m1", .voter, true) },
@@ -243,7 +243,7 @@ import WarrenProto
     #expect(text.contains("Note: 2 voters tolerate no more failures than 1 do"))
   }
 
-  @Test func `Creating a service keeps the original's words`() {
+  @Test func `The output of service create keeps the wording of the Go original`() {
     #expect(ServiceCreate.text(service) == "✓ Service created: web\n  ID: abc\n  Image: nginx\n  Replicas: 2\n")
   }
 
@@ -257,7 +257,7 @@ import WarrenProto
     #expect(try LogPrinter(format: .table, timestamps: false, prefix: false).line(entry) == [0xFF, 0x41, 0x0A])
   }
 
-  @Test func `An event is one line`() {
+  @Test func `An event with a multi-line message prints as one line`() {
     let event = Warren_V1_Event.with {
       $0.at = .init(seconds: 1_772_355_600)
       ($0.kind, $0.action, $0.id, $0.name, $0.nodeID, $0.message) = (

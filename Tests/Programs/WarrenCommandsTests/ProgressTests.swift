@@ -53,7 +53,7 @@ import WarrenProto
     #expect(display.printedLogLines == ["  web.2 | no password"])
   }
 
-  @Test func `A task that is tried again says what went wrong before`() {
+  @Test func `A retried task's status includes its previous failure`() {
     var status = Warren_V1_TaskStatus.with { ($0.state, $0.attempt, $0.message) = (.preparing, 1, "pulling a") }
     #expect(status.words == "preparing: pulling a")
     status.lastExit.reason = "no such image"
@@ -62,7 +62,7 @@ import WarrenProto
     #expect(status.explanation == "pulling a")
   }
 
-  @Test func `Off a terminal progress is one line per change`() {
+  @Test func `Without a terminal, progress prints one line per change`() {
     let written = Recorder()
     var printer = ProgressPrinter(terminalWidth: nil) { written.text += $0 }
     printer.show(name: "web", done: 0, of: 2, count: "0/2 running", reason: "x")
@@ -73,7 +73,7 @@ import WarrenProto
     #expect(written.text == "web: 0/2 running\nweb.1: waiting\nweb: 2/2 running\n")
   }
 
-  @Test func `On a terminal it is one line that fits`() {
+  @Test func `On a terminal, progress is one line that fits its width`() {
     let written = Recorder()
     var printer = ProgressPrinter(terminalWidth: 40) { written.text += $0 }
     printer.show(name: "web", done: 1, of: 2, count: "1/2 running", reason: String(repeating: "long ", count: 20))
@@ -83,7 +83,7 @@ import WarrenProto
     #expect(written.text.hasSuffix("\n"))
   }
 
-  @Test func `A drain is waited for until its deadline, and for as long as tasks may take to stop`() {
+  @Test func `The wait for a drain covers its deadline plus the tasks' stop grace`() {
     let tasks = ([10, 1800] as [Int64]).map { seconds in
       Warren_V1_Task.with { $0.spec.container.stopGrace = .init(seconds: seconds) }
     }

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct ReadinessTests {
   @Test(arguments: [WarrenError.Code.deadlineExceeded, .unauthenticated])
-  func waitsForManagersThatDoNotAnswerOrDoNotKnowIt(
+  func theReadinessCallIsRetriedAfterATimeoutOrAnAuthenticationFailure(
     _ code: WarrenError.Code
   ) async throws {
     var calls = 0
@@ -16,7 +16,7 @@ import Testing
     #expect(calls == 3)
   }
 
-  @Test func anyOtherErrorIsTheEnd() async {
+  @Test func theReadinessCallIsNotRetriedAfterDataLoss() async {
     let error = await #expect(throws: WarrenError.self) {
       try await Readiness.untilAnswered { throw WarrenError(.dataLoss, "the log is damaged") }
     }

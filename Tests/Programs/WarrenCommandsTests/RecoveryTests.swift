@@ -3,7 +3,7 @@ import Glibc
 import TestKit
 import Testing
 
-/// Backups, and clusters that go on without most of their managers, as processes on the loopback.
+/// Tests backups, and recovery from the loss of most managers, with processes on the loopback.
 @Suite struct RecoveryTests {
   private let quiet = ["--manager-only", "--metrics-addr", "off"]
 
@@ -84,13 +84,13 @@ import Testing
     #expect(try await services(at: new) == ["one"])
     let info = try await new.run("cluster", "info")
     #expect(info.output.contains("Leader ID: m9") && info.output.contains("Servers: 1"), "\(info.output)")
-    // Tokens hold, and a new manager gets everything.
+    // Earlier tokens stay valid, and a new manager receives the whole state.
     let joiner = try await ManagerProcess(
       ["manager", "join", "--leader", new.apiAddress, "--node-id", "m1"] + quiet, environment: ["WARREN_TOKEN": token])
     try await create("three", at: joiner)
     #expect(try await services(at: new) == ["one", "three"])
 
-    // One of before is called, and ends for ever.
+    // A former manager that returns is told that it was superseded, and never runs again.
     try managers[1].relaunch(["start"])
     let ended = managers[1].end()
     #expect(ended.code == 1 && ended.log.contains("restored without this manager"), "\(ended.log)")
@@ -99,7 +99,7 @@ import Testing
     #expect(try await services(at: new) == ["one", "three"])
   }
 
-  @Test func theLastOfThreeGoesOnAndTheOthersAreFenced() async throws {
+  @Test func theLastOfThreeManagersRecoversTheClusterAndFencesTheOthers() async throws {
     let managers = try await three()
     try await create("before", at: managers[1])
     let running = try await managers[0].run(
@@ -115,7 +115,7 @@ import Testing
       look.code == 0 && look.output.contains("m1 (") && look.output.contains("Nothing was changed"),
       "\(look.output)\(look.errors)")
 
-    // One that answers is not given up by mistake.
+    // The recovery is refused while another manager answers.
     try managers[0].relaunch(["start"])
     try await eventually("it listens") { listens(managers[0].raftAddress) }
     let refused = try await WarrenProcess.run(["cluster", "recover", "--data-dir", data, "--yes"])
@@ -130,7 +130,7 @@ import Testing
     let again = try await managers[2].run("cluster", "recover", "--data-dir", data, "--yes")
     #expect(again.code != 0 && again.errors.contains("in use"))
 
-    // Both come back at once: they would be a majority of the three.
+    // Both former managers return at once, and would be a majority of the old three.
     for manager in managers.prefix(2) { try manager.relaunch(["start"]) }
     for manager in managers.prefix(2) {
       let ended = manager.end()
@@ -146,7 +146,7 @@ import Testing
     let anew = try await WarrenProcess.run(["manager", "rejoin", "--data-dir", managers[1].directory + "/data"])
     #expect(anew.code == 3 && anew.errors.contains("must not take part"), "\(anew.errors)")
 
-    // The machine is used again, under its old name.
+    // A superseded machine can join again under its old name.
     let rejoined = try await joined("m1", to: managers[2], directory: managers[0].directory)
     try await eventually("it votes") {
       try await rejoined.run("cluster", "info").output.components(separatedBy: "Suffrage: Voter").count == 3
@@ -157,7 +157,7 @@ import Testing
     try await rejoined.restart(["start"])
   }
 
-  @Test func whatIsNoBackupIsRefusedAndChangesNothing() async throws {
+  @Test func restoringAnInvalidBackupIsRefusedAndChangesNothing() async throws {
     let manager = try await founded()
     let directory = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
@@ -184,19 +184,19 @@ import Testing
     }
     #expect(try await restore(directory + "/none", into: directory).code == 3)
     #expect(try await restore(good, into: manager.directory).errors.contains("holds a manager already"))
-    // Another machine has the name, and is alive.
+    // The restore is refused while a running manager has that name.
     let taken = try await restore(good, into: directory, id: "m1")
     #expect(taken.code == 1 && taken.errors.contains("m1 (") && taken.errors.contains("answer"), "\(taken.errors)")
     #expect(!FileManager.default.fileExists(atPath: directory + "/data"))
     try FileManager.default.createDirectory(atPath: directory + "/data/photos", withIntermediateDirectories: true)
     #expect(try await restore(good, into: directory).errors.contains("photos"))
-    // Nor does the file have to have a name, if standard output is no terminal.
+    // A backup can also go to standard output, if that is not a terminal.
     let piped = try await manager.run("cluster", "backup", "-")
     #expect(piped.code == 0 && piped.output.hasPrefix("warren-backup 1\n"))
     #expect(try await manager.run("cluster", "backup", directory + "/none/b").code == 3)
   }
 
-  @Test func aRestorationThatIsKilledAnywhereIsRepeated() async throws {
+  @Test func aClusterRestoreThatIsKilledAtAnyPointCanBeRepeated() async throws {
     let manager = try await founded()
     try await create("kept", at: manager)
     let file = manager.directory + "/backup"
@@ -223,20 +223,20 @@ import Testing
     }
   }
 
-  @Test func aManagerThatFindsNobodyIsToldOfOne() async throws {
+  @Test func aManagerWhosePeersAllMovedResumesWhenGivenOneAddress() async throws {
     let managers = try await three()
     let addresses = managers.map { _ in ("127.0.0.1:\(unusedPort())", "127.0.0.1:\(unusedPort())") }
     func verb(_ number: Int, _ words: [String]) -> [String] {
       words + ["--api-addr", addresses[number].0, "--bind-addr", addresses[number].1]
     }
     _ = managers[2].stop(SIGKILL)
-    // While it is off the others move, one after the other; and so does it.
+    // While m3 is off, the other managers change their addresses one after the other. m3 then changes its own too.
     for number in 0..<2 {
       _ = managers[number].stop()
       try await managers[number].restart(verb(number, ["start"]))
       try await create("moved-\(number)", at: managers[number])
     }
-    // The first of them answers nobody.
+    // The first address in --leader is unreachable.
     try await managers[2].restart(verb(2, ["manager", "join", "--leader", "127.0.0.1:1,\(addresses[0].0)"]))
     #expect(managers[2].greeting.contains("Node resumed: m3"))
     #expect(try await services(at: managers[2]) == ["moved-0", "moved-1"])

@@ -8,7 +8,7 @@ import Testing
 
 @testable import NodeDaemon
 
-/// What a node finds out when it doubts that it is still what it was.
+/// Tests how a node finds out whether its role has changed.
 @Suite struct RoleWatchTests {
   /// A node, and the cluster's answers to it.
   private final class Case: Sendable {
@@ -43,13 +43,13 @@ import Testing
     }
   }
 
-  /// What the cluster says when the node asks for its next certificate.
+  /// The cluster's answer when the node asks for its next certificate.
   private enum Answer {
     case role(NodeIdentity.Role)
     case removed, otherMember, silence
   }
 
-  @Test func theNextCertificateSaysWhatItIs() async throws {
+  @Test func aNodeLearnsItsRoleOrRemovalFromItsCertificateRenewal() async throws {
     let cases: [(Answer, RoleWatch.Verdict)] = [
       (.role(.worker), .asBefore), (.role(.manager), .becomes(.manager)), (.removed, .removed), (.silence, .asBefore),
     ]
@@ -59,7 +59,7 @@ import Testing
       "demoted and promoted again meanwhile")
   }
 
-  @Test func itAsksOnce() async throws {
+  @Test func aNodeThatHasItsNewRolesCertificateDoesNotRenewAgain() async throws {
     let node = try Case(.role(.manager))
     for _ in 0..<2 { #expect(await node.watch.look() == .becomes(.manager)) }
     #expect(node.renewals.withLockedValue { $0 } == 1, "it has the certificate")

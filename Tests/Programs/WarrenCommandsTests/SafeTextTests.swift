@@ -13,7 +13,7 @@ import WarrenProto
     text.unicodeScalars.allSatisfy { $0 == "\n" || (0x20..<0x7F).contains($0.value) }
   }
 
-  @Test(arguments: texts, OutputFormat.allCases) func noFormatPrintsControlCharacters(
+  @Test(arguments: texts, OutputFormat.allCases) func noOutputFormatPrintsControlCharacters(
     _ text: String, _ format: OutputFormat
   ) throws {
     let node = Warren_V1_Node.with { ($0.id, $0.message, $0.labels) = (text, text, [text: text]) }
@@ -22,7 +22,7 @@ import WarrenProto
     #expect(try Warren_V1_Node(jsonString: Output.json(node)) == node)
   }
 
-  @Test(arguments: texts, [false, true]) func theLogEscapesThem(_ text: String, json: Bool) {
+  @Test(arguments: texts, [false, true]) func theLogEscapesControlCharacters(_ text: String, json: Bool) {
     #expect(isSafe(DaemonLogHandler.line(time: "t", level: .info, message: "m", fields: [("k", text)], json: json)))
   }
 }

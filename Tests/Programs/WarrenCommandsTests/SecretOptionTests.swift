@@ -16,7 +16,7 @@ import Testing
     return spec
   }
 
-  @Test func targetsHaveSwarmsDefaults() throws {
+  @Test func secretAndConfigTargetsDefaultToSwarmsPathsAndMode() throws {
     #expect(try SecretText.parseSecret("db") == SecretReference(name: "db", target: "/run/secrets/db", mode: 0o444))
     #expect(try SecretText.parseConfig("site") == SecretReference(name: "site", target: "/site", mode: 0o444))
     var full = SecretReference(name: "db", target: "/run/secrets/pw", mode: 0o400)
@@ -33,16 +33,16 @@ import Testing
     ["--config", "a,target=/"],
     ["--secret-env", "A"], ["--secret-env", "=a"], ["--secret-env", "A B=a"],
     ["--secret-env", "A=a", "--secret-env", "A=b"],
-  ]) func invalidReferencesAreRefused(_ arguments: [String]) {
+  ]) func invalidSecretAndConfigOptionsAreRefused(_ arguments: [String]) {
     #expect(throws: (any Error).self) { try created(arguments) }
   }
 
-  @Test func aPasswordInPlaceOfANameIsNotRepeated() throws {
+  @Test func aPasswordGivenAsASecretsNameIsNotShownInTheError() throws {
     let error = try #require(throws: (any Error).self) { try created(["--secret-env", "DB=hunter2!"]) }
     #expect(ExitCodes.outcome(of: error, root: WarrenCommand.self).message?.contains("hunter2") == false)
   }
 
-  @Test func anUpdateRemovesBySecretNameAndReplacesByTarget() throws {
+  @Test func anUpdateRemovesSecretsByNameAndReplacesThemByTarget() throws {
     var spec = try created(["--secret", "a", "--secret", "b,target=x", "--secret-env", "A=a"])
     let arguments = ["--secret-rm", "a", "--secret-add", "c,target=x", "--secret-env-rm", "A"]
     try #require(try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate).applyFields(
@@ -52,7 +52,7 @@ import Testing
 
   @Test(arguments: [
     ([], "docker.io"), (["https://index.docker.io/v1/"], "docker.io"), (["Registry.Local:5000"], "registry.local:5000"),
-  ]) func registriesAreNamedAsInImages(_ arguments: [String], _ host: String) async throws {
+  ]) func aRegistryArgumentIsNormalizedToItsHost(_ arguments: [String], _ host: String) async throws {
     let command = try await WarrenCommand.asyncParseAsRoot(["registry", "logout"] + arguments)
     #expect((command as? RegistryLogout)?.registry.host == host)
   }

@@ -7,13 +7,13 @@ import Testing
 @testable import NodeDaemon
 
 @Suite struct StopOnSignalTests {
-  /// In a process of its own, which keeps the signal.
-  @Test func doesNotWaitForAManagerThatIsStillLookedFor() async {
+  /// Runs in a separate process, because the test sends itself SIGTERM.
+  @Test func aStopSignalDoesNotWaitForAHangingLookupOfAManager() async {
     await #expect(processExitsWith: .success) {
       let directory = NSTemporaryDirectory() + "warren-stop-" + UUID().uuidString
       defer { try? FileManager.default.removeItem(atPath: directory) }
       try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-      // As after a stop that has drained the node.
+      // Create the mark that a stop with --drain leaves.
       try Data().write(to: URL(filePath: "\(directory)/\(StopOnSignal.markName)"))
       let configuration = try DaemonConfiguration(
         nodeID: "n1", dataDirectory: directory, settings: DaemonSettings(), hostname: "h")
@@ -21,12 +21,12 @@ import Testing
       let stop = await StopOnSignal(configuration, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }) {
         _ in
         look.yield()
-        // Not to be cancelled, as getaddrinfo(3).
+        // This wait cannot be cancelled, like getaddrinfo(3).
         await withUnsafeContinuation { (_: UnsafeContinuation<Void, Never>) in }
       }
       let life = Task { try await stop.run() }
       for await _ in looks { break }
-      // Ends the process when the other signal does not.
+      // SIGALRM ends the process if SIGTERM does not.
       alarm(60)
       kill(getpid(), SIGTERM)
       try await life.value

@@ -69,7 +69,7 @@ private struct TargetGraph {
   ]
   private static let graph = Result { try TargetGraph() }
 
-  @Test func `A group imports only the groups below it`() throws {
+  @Test func `A target imports only targets from its own folder or the folders below`() throws {
     let graph = try Self.graph.get()
     #expect(Set(graph.group.values) == Set(Self.allowed.keys))
     for (target, group) in graph.group {
@@ -98,7 +98,7 @@ private struct TargetGraph {
   }
 
   /// Without this, a change of the manifest's layout could make the other tests pass on an empty graph.
-  @Test func `The graph has transitive dependencies and imports`() throws {
+  @Test func `The parsed target graph has transitive dependencies and imports`() throws {
     let graph = try Self.graph.get()
     #expect(graph.closure(of: "NodeCommands").isSuperset(of: ["CLinux", "Containerd", "ManagerAPI", "Raft", "Worker"]))
     #expect(graph.closure(of: "ClientCommands").isSuperset(of: ["CommandKit", "Dashboard", "GRPCSupport"]))

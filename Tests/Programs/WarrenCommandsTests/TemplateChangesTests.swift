@@ -28,9 +28,9 @@ struct TemplateChangesTests {
     return spec
   }
 
-  @Test func whatIsNotGivenStays() throws { #expect(try changed() == spec()) }
+  @Test func aServiceUpdateWithoutOptionsChangesNothing() throws { #expect(try changed() == spec()) }
 
-  @Test func theStrategyStaysUntilAnotherIsGiven() throws {
+  @Test func aServiceUpdateKeepsTheRolloutStrategyUnlessItNamesAnother() throws {
     #expect(try changed("--strategy", "canary").update.strategy == .canary(weights: [10]))
     #expect(
       try changed("--strategy", "canary", "--canary-weight", "10,50%").update.strategy == .canary(weights: [10, 50]))
@@ -56,7 +56,7 @@ struct TemplateChangesTests {
     #expect(spec.update.strategy == .canary(weights: [30]))
   }
 
-  @Test func valuesAreReplacedWhereTheyAre() throws {
+  @Test func aServiceUpdateAddsRemovesAndReplacesValuesInPlace() throws {
     #expect(try changed("--env-add", "A=9", "--env-add", "C=3").task.container.env == ["A=9", "B=2", "C=3"])
     #expect(try changed("--env-rm", "A").task.container.env == ["B=2"])
     #expect(try changed("--image", "web:2").task.container.image == "web:2")
@@ -73,7 +73,7 @@ struct TemplateChangesTests {
     #expect(try changed("--restart", "none").task.restart.condition == .none)
   }
 
-  @Test func privilegesCanBeGivenAndTakenBack() throws {
+  @Test func aServiceUpdateCanGrantAndRevokePrivileges() throws {
     var spec = try changed(
       "--read-only", "--init", "--cap-add", "NET_ADMIN", "--cap-drop", "CHOWN", "--device-add", "/dev/null:/dev/x",
       "--ulimit-add",
@@ -92,7 +92,7 @@ struct TemplateChangesTests {
     #expect(spec == self.spec())
   }
 
-  @Test func policiesAreChanged() throws {
+  @Test func aServiceUpdateChangesRolloutPoliciesWithoutChangingTheTask() throws {
     let spec = try changed(
       "--update-parallelism", "25%", "--update-delay", "10s", "--update-order", "stop-first", "--update-monitor", "0s",
       "--update-failure-action", "rollback", "--update-max-failure-ratio", "0.5", "--rollback-parallelism", "0",
@@ -110,14 +110,14 @@ struct TemplateChangesTests {
     ["--env-rm", "X"], ["--label-rm", "X"], ["--publish-rm", "1:2"], ["--mount-rm", "/x"],
     ["--constraint-rm", "node.labels.zone==b"],
   ])
-  func whatIsNotThereCannotBeRemoved(_ arguments: [String]) throws {
+  func aServiceUpdateRefusesToRemoveAMissingValue(_ arguments: [String]) throws {
     var spec = spec()
     let command = try #require(
       try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate)
     #expect(throws: WarrenError.self) { try command.applyFields(to: &spec) }
   }
 
-  @Test(arguments: ["", "-1", "x", "0%", "101%", "%", "10001"]) func nonsenseIsNoParallelism(_ text: String) {
+  @Test(arguments: ["", "-1", "x", "0%", "101%", "%", "10001"]) func anInvalidParallelismIsRefused(_ text: String) {
     #expect(throws: (any Error).self) { try ParallelismText.parse(text) }
   }
 
@@ -128,13 +128,13 @@ struct TemplateChangesTests {
       { $0.update.maxFailureRatio = 1.1 }, { $0.update.maxFailureRatio = .nan },
       { $0.rollback.failureAction = .rollback },
     ] as [@Sendable (inout ServiceSpec) -> Void])
-  func policiesThatCannotBeAreRefused(_ change: @Sendable (inout ServiceSpec) -> Void) {
+  func anInvalidUpdateOrRollbackPolicyIsRefused(_ change: @Sendable (inout ServiceSpec) -> Void) {
     var spec = spec()
     change(&spec)
     #expect(throws: WarrenError.self) { try spec.validate() }
   }
 
-  @Test func aPlanSaysWhatWouldHappen() throws {
+  @Test func aRolloutPlanListsTheChangesAndTheTasksToReplace() throws {
     let service = ClusterService(id: "s", spec: spec())
     var task = ClusterTask(id: "t", serviceID: "s", serviceName: "web", slot: 1, revision: 1, spec: service.spec.task)
     task.nodeID = "n1"

@@ -15,14 +15,16 @@ import Testing
   ]) func `Sizes are powers of 1024`(text: String, bytes: Int64) throws { #expect(try ByteSize.parse(text) == bytes) }
 
   @Test(arguments: ["", "MiB", "-1", "1.2.3k", "64  MiB", "64XiB", "9999999999t", "1.", "٣k"])
-  func `What is no size is refused`(text: String) {
+  func `A malformed byte size is refused`(text: String) {
     #expect(throws: ValueError.self) { try ByteSize.parse(text) }
   }
 
   @Test(arguments: [("2", 2_000_000_000), ("0.5", 500_000_000), ("250m", 250_000_000), ("1.25", 1_250_000_000)])
-  func `Cores may be fractions`(text: String, nanoCPUs: Int64) throws { #expect(try CoreCount.parse(text) == nanoCPUs) }
+  func `A number of cores may be a fraction or in millicores`(text: String, nanoCPUs: Int64) throws {
+    #expect(try CoreCount.parse(text) == nanoCPUs)
+  }
 
-  @Test(arguments: ["", "-1", "one", "1,5", "99999999999999999999"]) func `What is no number of cores is refused`(
+  @Test(arguments: ["", "-1", "one", "1,5", "99999999999999999999"]) func `A malformed number of cores is refused`(
     text: String
   ) {
     #expect(throws: ValueError.self) { try CoreCount.parse(text) }
@@ -37,7 +39,7 @@ import Testing
     #expect(try DurationText.parse(text) == duration)
   }
 
-  @Test(arguments: ["", "s", "10x", "-1s", "1s5", "1 s", "999999999999h"]) func `What is no duration is refused`(
+  @Test(arguments: ["", "s", "10x", "-1s", "1s5", "1 s", "999999999999h"]) func `A malformed duration is refused`(
     text: String
   ) {
     #expect(throws: ValueError.self) { try DurationText.parse(text) }
@@ -46,21 +48,26 @@ import Testing
   @Test(arguments: [
     (0, "0s"), (59, "59s"), (90, "1m30s"), (720, "12m"), (5400, "1h30m"), (90_000, "1d1h"), (864_000, "10d"),
   ])
-  func `Ages are short`(seconds: Int, text: String) { #expect(DurationText.format(.seconds(seconds)) == text) }
+  func `A duration is formatted with at most two units`(seconds: Int, text: String) {
+    #expect(DurationText.format(.seconds(seconds)) == text)
+  }
 
   @Test(arguments: [
     ("8080:80", PublishedPort(hostPort: 8080, containerPort: 80)),
     ("53:53/udp", PublishedPort(hostPort: 53, containerPort: 53, transport: .udp)),
     ("127.0.0.1:8080:80/tcp", PublishedPort(hostIP: "127.0.0.1", hostPort: 8080, containerPort: 80)),
     ("[fd00::1]:8080:80", PublishedPort(hostIP: "fd00::1", hostPort: 8080, containerPort: 80)),
-  ]) func `Ports`(text: String, port: PublishedPort) throws { #expect(try PortText.parse(text) == port) }
+  ])
+  func `A published port is parsed with its address and protocol`(text: String, port: PublishedPort) throws {
+    #expect(try PortText.parse(text) == port)
+  }
 
   @Test(arguments: [
     ("1:2:3:4", "is not a published port"), ("70000:80", "port 70000"), ("80:0", "port 0"), ("a:80", "'a'"),
     ("80:80/sctp", "unknown protocol 'sctp'"), ("300.0.0.1:80:80", "not an IP address"), ("", "not a published port"),
     ("[::1:80:80", "bracket"),
     ("8000-8010:80", "one at a time"), ("+80:80", "'+80'"),
-  ]) func `A wrong port is named`(text: String, words: String) throws {
+  ]) func `An invalid published port is refused with the reason`(text: String, words: String) throws {
     let error = try #require(throws: ValueError.self) { try PortText.parse(text) }
     #expect(error.description.contains(words))
   }
@@ -72,7 +79,10 @@ import Testing
     ("/a:/b:ro", Mount(kind: .bind, source: "/a", target: "/b", readOnly: true)),
     ("/a:/b", Mount(kind: .bind, source: "/a", target: "/b")),
     ("type=tmpfs,target=/c,size=64MiB", Mount(kind: .tmpfs, target: "/c", tmpfsSizeBytes: 64 << 20)),
-  ]) func `Mounts`(text: String, mount: Mount) throws { #expect(try MountText.parse(text) == mount) }
+  ])
+  func `A mount is parsed from its short or long syntax`(text: String, mount: Mount) throws {
+    #expect(try MountText.parse(text) == mount)
+  }
 
   @Test(arguments: [
     ("", "unknown field ''"), ("type=nfs,target=/b", "unknown mount type 'nfs'"), ("source=/a", "no target"),
@@ -81,7 +91,7 @@ import Testing
     ("source=/a,target=/b,size=1k", "no size"), ("/a", "not a mount"),
     ("source=/a,source=/c,target=/b", "twice"), ("/a:/b:rx", "not a mount"),
     ("source=/a,target=/b,ro=maybe", "neither true nor false"),
-  ]) func `A wrong mount is explained`(text: String, words: String) throws {
+  ]) func `An invalid mount is refused with the reason`(text: String, words: String) throws {
     let error = try #require(throws: ValueError.self) { try MountText.parse(text) }
     #expect(error.description.contains(words))
   }
@@ -95,7 +105,7 @@ import Testing
     #expect(throws: ValueError.self) { try MountText.parseTmpfs("/run:bind") }
   }
 
-  @Test func `Environment, labels and ulimits need their parts`() throws {
+  @Test func `Variables, labels and ulimits parse only as a valid name and value`() throws {
     #expect(try KeyValue.parseEnvironment("A=b=c") == "A=b=c")
     for wrong in ["A", "=b", "A B=c", ""] { #expect(throws: ValueError.self) { try KeyValue.parseEnvironment(wrong) } }
     #expect(try KeyValue.parseLabel("zone=").value == "")
@@ -106,7 +116,7 @@ import Testing
     }
   }
 
-  @Test func `Signals, capabilities and devices`() throws {
+  @Test func `Signals, capabilities and devices are normalized, and invalid ones refused`() throws {
     #expect(try SignalName.parse("term") == "SIGTERM")
     #expect(try SignalName.parse("15") == "15")
     #expect(throws: ValueError.self) { try SignalName.parse("SIGNOPE") }
@@ -127,11 +137,11 @@ import Testing
   @Test(arguments: [
     ("[::]:7005:80,mode=mesh", "*:7005->80/tcp"), ("0.0.0.0:7005:80,mode=mesh", "*:7005->80/tcp"),
     ("[::1]:7005:80", "[::1]:7005->80/tcp"),
-  ]) func `A listed port has one address`(text: String, shown: String) throws {
+  ]) func `A published port is displayed with a single host address`(text: String, shown: String) throws {
     #expect(PortText.format(try PortText.parse(text)) == shown)
   }
 
-  @Test func `A time may be a moment or an age`() throws {
+  @Test func `A time option accepts a timestamp or an age`() throws {
     let now = try #require(try? TimeText.parse("2026-03-01T09:00:00Z"))
     #expect(try TimeText.parse("10m", now: now).rfc3339 == "2026-03-01T08:50:00Z")
     #expect(try TimeText.parse("2026-03-01T10:00:00.5+01:00").rfc3339 == "2026-03-01T09:00:00.500Z")

@@ -26,7 +26,7 @@ import WarrenProto
     return AnonymousVolumeReport(spec.wire, tasks: [task])
   }
 
-  @Test func `The note tells paths and their copies from volumes`() {
+  @Test func `A volume's row notes whether it is a host path or a copy of one`() {
     var volume = volume { $0.path = "/home/x/shop/data" }
     #expect(VolumeRow(volume: volume).note == "path")
     volume.origin = ClusterVolume.Origin(project: "shop", path: "./data").wire
@@ -42,7 +42,7 @@ import WarrenProto
     #expect(DeletedVolumeRow(volume: deleted, now: .init(seconds: 1000 + 8 * 86400)).cells.last == "now")
   }
 
-  @Test func `Prune takes no path, no copy of one and no volume that a service keeps`() throws {
+  @Test func `Volume prune spares host paths, their copies and volumes in use`() throws {
     let prune = try VolumePrune.parse(["--all"])
     let kept = [volume { $0.path = "/srv" }, volume { $0.origin.project = "shop" }, volume { $0.services = ["db"] }]
     #expect(prune.takes(volume()) && kept.filter(prune.takes).isEmpty)
@@ -62,7 +62,7 @@ import WarrenProto
     }
   }
 
-  @Test func `A mount below an anonymous volume is remarked on`() {
+  @Test func `A mount below an anonymous volume gets a note`() {
     let mounts = [Mount(kind: .volume, source: "pg", target: "/var/db/data")]
     #expect(report(anonymous: ["/var/db"], mounts: mounts).notes.last?.contains("/var/db/data below /var/db") == true)
     #expect(report(anonymous: ["/var/d"], mounts: mounts).notes.count == 1)

@@ -81,13 +81,13 @@ final class ManagerProcess {
     try await WarrenProcess.run(arguments, environment: ["WARREN_SOCKET": socket])
   }
 
-  /// Ends it with a signal; returns its exit code and log.
+  /// Stops the daemon with a signal, and returns its exit code and log.
   func stop(_ signal: Int32 = SIGTERM) -> (code: Int32, log: String) {
     process.send(signal)
     return end()
   }
 
-  /// Waits until it has ended by itself; returns its exit code and log.
+  /// Waits until the daemon exits, and returns its exit code and log.
   func end() -> (code: Int32, log: String) {
     let log = process.errors.readToEnd()
     return (process.wait().status, log)
@@ -95,7 +95,7 @@ final class ManagerProcess {
 
   func restart(_ verb: [String]) async throws { (process, greeting) = try await Self.launch(verb, directory) }
 
-  /// The same without waiting until it serves: for one that may not get there.
+  /// Restarts the daemon without waiting until it serves, for a start that is expected to fail.
   func relaunch(_ verb: [String]) throws {
     greeting = ""
     process = try WarrenProcess.start(verb + Self.place(directory))

@@ -12,11 +12,11 @@ import Testing
 @testable import NodeDaemon
 @testable import ProgramSupport
 
-/// What a data directory makes of a start as a worker.
+/// Tests how a worker joins or resumes, depending on its data directory.
 @Suite struct WorkerMembershipTests {
   private static let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
-  /// A cluster that takes in whoever asks.
+  /// A fake cluster that admits every node.
   private struct Cluster {
     let id: ClusterID
     let authority: CertificateAuthority
@@ -46,7 +46,7 @@ import Testing
     try await body("\(path)/data")
   }
 
-  /// Each with a bridge of its own: tests run side by side.
+  /// Gives each data directory its own bridge, because tests run concurrently.
   private static func options(_ path: String, _ more: String...) throws -> DaemonInvocation {
     try NodeOptions.parse(
       ["--data-dir", path, "--bridge", "wt\(abs(path.hashValue) % 1_000_000)", "--cni-subnet", "10.251.0.0/24"] + more
@@ -67,7 +67,7 @@ import Testing
     } catch { return error as? WarrenError }
   }
 
-  @Test func joinsOnceAndResumesWithNeitherTokenNorManagers() async throws {
+  @Test func aWorkerJoinsOnceAndResumesWithoutATokenOrManagers() async throws {
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       do {
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  @Test func isRefusedAnotherNodesOrClustersDirectory() async throws {
+  @Test func aWorkerRefusesTheDirectoryOfAnotherNodeOrCluster() async throws {
     try await Self.withDirectory { path in
       let (cluster, other) = (try Cluster("c1"), try Cluster("c2"))
       _ = try await Self.open(
@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func theCommandThatItJoinedWithResumesItWhenAnotherAuthoritySigns() async throws {
+  @Test func aWorkersOriginalTokenResumesItAfterAnAuthorityRotation() async throws {
     try await Self.withDirectory { path in
       let (cluster, later) = (try Cluster("c1"), try Cluster("c1"))
       do {
@@ -127,7 +127,7 @@ import Testing
     }
   }
 
-  @Test func needsATokenAndManagersForAnEmptyDirectory() async throws {
+  @Test func aWorkerWithAnEmptyDirectoryNeedsATokenAndManagers() async throws {
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       let nothing = await Self.refusal { _ = try await Self.open(try Self.options(path), in: cluster) }
@@ -140,7 +140,7 @@ import Testing
     }
   }
 
-  @Test func aManagersDirectoryIsNoWorkers() async throws {
+  @Test func aWorkerRefusesAManagersDataDirectory() async throws {
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       try DataDirectory(path).prepare()
@@ -153,7 +153,7 @@ import Testing
     }
   }
 
-  @Test func whoseAnswerWasLostAsksAgainWithTheSameKey() async throws {
+  @Test func aJoinWhoseAnswerWasLostIsRetriedWithTheSameKey() async throws {
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       let lost = await Self.refusal {
@@ -174,7 +174,7 @@ import Testing
     }
   }
 
-  @Test(arguments: [nil, .notTakenIn] as [WarrenError.Reason?]) func onlyWhoMayHaveBeenTakenInKeepsItsKey(
+  @Test(arguments: [nil, .notTakenIn] as [WarrenError.Reason?]) func aFailedJoinKeepsItsKeyOnlyIfItMayHaveBeenAdmitted(
     _ reason: WarrenError.Reason?
   ) async throws {
     try await Self.withDirectory { path in
@@ -210,7 +210,7 @@ import Testing
     }
   }
 
-  @Test func theTokenComesFromOneOfThreePlaces() throws {
+  @Test func aJoinTokenIsReadFromAnOptionAFileOrTheEnvironment() throws {
     let cluster = try Cluster("c1")
     let nowhere = Environment { _ in nil }
     #expect(try TokenOptions.parse([]).secret(environment: nowhere) == nil)

@@ -12,12 +12,12 @@ import Testing
     return spec.https.map(\.description)
   }
 
-  @Test func oneNameOrAListIsNormalized() throws {
+  @Test func httpsTakesOneHostNameOrAListAndNormalizesThem() throws {
     #expect(try https("App.Example.com.") == ["app.example.com"])
     #expect(try https("['xn--bcher-kva.test:81', '*.a.test']") == ["xn--bcher-kva.test:81", "*.a.test"])
   }
 
-  @Test func anOverrideFileMayRepeatAName() throws {
+  @Test func anOverrideFileMayRepeatAnHTTPSNameWithAnotherPort() throws {
     let base = "services: {web: {image: app, x-warren: {https: [a.test]}}}"
     let set = try Documents().stack(base, "services: {web: {x-warren: {https: ['a.test:81', b.test]}}}")
     #expect(set.services[0].spec.https.map(\.description) == ["a.test:81", "b.test"])
@@ -27,11 +27,11 @@ import Testing
     "''", "true", "192.0.2.1", "'https://a.test'", "a.test/path", "'a.test:0'", "'a.test:65536'", "'a.test:'",
     "bücher.test", "'a.*.test'", "'*.test'", "'-a.test'", "'a.test`)'", "'{{ 1 }}.test'", "{a: b}", "a..test",
   ])
-  func mistakesAreRefused(value: String) {
+  func anInvalidHTTPSNameIsRefused(value: String) {
     #expect(throws: (any Error).self) { try https(value) }
   }
 
-  @Test func thePrintedStackMakesTheProxysSpec() throws {
+  @Test func thePrintedIngressComposeFileYieldsTheProxysSpec() throws {
     var spec = IngressStack().spec
     spec.task.container.args.append("--log.format=\"$x\": y")
     spec.task.container.env = ["A=b"]

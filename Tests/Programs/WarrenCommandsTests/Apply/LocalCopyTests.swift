@@ -27,7 +27,8 @@ import WarrenProto
     try Data(count: bytes).write(to: file)
   }
 
-  /// As the managers answer when the project's directory is the volume `top`. Each list is the mounts of a service.
+  /// Builds the plan that the managers answer with if the project's directory is the volume `top`. Each inner list
+  /// holds one service's mounts.
   private func plan(_ services: [[String]], hasData: Bool = true, useLocal: [String] = []) throws -> ApplyPlan {
     let text = services.enumerated().map { "s\($0): {image: x, volumes: \($1)}" }.joined(separator: ", ")
     let set = try Documents().stack("services: {\(text)}", directory: project)
@@ -68,7 +69,7 @@ import WarrenProto
     return try String(contentsOfFile: "\(base)/list", encoding: .utf8).split(separator: "\n").map(String.init).sorted()
   }
 
-  @Test func `What other mounts hide is neither counted nor sent`() async throws {
+  @Test func `Local files that other mounts hide are neither counted nor sent`() async throws {
     let copy = try copy([".:/code", "/code/mod[1]", "/dev/null:/code/env"])
     let sync = try LocalSnapshot(copy).sync
     #expect(sync.files.keys.sorted() == ["main", "mod[1]", "src", "src/mod[1]", "src/mod[1]/own"])
@@ -78,7 +79,7 @@ import WarrenProto
     #expect(members == ["./", "./main", "./mod[1]/", "./src/", "./src/mod[1]/", "./src/mod[1]/own"])
   }
 
-  @Test func `A path is hidden also below a subpath`() async throws {
+  @Test func `A local path that a mount hides is not sent from a subdirectory either`() async throws {
     let copy = try copy(["./src:/code", "/code/mod[1]"])
     #expect(try LocalSnapshot(copy).sync.files.keys.sorted() == ["src", "src/mod[1]"])
     try copy.checkFirstCopy()
@@ -86,12 +87,12 @@ import WarrenProto
     #expect(members == ["src/./", "src/./mod[1]/"])
   }
 
-  @Test func `A read-only mount keeps the file that is a mount point`() throws {
+  @Test func `The copy for a read-only mount keeps a file that is a mount point`() throws {
     let copy = try copy([".:/code:ro", "/code/mod[1]", "/dev/null:/code/env"])
     #expect(try LocalSnapshot(copy).sync.files["env"]?.kind == .file)
   }
 
-  @Test func `What one mount shows is not hidden`() throws {
+  @Test func `A local path is hidden only if no mount of any service shows it`() throws {
     let hiding = [".:/code", "/code/src"]
     #expect(try copy(hiding, [".:/app", "/app/src"], ["./main:/main"]).hidden.all == ["/src"])
     #expect(try copy(hiding, [".:/app", "/app/src/a"]).hidden.all == ["/src/a"])
@@ -99,7 +100,7 @@ import WarrenProto
     #expect(try copy([".:/code", "./src:/code/src"]).hidden.all.isEmpty)
   }
 
-  @Test func `The advice for a large tree names the limit and the loss, and runs as typed`() async throws {
+  @Test func `The refusal of a large local tree names the limit and a working import command`() async throws {
     let text = refusal(try copy([".:/code", "/code/src"]))
     #expect(text.contains("(over \(ByteCount.text(16 << 20)))") && text.contains("all that they wrote to the trash"))
     #expect(text.hasSuffix("import top - --replace"))
@@ -109,7 +110,7 @@ import WarrenProto
     #expect(error?.message.hasSuffix("import top -") == true)
   }
 
-  @Test func `Too many files and an unreadable path are told apart`() throws {
+  @Test func `Too many local files and an unreadable path get different errors`() throws {
     for index in 0..<LocalTree.mostItems { try write("src/\(index)", bytes: 0) }
     #expect(refusal(try copy(["./src:/code"])).contains("(over 2000 files)"))
     // Root can read a file of any mode, but not a link to itself.
@@ -129,7 +130,7 @@ import WarrenProto
     #expect(throws: WarrenError.self) { try forced.requireForcedParts(outside: ["."]) }
   }
 
-  @Test func `A conflict does not deny the files that were sent`() throws {
+  @Test func `The warning about a sync conflict says that only some changes were not sent`() throws {
     var answer = Warren_V1_SyncFilesResponse()
     answer.report.written = ["main"]
     answer.report.conflicts = ["env"]
@@ -137,7 +138,7 @@ import WarrenProto
     #expect(messages.warnings.first?.hasPrefix(".: some local changes were not sent") == true)
   }
 
-  @Test func `A rollback says that sent files stay`() throws {
+  @Test func `A stack rollback notes that copied local files are not rolled back`() throws {
     let specs = try plan([[".:/code"]]).preview.services.map(\.spec)
     var volume = Warren_V1_Volume()
     volume.name = "top"

@@ -17,7 +17,7 @@ import Testing
     ).spec()
   }
 
-  /// A document's line, and the options that mean the same.
+  /// Pairs of a native document's lines and the equivalent command-line options.
   private static let equals: [(String, [String])] = [
     ("", []), ("command: [run, --flag, '1']", ["--", "run", "--flag", "1"]),
     ("entrypoint: /e", ["--entrypoint", "/e"]),
@@ -131,12 +131,16 @@ import Testing
     ),
   ]
 
-  @Test(arguments: equals) func `A key means what the option means`(_ lines: String, _ options: [String]) async throws {
+  @Test(arguments: equals)
+  func `A key of a service file gives the same spec as its command-line option`(_ lines: String, _ options: [String])
+    async throws
+  {
     let spec = try Documents().spec("name: web\nimage: nginx\n\(lines)\n")
     #expect(try await spec == created(options))
   }
 
-  @Test(arguments: equals) func `An update reaches what create and files reach`(_ lines: String, _ options: [String])
+  @Test(arguments: equals)
+  func `Service update can set each mutable field that a service file can`(_ lines: String, _ options: [String])
     async throws
   {
     let wanted = try Documents().spec("name: web\nimage: nginx\n\(lines)\n")
@@ -156,8 +160,8 @@ import Testing
     #expect(spec == wanted)
   }
 
-  /// Of each option of `service create`, which key it is. One that has none makes this fail.
-  @Test func `Every option has its key, and every key its option`() throws {
+  /// Maps each option of `service create` to its key in a native file. An option without a key fails this test.
+  @Test func `The options of service create match the keys of a service file`() throws {
     let dump = try JSONSerialization.jsonObject(with: Data(ServiceCreate._dumpHelp().utf8))
     let command = try #require((dump as? [String: Any])?["command"] as? [String: Any])
     var options: Set<String> = []
@@ -181,7 +185,7 @@ import Testing
     }
     #expect(options.count > 50)
     #expect(Set(keys) == NativeService.allKeys.subtracting(["labels"]))
-    // And each of them is in the table above.
+    // Every key must also appear in the `equals` table.
     let covered = Self.equals.map(\.0).joined(separator: "\n")
     let untested = NativeService.allKeys.filter { key in
       let last = key.split(separator: ".").last.map(String.init) ?? key
@@ -190,7 +194,7 @@ import Testing
     #expect(untested.isEmpty)
   }
 
-  @Test func `The guide has every key`() throws {
+  @Test func `The reference lists every key of a service file`() throws {
     let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../..")
     let guide = try String(contentsOf: root.appendingPathComponent("docs/reference/service-file.md"), encoding: .utf8)
     let missing = NativeService.allKeys.filter { key in
@@ -200,7 +204,7 @@ import Testing
     #expect(missing.isEmpty)
   }
 
-  @Test func `JSON is read, and several documents, anchors and merges are`() throws {
+  @Test func `A service file may use JSON, several documents, anchors and merges`() throws {
     #expect(try Documents().spec(#"{"name": "web", "image": "nginx", "replicas": 2}"#).mode == .replicated(replicas: 2))
     let set = try Documents().read(
       ("a.yaml", "---\nname: a\nimage: nginx\n---\n---\n# nothing\n---\nname: b\nimage: nginx\n"),
@@ -264,12 +268,12 @@ import Testing
     ("name: web\nimage: *x\n", "found undefined alias"),
     ("name: web\nimage: x\nenv: {<<: 5}\n", "'<<' is a single value"),
     ("name: web\nimage: x\nname: y\n", "'name' is given twice"),
-  ]) func `What is wrong is named with where it is`(_ text: String, _ words: String) throws {
+  ]) func `A mistake in a service file is reported with its position`(_ text: String, _ words: String) throws {
     let said = try Documents().refusal(text)
     #expect(said.contains(words), "\(said)")
   }
 
-  @Test func `A name can be declared once in all files`() throws {
+  @Test func `A service name that two files declare is refused`() throws {
     let error = #expect(throws: DocumentError.self) {
       try Documents().read(("a.yaml", "name: web\nimage: x\n"), ("b.yaml", "---\nname: Web\nimage: x\n"))
     }
@@ -287,8 +291,8 @@ import Testing
       words.contains("f.yaml:1:1: service a cannot start; each would wait for the next: a after b after C after a"))
   }
 
-  /// Each level takes over the one before it ten times: nobody waits for 10^9 keys.
-  @Test func `What grows without end is refused`() throws {
+  /// Each level merges the previous one ten times, which would expand to 10^9 keys.
+  @Test func `A YAML file with exploding aliases or extreme nesting is refused`() throws {
     var text = "name: web\nimage: x\nenv: &a0 {A: b}\n"
     var last = "a0"
     for level in 1...9 {

@@ -10,7 +10,7 @@ struct ComposeCommandLineTests {
     try await WarrenMain.parse(line.split(separator: " ").map { $0 == "''" ? "" : String($0) })
   }
 
-  @Test func `The position of -f and -p decides what they mean`() async throws {
+  @Test func `In compose commands, the position of -f and -p decides their meaning`() async throws {
     let logs = try #require(await parse("compose -f a.yaml -fb.yaml -p=shop logs web -ftn5 db") as? ComposeLogs)
     #expect(logs.common.file == ["a.yaml", "b.yaml"] && logs.common.projectName == "shop")
     #expect(logs.follow && logs.timestamps && logs.tail == "5" && logs.services == ["web", "db"])
@@ -19,14 +19,14 @@ struct ComposeCommandLineTests {
   }
 
   @Test(arguments: ["psql -U app --help", "--version", "sh -c -- -f", "ls '' --rm", "help"])
-  func `All that follows the service is the command`(command: String) async throws {
+  func `Compose run and exec take all words after the service as the command`(command: String) async throws {
     let words = command.split(separator: " ").map { $0 == "''" ? "" : String($0) }
     let run = try #require(await parse("compose run --entrypoint '' -e A=-b=c web \(command)") as? ComposeRun)
     #expect(run.command == words && run.entrypoint == "" && run.process.env == ["A=-b=c"] && !run.rm)
     #expect(try await (parse("compose exec -it web \(command)") as? ComposeExec)?.command == words)
   }
 
-  @Test func `A flag can be turned off, and a value can begin with a hyphen`() async throws {
+  @Test func `A compose flag can be set to false, and a value can begin with a hyphen`() async throws {
     let down = try #require(await parse("compose -f - down --volumes=false -t -1") as? ComposeDown)
     #expect(!down.volumes && down.stopping.timeout == -1 && down.common.file == ["-"])
     #expect(try await (parse("compose ps --orphans=false") as? ComposePs)?.orphans == false)
@@ -40,7 +40,7 @@ struct ComposeCommandLineTests {
     ("up -d", "'warren compose up' or 'warren stack up'"), ("services list", "mean 'warren service'"),
     ("node delete a", "'warren node remove'"), ("volume zzz", "of 'warren volume'; see"),
   ])
-  func `What is not supported is refused by name`(line: String, words: String) async throws {
+  func `An unsupported compose flag or unknown command is refused by name`(line: String, words: String) async throws {
     let error = await #expect(throws: WarrenError.self) { _ = try await parse(line) }
     #expect(try #require(error).message.contains(words))
   }

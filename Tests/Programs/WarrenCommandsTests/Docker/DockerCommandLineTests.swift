@@ -11,14 +11,14 @@ struct DockerCommandLineTests {
     try await WarrenMain.parse(DockerCommandLine.arguments(of: line.split(separator: " ").map(String.init)))
   }
 
-  @Test func `A link decides the command`() async throws {
+  @Test func `The binary acts as docker or docker-compose when invoked by that name`() async throws {
     let ps = try #require(await parse("/usr/bin/docker container ls -aqf name=db") as? DockerPs)
     #expect(ps.all && ps.list.quiet && ps.list.filter == ["name=db"])
     #expect(try #require(await parse("./docker-compose -f a.yaml config") as? ComposeConfig).asDocker)
     #expect(try #require(await parse("warren compose version") as? ComposeVersion).asDocker == false)
   }
 
-  @Test func `Run becomes a service`() async throws {
+  @Test func `The options of docker run become a service spec`() async throws {
     let line = "docker run -d --name web -p80:80 -v data:/data --restart on-failure:3 --add-host a:1.2.3.4 nginx -g x"
     let spec = try #require(await parse(line) as? DockerRun).spec()
     #expect(spec.name == "web" && spec.task.container.args == ["-g", "x"] && spec.task.ports.map(\.hostPort) == [80])
@@ -27,7 +27,7 @@ struct DockerCommandLineTests {
     #expect(try #require(await parse("docker run --rm busybox") as? DockerRun).spec().mode.replicas == 0)
   }
 
-  @Test func `Run takes Docker's other spellings`() async throws {
+  @Test func `Docker run accepts alternative option names such as --net and -h`() async throws {
     let line = "docker run --rm -d --name db -h inner --net back --net-alias sql --sig-proxy=false box -h"
     let run = try #require(await parse(line) as? DockerRun)
     let spec = try run.spec()
@@ -36,14 +36,14 @@ struct DockerCommandLineTests {
     #expect(spec.isRemovedOnExit && spec.mode.replicas == 1 && spec.containerName == "db")
   }
 
-  @Test func `A health command never ends the container`() async throws {
+  @Test func `The health command of docker run becomes a readiness check, not liveness`() async throws {
     let line = "docker run -d --health-cmd true --health-interval 2s --health-retries 0 --log-opt max-size=1m box"
     let task = try #require(await parse(line) as? DockerRun).spec().task
     #expect(task.readiness?.interval == .seconds(2) && task.readiness?.retries == 3 && task.liveness == nil)
     #expect(task.container.options.logMaxBytes == 1 << 20)
   }
 
-  @Test func `The groups have prune, and their other verbs are synonyms`() async throws {
+  @Test func `Docker's command groups accept prune and synonyms of top-level verbs`() async throws {
     #expect(try await parse("docker container prune -f") is DockerContainerPrune)
     #expect(try await parse("docker container port web") is DockerPort)
     #expect(try await parse("docker image tag a b") is DockerTag)
@@ -52,12 +52,12 @@ struct DockerCommandLineTests {
   }
 
   @Test(arguments: [("docker run --uts host x", "--uts"), ("docker swarm init", "swarm"), ("docker -H=x ps", "-H")])
-  func `What is not supported is refused by name`(line: String, name: String) async {
+  func `An unsupported docker flag or command is refused by name`(line: String, name: String) async {
     let error = await #expect(throws: WarrenError.self) { _ = try await parse(line) }
     #expect(error?.message.contains(name) == true)
   }
 
-  @Test func `Every label must match, and one value of another filter`() throws {
+  @Test func `A docker list filter requires every label, but only one of several names`() throws {
     let rows = [("a", ["x", "y"]), ("b", ["x"]), ("c", ["x", "y"])].map { name, labels in
       ListOptions.Row(record: .init(texts: ["Name": name]), attributes: ["name": [name], "label": labels])
     }
@@ -66,13 +66,13 @@ struct DockerCommandLineTests {
     #expect(throws: WarrenError.self) { try list.select(rows, ["name"]) }
   }
 
-  @Test func `Templates index lists`() throws {
+  @Test func `A format template can index a list within its bounds`() throws {
     let record = try Google_Protobuf_Struct(jsonString: #"{"RepoDigests": ["a"]}"#)
     #expect(try RecordFormat.render([record], template: "{{index .RepoDigests 0}}") == "a\n")
     #expect(throws: WarrenError.self) { try RecordFormat.render([record], template: "{{index .RepoDigests 1}}") }
   }
 
-  @Test func `Templates reach nested fields`() throws {
+  @Test func `A format template can read nested fields and labels`() throws {
     let record = try Google_Protobuf_Struct(jsonString: #"{"State": {"Running": true}, "Labels": {"a.b": "c"}}"#)
     #expect(try RecordFormat.render([record], template: #"{{.State.Running}} {{index .Labels "a.b"}}"#) == "true c\n")
     #expect(throws: WarrenError.self) { try RecordFormat.render([record], template: "{{.State.Other}}") }

@@ -20,7 +20,7 @@ import Testing
     disk: .init(path: "/var/lib", freeBytes: 10 << 30, freeFiles: 1 << 20),
     clock: .init(now: 1_800_000_000, isSynchronised: true), kernelWireGuard: .works())
 
-  @Test func aClosedSecondPortIsAHintAndNoWarning() {
+  @Test func doctorGivesAHintButNoWarningForABlockedSecondPort() {
     var facts = Self.healthy
     facts.yieldedPorts = [.api]
     facts.secondPortFilters[.mesh] = InputFilter(table: "ip filter", chain: "INPUT", isUFW: true, closedPorts: [24784])
@@ -28,7 +28,7 @@ import Testing
     #expect(DoctorRules.secondPorts(facts) == .ok("second ports", text))
   }
 
-  @Test func aGuestIsToldWhatItsHostMustChange() {
+  @Test func doctorTellsAnUnprivilegedContainerWhatItsHostMustChange() {
     var facts = Self.healthy
     facts.guest = .init(idCount: 65536, nesting: .works(), hasTunDevice: false)
     #expect(DoctorRules.checks(facts).allSatisfy { $0.outcome == .ok })
@@ -41,7 +41,7 @@ import Testing
       problems.map(\.name) == ["nesting", "WireGuard", "time"] && problems.allSatisfy { $0.fix.contains("host") })
   }
 
-  @Test func aHealthyMachinePasses() {
+  @Test func aHealthyMachinePassesEveryDoctorCheck() {
     #expect(DoctorRules.checks(Self.healthy).allSatisfy { $0.outcome == .ok && $0.fix.isEmpty })
   }
 
@@ -157,21 +157,23 @@ import Testing
     Case("time", .warning, "timedatectl") { $0.clock.isSynchronised = nil },
   ]
 
-  @Test(arguments: cases) func whatIsWrongIsSaidWithItsRemedy(_ wrong: Case) throws {
+  @Test(arguments: cases) func doctorReportsEachProblemWithItsFix(_ wrong: Case) throws {
     var facts = Self.healthy
     wrong.change(&facts)
     let checks = DoctorRules.checks(facts)
     let check = try #require(checks.first { $0.name == wrong.check })
     #expect(check.outcome == wrong.outcome)
     #expect(wrong.fix.isEmpty ? check.fix.isEmpty : check.fix.contains(wrong.fix))
-    // Nothing else is blamed.
+    // All other checks still pass.
     #expect(checks.filter { $0.name != wrong.check }.allSatisfy { $0.outcome == .ok })
   }
 
   @Test(arguments: [("1.6.20~ds1", true), ("v2.1.4", true), ("1.5.9", false), ("1.10.0", true), ("unknown", true)])
-  func versions(_ version: String, _ expected: Bool) { #expect(DoctorRules.isAtLeast(1, 6, version) == expected) }
+  func containerdVersionsCompareNumericallyAndUnknownOnesPass(_ version: String, _ expected: Bool) {
+    #expect(DoctorRules.isAtLeast(1, 6, version) == expected)
+  }
 
-  @Test func forPeopleAndForScripts() throws {
+  @Test func doctorsReportRendersAsATableAsNamesOrAsJSON() throws {
     let checks = [
       DoctorCheck.ok("root", "runs as root"), .warning("time", "the clock is not synchronised", fix: "install chrony"),
     ]

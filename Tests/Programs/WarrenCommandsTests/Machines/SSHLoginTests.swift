@@ -38,7 +38,7 @@ import Testing
     }
   }
 
-  @Test func theLogsOfSeveralServicesNeedOneLogin() async throws {
+  @Test func theLogsOfSeveralServicesNeedOnlyOneSSHLogin() async throws {
     let laptop = try await Laptop()
     let file = laptop.home + "/compose.yaml"
     let services = (1...3).map { "  s\($0): {image: busybox, deploy: {replicas: 0}}\n" }
@@ -50,7 +50,7 @@ import Testing
     #expect(try laptop.logins == ["m1"])
   }
 
-  @Test func aLoginThatHangsTimesOut() async throws {
+  @Test func anSSHLoginThatHangsTimesOut() async throws {
     let laptop = try await Laptop()
     let alone = try await laptop.run("node", "list", "--timeout", "1s", through: "hangs")
     #expect(alone.code == 6 && alone.errors.contains("the login timed out"), "\(alone.errors)")
@@ -58,7 +58,7 @@ import Testing
     #expect(both.code == 5 && both.errors.contains("ssh://refuses"), "\(both.errors)")
   }
 
-  @Test func theNextManagerIsTriedAfterALoginThatHangs() async throws {
+  @Test func theNextManagerIsTriedAfterAnSSHLoginThatHangs() async throws {
     let laptop = try await Laptop()
     let listed = try await laptop.run("node", "list", "-q", "--timeout", "10s", through: "hangs", "m2")
     #expect(listed.output == "n1\n", "\(listed.errors)")

@@ -12,13 +12,13 @@ import Testing
   private let bad = SelfCheck("containerd") { throw WarrenError(.unavailable, "containerd does not answer") }
   private let stuck = SelfCheck("agent") { try await Task.sleep(for: .seconds(3600)) }
 
-  @Test func readyWhenEverythingIs() async {
+  @Test func theReadyAndHealthPagesAnswerOKWhenAllChecksPass() async {
     let pages = pages([good])
     #expect(await pages.answer(method: .get, uri: "/ready") == .init(status: .ok, body: "ok\n"))
     #expect(await pages.answer(method: .get, uri: "/health") == .init(status: .ok, body: "store: ok\n"))
   }
 
-  @Test func notReadyWithTheReasons() async {
+  @Test func theReadyPageFailsAndListsTheFailedChecks() async {
     let pages = pages([good, bad, stuck], patience: .seconds(1))
     let ready = await pages.answer(method: .get, uri: "/ready?verbose")
     #expect(ready.status == .serviceUnavailable)
@@ -29,7 +29,7 @@ import Testing
     #expect(await pages.answer(method: .get, uri: "/live") == .init(status: .ok, body: "ok\n"))
   }
 
-  @Test func metricsTellOfTheProcess() async {
+  @Test func theMetricsPageIncludesTheProcessMetrics() async {
     let answer = await pages([]).answer(method: .get, uri: "/metrics")
     #expect(answer.contentType == "text/plain; version=0.0.4; charset=utf-8")
     for name in [
@@ -40,7 +40,7 @@ import Testing
     }
   }
 
-  @Test func onlyReadingAndOnlyThesePaths() async {
+  @Test func theMetricsServerRefusesPostsAndUnknownPaths() async {
     #expect(await pages([]).answer(method: .post, uri: "/ready").status == .methodNotAllowed)
     #expect(await pages([]).answer(method: .get, uri: "/").status == .notFound)
     #expect(await pages([]).answer(method: .get, uri: "/metricsx").status == .notFound)

@@ -29,7 +29,7 @@ import Testing
     }
   }
 
-  /// What the server says to these bytes until it has sent `expecting`, or closes.
+  /// Sends the request, and returns the response up to `expecting` or until the server closes.
   private func exchange(_ port: Int, _ request: String, expecting: String) async throws -> String {
     let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).connect(
       host: "127.0.0.1", port: port
@@ -48,13 +48,13 @@ import Testing
           if text.contains(expecting) { break }
         }
       } catch is IOError {
-        // Closed while something was still on its way.
+        // The server closed the connection while data was still in transit.
       }
       return text
     }
   }
 
-  @Test func answersOverHTTP() async throws {
+  @Test func theMetricsServerAnswersGetAndHeadAndRefusesOtherRequests() async throws {
     try await withServer { (port: Int) async throws in
       let live = try await exchange(port, "GET /live HTTP/1.1\r\nhost: x\r\n\r\n", expecting: "ok\n")
       #expect(live.hasPrefix("HTTP/1.1 200 OK\r\n") && live.hasSuffix("\r\n\r\nok\n"))
@@ -67,7 +67,7 @@ import Testing
     }
   }
 
-  @Test func aRequestThatNeverEndsIsNotKept() async throws {
+  @Test func theMetricsServerDropsAnOversizedOrUnfinishedRequest() async throws {
     try await withServer { (port: Int) async throws in
       let long = "GET /live HTTP/1.1\r\nx: " + String(repeating: "y", count: HTTPServer.headerLimit)
       #expect(try await exchange(port, long, expecting: "never").hasPrefix("HTTP/1.1 400 "))
@@ -77,14 +77,14 @@ import Testing
     }
   }
 
-  @Test func connectionsThatAreTooManyAreClosedAndNothingElseHappens() async throws {
+  @Test func theMetricsServerClosesConnectionsOverItsLimitAndKeepsServing() async throws {
     try await withServer(patience: .seconds(300)) { (port: Int) async throws in
       let client = ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
       var idle: [any Channel] = []
       for _ in 0..<ObservabilityServer.connectionLimit + 3 {
         idle.append(try await client.connect(host: "127.0.0.1", port: port).get())
       }
-      // Not always the last three: each is taken in on an event loop of its own.
+      // The closed ones need not be the last three, because connections are accepted on several event loops.
       try await eventually("three are too many") { [idle] in idle.count { !$0.isActive } == 3 }
       for channel in idle where channel.isActive { try await channel.close() }
       try await eventually("there is room again") {
@@ -94,7 +94,7 @@ import Testing
     }
   }
 
-  @Test func aTakenAddressIsExplained() async throws {
+  @Test func aTakenMetricsAddressIsReportedWithTheOptionToChangeIt() async throws {
     try await withServer { (port: Int) async throws in
       let second = ObservabilityServer(
         host: "127.0.0.1", port: port, isRequired: true,

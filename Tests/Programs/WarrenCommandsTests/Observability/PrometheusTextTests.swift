@@ -7,7 +7,7 @@ import Testing
   private let registry = PrometheusRegistry()
   private var text: String { PrometheusText.render(registry.families) }
 
-  @Test func countersGaugesAndTheirLabels() {
+  @Test func countersAndGaugesRenderWithSortedEscapedLabels() {
     registry.makeCounter(label: "warren.rpc", dimensions: [("method", "Echo"), ("code", "a\"b\\c\nd")]).increment(by: 3)
     registry.makeCounter(label: "warren_api_requests_total", dimensions: []).increment(by: 1)
     registry.makeMeter(label: "warren_tasks", dimensions: [("state", "running")]).set(2.5)
@@ -38,19 +38,19 @@ import Testing
     #expect(lines.last == "warren_commit_seconds_count{kind=\"a\"} 3")
   }
 
-  @Test func theSameNameAndLabelsAreTheSameSeries() {
+  @Test func metricsWithTheSameNameAndLabelsShareOneSeries() {
     registry.makeCounter(label: "a", dimensions: [("x", "1"), ("y", "2")]).increment(by: 1)
     registry.makeCounter(label: "a", dimensions: [("y", "2"), ("x", "1")]).increment(by: 1)
     #expect(text == "# TYPE a_total counter\na_total{x=\"1\",y=\"2\"} 2\n")
   }
 
-  @Test func aNameKeepsItsFirstType() {
+  @Test func aMetricNameKeepsTheTypeOfItsFirstUse() {
     registry.makeMeter(label: "a_total", dimensions: []).set(1.0)
     registry.makeCounter(label: "a", dimensions: []).increment(by: 5)
     #expect(text == "# TYPE a_total gauge\na_total 1\n")
   }
 
-  @Test func labelsWithoutEndAreCountedTogether() {
+  @Test func seriesOverTheLimitAreCountedTogetherWithoutLabels() {
     for number in 0..<(PrometheusRegistry.seriesLimit + 50) {
       registry.makeCounter(label: "a", dimensions: [("id", "\(number)")]).increment(by: 1)
     }
@@ -59,9 +59,11 @@ import Testing
   }
 
   @Test(arguments: [("a.b-c", "a_b_c"), ("9a", "_9a"), ("", "_"), ("ok:x", "ok:x")])
-  func names(_ text: String, _ expected: String) { #expect(PrometheusText.name(text) == expected) }
+  func invalidCharactersInAMetricNameBecomeUnderscores(_ text: String, _ expected: String) {
+    #expect(PrometheusText.name(text) == expected)
+  }
 
-  @Test func aProcessNameMayHaveAnything() throws {
+  @Test func processMetricsParseANameWithSpacesAndParentheses() throws {
     let stat = "42 (a b) c) S 1 1 1 0 -1 4194304 1 0 0 0 150 50 0 0 20 0 7 0 1000 9 256 0"
     let own = try #require(
       ProcessMetrics(stat: stat, systemStat: "cpu 1\nbtime 5000\n", ticksPerSecond: 100, pageSize: 4096))

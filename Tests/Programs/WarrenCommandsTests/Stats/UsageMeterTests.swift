@@ -24,18 +24,18 @@ import WarrenProto
     return meter
   }
 
-  @Test func aRateNeedsTwoSamplesOfOneContainer() {
+  @Test func aCPURateNeedsTwoSamplesOfOneContainer() {
     #expect(meter.rows(by: .task).map { $0.hasCpuPercent ? $0.cpuPercent : nil } == [nil, 50, 25])
   }
 
-  @Test func aServiceHasALimitOnlyIfAllItsTasksDo() {
+  @Test func aServicesUsageShowsAMemoryLimitOnlyIfAllItsTasksHaveOne() {
     #expect(
       meter.rows(by: .service).map { "\($0.name) \($0.cpuPercent) \($0.memoryBytes)/\($0.memoryLimitBytes)" } == [
         "db 0.0 10/32", "web 75.0 20/0",
       ])
   }
 
-  @Test func aNodeIsTheWholeMachineUnlessServicesAreChosen() {
+  @Test func aNodesUsageCoversTheWholeMachineUnlessServicesAreChosen() {
     #expect(meter.rows(by: .node).map { "\($0.tasks) \($0.cpuPercent) \($0.memoryLimitBytes)" } == ["3 200.0 1000"])
     #expect(meter.rows(by: .node, of: ["web"]).map { "\($0.tasks) \($0.cpuPercent)" } == ["2 75.0"])
     #expect(meter.rows(by: .node, of: ["other"]).isEmpty)
