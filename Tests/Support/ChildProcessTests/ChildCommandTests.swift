@@ -13,7 +13,7 @@ import Testing
     try await command.text(timeout: .seconds(600), limit: 1 << 16)
   }
 
-  @Test func whatABackgroundProgramSpawnsHasItsPriority() async throws {
+  @Test func aBackgroundProgramsChildrenInheritItsPriority() async throws {
     var command = shell("cat /proc/self/oom_score_adj; cut -d' ' -f19 /proc/self/stat; ionice")
     let inherited = try await run(command).output.split(separator: "\n")
     #expect(try String(contentsOfFile: "/proc/self/oom_score_adj", encoding: .utf8) == "\(inherited[0])\n")
@@ -30,7 +30,7 @@ import Testing
     #expect(try await run(command).output.contains("Parent death signal: \(needsCleanup ? "INT" : "KILL")"))
   }
 
-  @Test(arguments: [false, true]) func anErrorOfTheReaderEndsTheProcessGroup(needsCleanup: Bool) async throws {
+  @Test(arguments: [false, true]) func anOutputReadersErrorEndsTheProcessGroup(needsCleanup: Bool) async throws {
     let lock = FileManager.default.temporaryDirectory.appending(path: "warren-\(UUID())").path
     defer { unlink(lock) }
     var command = shell("exec 9>\(lock); flock 9; trap 'echo; echo clean >&9; exit' INT; sleep 3600 & echo; wait")
@@ -43,21 +43,21 @@ import Testing
   }
 
   @Test(arguments: ["sleep 3600", "exec >&- 2>&-; sleep 3600", "yes >&2"])
-  func theDeadlineHolds(script: String) async {
+  func aProgramThatRunsPastItsDeadlineFailsWithDeadlineExceeded(script: String) async {
     let error = await #expect(throws: WarrenError.self) {
       try await shell(script).text(timeout: .milliseconds(100), limit: 0)
     }
     #expect(error?.code == .deadlineExceeded)
   }
 
-  @Test func outputIsBounded() async throws {
+  @Test func aProgramsOutputAndStandardErrorAreLimitedInSize() async throws {
     let error = await #expect(throws: WarrenError.self) { try await run(shell("yes")) }
     #expect(error?.code == .resourceExhausted)
     let exit = try await run(shell("yes | head -c 1000000 >&2; exit 3"))
     #expect(exit.status == 3 && exit.errors.utf8.count == 64 << 10)
   }
 
-  @Test func standardErrorArrivesAlthoughTheReaderFails() async {
+  @Test func aProgramsStandardErrorArrivesAlthoughItsOutputReaderFails() async {
     let errors = Mutex<[UInt8]>([])
     let note: ChildCommand.ErrorReader = { piece in errors.withLock { $0 += piece } }
     _ = try? await shell("printf why >&2; echo").runUntilCancelled(errors: note) {
@@ -66,7 +66,7 @@ import Testing
     #expect(errors.withLock { $0 } == Array("why".utf8))
   }
 
-  @Test func aProgramMayCloseInputThatAnotherOneWrites() async throws {
+  @Test func aProgramMayCloseItsInputWhileAnotherProgramFeedsIt() async throws {
     var command = shell("head -c 2; exec <&-; sleep 0.1")
     command.input = .stream { write in
       _ = try await shell("yes").runUntilCancelled { for try await piece in $0 { try await write(piece) } }
@@ -74,7 +74,7 @@ import Testing
     #expect(try await run(command).output == "y\n")
   }
 
-  @Test func anEndlessInputEndsWithTheProgram() async throws {
+  @Test func anEndlessInputStreamStopsWhenTheProgramExits() async throws {
     let input = ChildCommand.Input.stream { write in
       try? await Task.sleep(for: .milliseconds(100))
       while true { try await write([0]) }
@@ -82,7 +82,7 @@ import Testing
     #expect(try await run(ChildCommand("false", [], input: input)).status == 1)
   }
 
-  @Test func noDescriptorIsInherited() async throws {
+  @Test func aChildProcessDoesNotInheritOtherOpenDescriptors() async throws {
     let descriptor = fcntl(2, F_DUPFD, 100)
     defer { close(descriptor) }
     #expect(try await run(shell("test ! -e /proc/self/fd/\(descriptor)")).succeeded)
@@ -96,7 +96,7 @@ import Testing
     #expect(try await run(command).output == expected)
   }
 
-  @Test func aMissingProgramIsNamed() async {
+  @Test func theErrorForAMissingProgramNamesIt() async {
     let error = await #expect(throws: WarrenError.self) { try await run(ChildCommand("warren-missing", [])) }
     #expect(error?.code == .failedPrecondition && error?.message.hasPrefix("warren-missing is not installed") == true)
   }
