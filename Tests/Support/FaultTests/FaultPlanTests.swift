@@ -9,12 +9,12 @@ import Testing
     (0..<200).map { ($0, FaultPlan(seed: $0, milliseconds: minute)) }
   }
 
-  @Test func aSeedRepeatsItsPlan() {
+  @Test func theSameSeedGivesTheSameFaultPlan() {
     #expect(FaultPlan(seed: 7, milliseconds: minute).steps == FaultPlan(seed: 7, milliseconds: minute).steps)
     #expect(FaultPlan(seed: 7, milliseconds: minute).steps != FaultPlan(seed: 8, milliseconds: minute).steps)
   }
 
-  @Test func allIsHealedAtTheEnd() {
+  @Test func everyFaultIsHealedByTheEndOfItsPlan() {
     for (seed, plan) in plans() {
       let begun = plan.steps.filter { $0.begins && $0.kind.duration != nil }.map(\.number)
       let ended = plan.steps.filter { !$0.begins }.map(\.number)
@@ -24,7 +24,7 @@ import Testing
     }
   }
 
-  @Test func theShelteredWorkerIsLeftAlone() {
+  @Test func aFaultPlanNeverTargetsItsShelteredWorker() {
     for (seed, plan) in plans() {
       #expect(["h4", "h5"].contains(plan.sheltered), "seed \(seed)")
       #expect(!plan.steps.contains { $0.target == plan.sheltered }, "seed \(seed)")
@@ -32,7 +32,7 @@ import Testing
     #expect(Set(plans().map(\.plan.sheltered)) == ["h4", "h5"])
   }
 
-  @Test func aMinuteHasFaultsOfManagersWorkersAndMembership() {
+  @Test func aOneMinutePlanHasFaultsOfManagersWorkersAndMembership() {
     for (seed, plan) in plans() {
       let targets = plan.steps.filter(\.begins).map(\.target)
       #expect(
@@ -46,7 +46,7 @@ import Testing
     #expect(Set(plans().flatMap { $0.plan.steps.map(\.kind) }) == Set(FaultKind.allCases))
   }
 
-  @Test func aMachineHasOneFaultAtATimeAndAllManagersAreRestartedByThemselves() {
+  @Test func aMachinesFaultsNeverOverlapEachOtherOrARestartOfAllManagers() {
     for (seed, plan) in plans() {
       var now: [FaultPlan.Step] = []
       for step in plan.steps where step.kind.duration != nil {
@@ -66,7 +66,7 @@ import Testing
     }
   }
 
-  @Test func managersAreSometimesLostTwoAtATime() {
+  @Test func someFaultPlansHitTwoManagersAtOnce() {
     let overlap = plans().contains { _, plan in
       var now = 0
       for step in plan.steps where !["h4", "h5", "h6"].contains(step.target) {

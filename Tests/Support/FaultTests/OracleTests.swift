@@ -2,7 +2,7 @@ import Testing
 
 @testable import warren_faults
 
-/// Each promise: kept in what is good, broken in what is bad.
+/// Tests that the oracle accepts histories that keep each guarantee, and reports those that break it.
 @Suite struct OracleTests {
   private struct Script {
     var history = History()
@@ -20,7 +20,7 @@ import Testing
       moment += 2
     }
 
-    /// The last two calls happen at the same time.
+    /// Makes the last two calls concurrent.
     mutating func overlap() {
       let last = history.calls.count - 1
       history.calls[last].invoked = history.calls[last - 1].invoked + 1
@@ -32,61 +32,61 @@ import Testing
     var script = Script()
     body(&script)
     let violations = Oracle.linearizability(script.history)
-    // Whoever looks at it at night wants to see what happened.
+    // A violation must show the calls, so that a failed nightly run can be diagnosed.
     for violation in violations { #expect(violation.evidence.contains("client 1 at h1")) }
     return violations.isEmpty
   }
 
-  @Test func whatWasAcknowledgedIsRead() {
+  @Test func theOracleAcceptsReadsThatSeeAllAcknowledgedWrites() {
     #expect(
       linearizable {
         $0.call(.add(1)); $0.call(.add(2)); $0.call(.read, seen: [1, 2]); $0.call(.set(0)); $0.call(.read, seen: [])
       })
   }
 
-  @Test func aLostMarkIsFound() {
+  @Test func theOracleReportsALostWrite() {
     #expect(
       !linearizable {
         $0.call(.add(1)); $0.call(.add(2)); $0.call(.read, seen: [1])
       })
   }
 
-  @Test func aLostServiceIsFound() {
+  @Test func theOracleReportsALostService() {
     #expect(
       !linearizable {
         $0.call(.add(1)); $0.call(.read, seen: [])
       })
   }
 
-  @Test func aMarkThatWasAddedTwiceIsFound() {
+  @Test func theOracleReportsAWriteThatWasAppliedTwice() {
     #expect(
       !linearizable {
         $0.call(.add(1)); $0.call(.add(2)); $0.call(.read, seen: [1, 2, 2])
       })
   }
 
-  @Test func aMarkThatNobodyAddedIsFound() {
+  @Test func theOracleReportsAValueThatNobodyWrote() {
     #expect(
       !linearizable {
         $0.call(.add(1)); $0.call(.read, seen: [1, 9])
       })
   }
 
-  @Test func aStaleReadIsFound() {
+  @Test func theOracleReportsAStaleRead() {
     #expect(
       !linearizable {
         $0.call(.add(1)); $0.call(.add(2)); $0.call(.read, seen: [1, 2]); $0.call(.read, seen: [1])
       })
   }
 
-  @Test func aServiceThatComesBackIsFound() {
+  @Test func theOracleReportsADeletedServiceThatReappears() {
     #expect(
       !linearizable {
         $0.call(.add(1)); $0.call(.set(0)); $0.call(.read, seen: []); $0.call(.read, seen: [1])
       })
   }
 
-  @Test func anUnansweredChangeMayHaveHappenedOrNot() {
+  @Test func theOracleAllowsAnUnansweredWriteToApplyOnceOrNever() {
     for seen: [UInt64] in [[1], [1, 2]] {
       #expect(
         linearizable {
@@ -103,7 +103,7 @@ import Testing
       })
   }
 
-  @Test func aReadBesideAChangeSeesEither() {
+  @Test func theOracleAllowsAReadToSeeOrMissAConcurrentWrite() {
     for seen: [UInt64] in [[1], [1, 2]] {
       #expect(
         linearizable {
@@ -112,7 +112,7 @@ import Testing
     }
   }
 
-  @Test func numbersOfReplicasAreJudged() {
+  @Test func theOracleReportsAStaleNumberOfReplicas() {
     #expect(
       linearizable {
         $0.call(.set(3), "r", .replicas); $0.call(.read, seen: [3], "r", .replicas)
@@ -123,7 +123,7 @@ import Testing
       })
   }
 
-  @Test func servicesAreJudgedEachByItself() {
+  @Test func theOracleChecksEachServicesHistorySeparately() {
     #expect(
       linearizable {
         $0.call(.add(1), "a"); $0.call(.add(2), "b"); $0.call(.read, seen: [1], "a"); $0.call(.read, seen: [2], "b")
@@ -134,14 +134,14 @@ import Testing
       })
   }
 
-  @Test func answersThatNoFaultExplainsAreTold() {
+  @Test func theOracleReportsErrorsThatNoFaultExplains() {
     var history = History()
     #expect(Oracle.answers(history).isEmpty)
     history.unexpected = ["client 1: an internal error"]
     #expect(Oracle.answers(history).count == 1)
   }
 
-  @Test func whatDoesNotSettleIsTold() {
+  @Test func theOracleReportsAClusterThatDoesNotSettle() {
     var history = History()
     history.missing = "node h5 is down"
     #expect(Oracle.settling(history).map(\.evidence) == ["node h5 is down"])
@@ -149,7 +149,7 @@ import Testing
     #expect(Oracle.settling(history).isEmpty)
   }
 
-  @Test func whatTheCommandLineMadeIsThereOnceOnEachManager() {
+  @Test func theOracleRequiresEveryManagerToListACreatedServiceOnce() {
     var history = History()
     history.services = ["h1": ["a", "b"], "h2": ["a", "b"]]
     #expect(Oracle.commandLine(history, acknowledged: ["a", "b"]).isEmpty)
@@ -159,7 +159,7 @@ import Testing
     #expect(Oracle.commandLine(history, acknowledged: ["a"]).map(\.evidence) == ["h2 lists a 2 times"])
   }
 
-  @Test func twoLeadersOfOneTermAreFound() {
+  @Test func theOracleReportsTwoLeadersInOneTerm() {
     func log(_ terms: Int...) -> String {
       terms.map { "2026-01-01T00:00:00.000Z notice leadership.begun term=\($0)\n" }.joined()
     }
@@ -167,7 +167,7 @@ import Testing
     #expect(Oracle.leaders(["h1": log(1, 3), "h2": log(2, 3)]).map(\.evidence) == ["term=3: h1, h2"])
   }
 
-  @Test func aDaemonThatEndedByItselfIsFoundThoughItRunsAgain() {
+  @Test func theOracleReportsADaemonThatCrashedEvenIfItRunsAgain() {
     func found(_ machine: String, _ status: Int) -> [String] {
       Oracle.endings([machine: "last words\nended with \(status)\nlog.opened\n"], spare: "h6").map(\.evidence)
     }
@@ -178,14 +178,14 @@ import Testing
     #expect(found("h6", 139).count == 1)
   }
 
-  @Test func aContainerThatWasTouchedIsFound() {
+  @Test func theOracleReportsAShelteredContainerThatWasRestartedOrRemoved() {
     #expect(Oracle.untouched(before: ["a 10"], after: ["a 10", "b 11"]).isEmpty)
     #expect(Oracle.untouched(before: ["a 10"], after: ["a 12"]).count == 1)
     #expect(Oracle.untouched(before: ["a 10"], after: []).count == 1)
     #expect(Oracle.untouched(before: [], after: []).count == 1)
   }
 
-  @Test func containerdMustHaveExactlyWhatTheStoreSays() {
+  @Test func theOracleReportsDifferencesBetweenContainerdAndTheStore() {
     var history = History()
     history.placements = [.init(node: "h4", container: "a")]
     func evidence(_ found: String...) -> [String] {
@@ -199,12 +199,12 @@ import Testing
       Oracle.inventory(history, nodes: ["h5"], found: []).map(\.evidence) == ["on a node that was not looked at: h4 a"])
   }
 
-  @Test func leftoversAreFound() {
+  @Test func theOracleReportsLeftoverResources() {
     #expect(Oracle.leftovers([]).isEmpty)
     #expect(Oracle.leftovers(["h4 netns x"]).count == 1)
   }
 
-  @Test func growthIsFound() {
+  @Test func theOracleReportsADaemonWhoseResourceUseGrew() {
     func grown(_ after: String) -> Int { Oracle.processes(before: ["h1-warren 50000 40"], after: [after]).count }
     #expect(grown("h1-warren 60000 48") == 0)
     #expect(grown("h1-warren 40000 30") == 0)
