@@ -42,7 +42,7 @@ import Testing
     return try await archive.reduce(into: []) { $0 += $1 }
   }
 
-  @Test func bothFormatsGiveTheManifestsDigest() async throws {
+  @Test func ociAndDockerArchivesOfAnImageGiveTheSameManifestDigest() async throws {
     for archive in [image.ociArchive(), image.dockerArchive()] {
       let records = try await inspect(archive)
       #expect(records.map(\.id.rawValue) == [Self.name])
@@ -50,7 +50,7 @@ import Testing
     }
   }
 
-  @Test func everyManifestOfAnIndexIsRecorded() async throws {
+  @Test func everyManifestOfAnImageIndexIsRecorded() async throws {
     let nested = TestImage.json(Index(manifests: [image.descriptor, other.descriptor]))
     let target = Descriptor(mediaType: MediaType.ociIndex, digest: Digest(of: nested), size: Int64(nested.count))
     let records = try await inspect(export(index(target), adding: ["blobs/sha256/\(target.digest.hex)": nested]))
@@ -58,17 +58,17 @@ import Testing
     #expect(records.first?.digests == Set(expected))
   }
 
-  @Test func anUnreadableArchiveDoesNotStallTheLoad() async {
+  @Test func anUnreadableImageArchiveFailsWithoutStallingTheLoad() async {
     await #expect(throws: WarrenError.self) { try await inspect([UInt8](repeating: 7, count: 10_000)) }
   }
 
-  @Test func theRecordedImageIsRelayed() async throws {
+  @Test func anExportThatMatchesTheImagesRecordIsRelayed() async throws {
     let relayed = try await inspect(relay(export(index(image.descriptor))))
     let original = try await inspect(image.ociArchive())
     #expect(relayed == original)
   }
 
-  @Test func anythingElseIsRefused() async {
+  @Test func anExportThatDiffersFromTheImagesRecordIsNotRelayed() async {
     let good = index(image.descriptor)
     let large = [UInt8](repeating: 0, count: 9 << 20)
     let exports = [

@@ -17,7 +17,7 @@ import Testing
     return lines
   }
 
-  @Test(arguments: [1, 7, 512, 100_000]) func readsWhateverTheChunks(size: Int) async throws {
+  @Test(arguments: [1, 7, 512, 100_000]) func aTarArchiveIsReadFromChunksOfAnySize(size: Int) async throws {
     var tar = TarWriter()
     tar.directory("./a/")
     tar.file("./a/x", Array("one".utf8))
@@ -35,7 +35,7 @@ import Testing
       "file \(long)2 \(String(repeating: "A", count: 1000))",
     ]
     #expect(try await Self.read(tar.finish(), pieces: size) == expected)
-    // Without the blocks of zeros at the end, too.
+    // The archive is also read without its final zero blocks.
     #expect(try await Self.read(Array(tar.finish().dropLast(1024)), pieces: size) == expected)
   }
 
@@ -46,7 +46,7 @@ import Testing
     tar.symbolicLink("a/link", to: "../b")
     var read = 0
     for var bytes in Fuzzer(corpus: [Array(tar.finish().dropLast(1024))]) {
-      // With correct checksums the mutations reach the fields.
+      // Correct the checksums, or the reader would reject each mutated header before parsing its fields.
       for header in [0, 1024, 2048] where header + 512 <= bytes.count {
         bytes.replaceSubrange(header + 148..<header + 156, with: "        ".utf8)
         let sum = bytes[header..<header + 512].reduce(0) { $0 + Int($1) }
@@ -63,7 +63,7 @@ import Testing
     #expect(read > 100)
   }
 
-  @Test(arguments: ["../x", "/x", "a/../../x"]) func refusesToLeaveTheArchive(path: String) async {
+  @Test(arguments: ["../x", "/x", "a/../../x"]) func aPathOrLinkOutsideTheTarIsRefused(path: String) async {
     var tar = TarWriter()
     tar.file(path, [1])
     let bytes = tar.finish()
@@ -74,7 +74,7 @@ import Testing
     await #expect(throws: WarrenError.self) { try await Self.read(other) }
   }
 
-  @Test func survivesAnyDamage() async throws {
+  @Test func aRandomlyDamagedTarArchiveDoesNotCrashTheReader() async throws {
     var tar = TarWriter()
     tar.entry("pax", type: "x", Array("12 path=abcd\n".utf8))
     tar.file("x", [UInt8](repeating: 1, count: 700))
@@ -92,7 +92,7 @@ import Testing
     }
   }
 
-  @Test func readsLargeNumbers() throws {
+  @Test func aTarHeadersBinarySizeFieldIsDecoded() throws {
     var block = [UInt8](repeating: 0, count: 512)
     block.replaceSubrange(0..<1, with: Array("x".utf8))
     block.replaceSubrange(124..<136, with: [0x80, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 1])
