@@ -39,7 +39,7 @@ import Testing
   }
 
   @Test(arguments: [0, 1, 951_782_399, 1_767_225_599, 1_782_345_678, 4_107_542_400] as [Int64])
-  func timestampsKeepEveryNanosecond(seconds: Int64) {
+  func logTimestampsKeepEveryNanosecond(seconds: Int64) {
     let time = Timestamp(seconds: seconds, nanoseconds: 123_456_789)
     let text = time.logText
     #expect(Timestamp(logText: text[...]) == time)
@@ -52,7 +52,7 @@ import Testing
         + ".123456789Z")
   }
 
-  @Test func framingCutsLinesAnywhere() {
+  @Test func outputGivesTheSameLogRecordsHoweverItIsChunked() {
     let text = Array("one\n\ntwo and a half\nrest".utf8)
     let time = Timestamp(seconds: 1).logText
     var whole: [UInt8] = []
@@ -69,7 +69,7 @@ import Testing
     #expect(records.allSatisfy { $0.stream == .stderr && $0.isComplete })
   }
 
-  @Test func aLineTooLongIsCutAndJoinedAgain() async throws {
+  @Test func anOverlongLogLineIsSplitIntoRecordsAndRejoined() async throws {
     try await withDirectory { () async throws in
       var framing = LogFraming(stream: .stdout)
       var output: [UInt8] = []
@@ -86,7 +86,7 @@ import Testing
     }
   }
 
-  @Test func rotationKeepsTheNewestWithinTheLimit() async throws {
+  @Test func logRotationKeepsTheNewestLinesWithinTheLimit() async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: limits(bytes: 1000))
       for number in 0..<200 { file.append(record("line \(number)")) }
@@ -107,7 +107,7 @@ import Testing
     }
   }
 
-  @Test func sinceLeavesOutWhatIsOlder() async throws {
+  @Test func aLogQueryWithSinceOmitsOlderLines() async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: LogLimits())
       for second in 1...5 { file.append(record("at \(second)", second: Int64(second))) }
@@ -116,7 +116,7 @@ import Testing
     }
   }
 
-  @Test func damageOfAPowerFailureIsSteppedOver() async throws {
+  @Test func logRecordsThatAPowerFailureDamagedAreSkipped() async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: LogLimits())
       file.append(record("whole"))
@@ -131,7 +131,7 @@ import Testing
     }
   }
 
-  @Test(arguments: 0...3) func aRotationInProgressHidesNoFile(unusedIndex: Int) async throws {
+  @Test(arguments: 0...3) func aRotationInProgressHidesNoLogFile(unusedIndex: Int) async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: limits(bytes: 1, files: 10))
       for line in ["a", "b", "c", "d"] { file.append(record(line)) }
@@ -144,7 +144,7 @@ import Testing
     }
   }
 
-  @Test func aListedFileIsOpenedUnderItsNewName() async throws {
+  @Test func aLogFileThatIsRotatedAfterListingIsOpenedUnderItsNewName() async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: limits(bytes: 1, files: 2))
       defer { file.close() }
@@ -159,7 +159,7 @@ import Testing
     }
   }
 
-  @Test func followGoesAcrossRotations() async throws {
+  @Test func followingALogContinuesAcrossRotations() async throws {
     try await withDirectory { () async throws in
       let directory = directory
       let reader = Task {
@@ -181,7 +181,7 @@ import Testing
     }
   }
 
-  @Test func followEndsWhenTheContainerIsGone() async throws {
+  @Test func followingALogEndsWhenTheContainerIsGone() async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: LogLimits())
       file.append(record("only"))
@@ -195,8 +195,8 @@ import Testing
     }
   }
 
-  /// Else who goes on from the last line's time reads again what came between.
-  @Test func anUnfinishedLineIsNoOlderThanTheOneBeforeIt() async throws {
+  /// Otherwise a reader that resumes from the last line's time would get the lines in between again.
+  @Test func anUnfinishedLogLineIsNeverOlderThanTheLineBeforeIt() async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: LogLimits())
       file.append(record("prompt", second: 1, isComplete: false))
@@ -214,7 +214,7 @@ import Testing
     }
   }
 
-  @Test func aFolderWithoutLogsIsEmpty() async throws {
+  @Test func aDirectoryWithoutLogFilesReadsAsAnEmptyLog() async throws {
     #expect(try await read() == [])
   }
 }
