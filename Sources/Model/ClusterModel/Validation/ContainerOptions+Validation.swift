@@ -16,20 +16,20 @@ extension ContainerOptions {
       "use KEY=VALUE with a key of a namespace: net.*, fs.mqueue.*, kernel.shm*, kernel.msg* or kernel.sem"
     ) { text in
       let prefixes = ["net.", "fs.mqueue.", "kernel.shm", "kernel.msg", "kernel.sem", "kernel.domainname"]
-      return isWord(text.keyAndValue.key) && !text.keyAndValue.value.isEmpty && !text.hasNUL
-        && prefixes.contains(where: text.hasPrefix)
+      let isWellFormed = isWord(text.keyAndValue.key) && !text.keyAndValue.value.isEmpty && !text.hasNUL
+      return isWellFormed && prefixes.contains(where: text.hasPrefix)
     }
     try require(extraHosts, "extra host", "use NAME=ADDRESS, or NAME=\(Self.hostGateway) for the node") {
-      isWord($0.keyAndValue.key)
-        && ($0.keyAndValue.value == Self.hostGateway || IPAddressText.isValid($0.keyAndValue.value))
+      let isAddress = $0.keyAndValue.value == Self.hostGateway || IPAddressText.isValid($0.keyAndValue.value)
+      return isWord($0.keyAndValue.key) && isAddress
     }
     try require(dns, "DNS server", "use an IP address", IPAddressText.isValid)
     try require(dnsSearch + dnsOptions + groups, "DNS setting or group", "use one word", isWord)
     try require(
       securityOptions, "security option", "use seccomp=unconfined, systempaths=unconfined or apparmor=PROFILE"
     ) {
-      ["seccomp=unconfined", "systempaths=unconfined"].contains($0)
-        || $0.hasPrefix("apparmor=") && isWord($0.keyAndValue.value)
+      let isAppArmorProfile = $0.hasPrefix("apparmor=") && isWord($0.keyAndValue.value)
+      return isAppArmorProfile || ["seccomp=unconfined", "systempaths=unconfined"].contains($0)
     }
     try require(deviceCgroupRules, "device cgroup rule", "use for example 'c 189:* rmw'") {
       DeviceCgroupRule($0) != nil
@@ -57,7 +57,8 @@ extension ContainerOptions {
       throw .outOfRange("OOM score adjustment \(oomScoreAdjust)", use: "-1000 to 1000")
     }
     if memorySwapBytes < -1 { throw .invalid("the swap limit is not valid", "it is negative", "use -1 for no limit") }
-    if shmBytes < 0 || logMaxBytes != 0 && logMaxBytes < 1024 || !(0...1000).contains(logMaxFiles) {
+    let isLogTooSmall = logMaxBytes != 0 && logMaxBytes < 1024
+    if shmBytes < 0 || isLogTooSmall || !(0...1000).contains(logMaxFiles) {
       throw .outOfRange("a size", use: "1KiB or more for a log, and at most 1000 log files")
     }
   }

@@ -78,10 +78,10 @@ package struct Agenda {
     let ended = new.map { $0.status.state.isTerminal && old?.status.state.isTerminal != true } ?? true
     let takesOver = isMoving && new?.status.isUp == true && old?.status.isUp != true
     let isWatched = rolling.contains(task.serviceID) && (old?.progress != new?.progress)
-    let hasResolved = new != nil && old != nil && old?.status.imageDigest != new?.status.imageDigest
-    if ended || takesOver || isWatched || hasResolved || (old != nil && old?.desiredState != new?.desiredState) {
-      services.insert(task.serviceID)
-    }
+    let isUpdate = old != nil && new != nil
+    let hasResolved = isUpdate && old?.status.imageDigest != new?.status.imageDigest
+    let hasNewDesiredState = old != nil && old?.desiredState != new?.desiredState
+    if ended || takesOver || isWatched || hasResolved || hasNewDesiredState { services.insert(task.serviceID) }
     // Waiting services are woken only by the facts that they depend on, and not by every report.
     if !waiting.isEmpty, old?.standing != new?.standing { services.formUnion(waiting) }
     if old == nil, task.run != nil { services.insert(task.serviceID) }

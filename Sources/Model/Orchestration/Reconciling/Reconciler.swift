@@ -71,17 +71,21 @@ package struct Reconciler {
     of service: ClusterService, isHeld: Bool, _ nodes: NodeDirectory, in transaction: some ReconcilerTransaction
   ) -> ServicePlan {
     // No wake-up time is needed: `Agenda` plans the service again when its dependencies change.
-    if service.waitsToStart && isHeld || service.isDormant && !service.deleting { return ServicePlan() }
+    let awaitsFirstStart = service.waitsToStart && isHeld
+    let staysDormant = service.isDormant && !service.deleting
+    if awaitsFirstStart || staysDormant { return ServicePlan() }
     var service = service
-    let begins = service.waitsToStart || !isHeld && service.awaitsJobs
+    let areJobsDone = service.awaitsJobs && !isHeld
+    let begins = service.waitsToStart || areJobsDone
     service.waitsToStart = false
     if begins { service.setAwaitedJobs([]) }
     let applies = service.control != service.appliedControl && transaction.mayApplyControl(of: service)
     if applies { service.appliedControl = service.control }
     let tasks = transaction.tasks(ofService: service.id)
     let staying = tasks.filter { task in
-      task.isMeantToRun && task.nodeID.flatMap { nodes[$0] }.map { $0.availability == .drain || $0.isRebooting } == true
-        && task.sharesNetwork(among: transaction.services) && DataGraph(transaction).dataInNetwork(of: task) != nil
+      guard task.isMeantToRun, let node = task.nodeID.flatMap({ nodes[$0] }) else { return false }
+      guard node.availability == .drain || node.isRebooting else { return false }
+      return task.sharesNetwork(among: transaction.services) && DataGraph(transaction).dataInNetwork(of: task) != nil
     }
     var plan = ServicePlanner.plan(
       service: service, tasks: tasks, nodes: nodes, isHeld: isHeld, staying: staying.map(\.id), now: now, newID: newID)
