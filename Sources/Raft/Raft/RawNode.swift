@@ -100,12 +100,14 @@ package struct RawNode: Sendable {
 
   // MARK: Output
 
-  package var hasReady: Bool {
+  package var hasReady: Bool { hasNewState || hasLogToStore || hasMessages || hasResults }
+
+  private var hasNewState: Bool {
     core.softState != lastSoftState || (core.hardState != lastHardState && !core.hardState.isEmpty)
-      || core.log.hasNextUnstableSnapshot
-      || !core.messages.isEmpty || !core.messagesAfterAppend.isEmpty || core.log.hasNextUnstableEntries
-      || core.log.hasNextCommitted(allowUnstable: allowsUnstable) || !core.readStates.isEmpty
   }
+  private var hasLogToStore: Bool { core.log.hasNextUnstableSnapshot || core.log.hasNextUnstableEntries }
+  private var hasMessages: Bool { !core.messages.isEmpty || !core.messagesAfterAppend.isEmpty }
+  private var hasResults: Bool { core.log.hasNextCommitted(allowUnstable: allowsUnstable) || !core.readStates.isEmpty }
 
   /// Takes the pending work. Each item is handed out only once.
   package mutating func ready() -> Ready {
