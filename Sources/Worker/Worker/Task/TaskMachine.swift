@@ -124,10 +124,11 @@ package struct TaskMachine: Sendable {
     case (.assigned(let task), _):
       // Take new paths, because an upgrade adds them to running tasks. But keep the known ones if the manager sends
       // none (0.2.0) or possibly outdated ones (after a restore).
-      let paths = task.paths.isEmpty || task.awaitsVerification ? record.task.paths : task.paths
-      let changed =
-        task.desiredState > record.task.desiredState || task.startsAfter != record.task.startsAfter
-        || task.address != record.task.address || paths != record.task.paths || task.control != record.task.control
+      let keepsKnownPaths = task.paths.isEmpty || task.awaitsVerification
+      let paths = keepsKnownPaths ? record.task.paths : task.paths
+      let hasNewOrders = task.desiredState > record.task.desiredState || task.control != record.task.control
+      let hasNewSettings =
+        task.startsAfter != record.task.startsAfter || task.address != record.task.address || paths != record.task.paths
       let escalates = phase == .stopping && task.control.kills && !record.task.control.kills
       record.task.control = task.control
       record.task.paths = paths
@@ -137,7 +138,8 @@ package struct TaskMachine: Sendable {
       record.task.desiredState = max(record.task.desiredState, task.desiredState)
       let isResealed = record.task.takeVolumeOptions(from: task)
       let led = lead(task.isStandby)
-      let save: [Action] = changed || isResealed || !led.isEmpty ? [.save] : []
+      let hasRecordChanged = hasNewOrders || hasNewSettings || isResealed || !led.isEmpty
+      let save: [Action] = hasRecordChanged ? [.save] : []
       let stop = escalates ? [.stop] : unwantedIfSo(now: now)
       return save + led + request(task.nextImage) + stop
     case (.fetched(let fetch), _) where fetch.request == imageRequest:
@@ -187,7 +189,8 @@ package struct TaskMachine: Sendable {
     case (.exited(let exit), .running(let since)):
       // Withdraw the ports before the save, which waits for the disk. Otherwise clients would be refused meanwhile,
       // although other tasks serve.
-      let ports = record.task.spec.ports.isEmpty && record.task.address == nil ? [] : [Action.publish(false)]
+      let takesTraffic = !record.task.spec.ports.isEmpty || record.task.address != nil
+      let ports = takesTraffic ? [Action.publish(false)] : []
       let status = record.status
       let removal = ended(exit, ranFor: now - since, now: now)
       return ports + reportNotReady(status, after: exit) + removal
@@ -196,8 +199,7 @@ package struct TaskMachine: Sendable {
       record.status.lastExit = exit.map { stopped($0, now: now) } ?? record.status.lastExit
       return remove(then: .shutdown)
     case (.removed(let lines), .removing):
-      // Keep the log's end for any restart too: a program that prints its usage and exits with 0 may be in a crash
-      // loop.
+      // Keep the log's end for every restart: a program that prints its usage and exits with 0 may be crash-looping.
       let isRestarted = if case .restart? = record.next { true } else { false }
       if isRestarted || record.status.lastExit?.code != 0 { record.status.lastExit?.lastLines = lines }
       return proceed(record.next ?? .shutdown, now: now)
