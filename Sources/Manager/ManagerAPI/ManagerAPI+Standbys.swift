@@ -62,17 +62,18 @@ extension ManagerAPI {
     // A task looks for this exact name, which includes the tag even if the service omits it.
     let pinned = digest.isEmpty || name.contains("@") ? name : "\(name)@\(digest)"
     let record = view.imageRecord(of: service)
+    let hasLoadedTask = view.tasks(ofService: service.id).contains { task in
+      let runsWithoutDigest = task.status.state == .running && task.status.imageDigest.isEmpty
+      return task.revision == service.revision && (task.status.isImageLoaded || runsWithoutDigest)
+    }
     // An image that was imported into containerd has no record.
-    let isLoaded =
-      record != nil
-      || view.tasks(ofService: service.id).contains {
-        $0.revision == service.revision
-          && ($0.status.isImageLoaded || $0.status.state == .running && $0.status.imageDigest.isEmpty)
-      }
+    let isLoaded = record != nil || hasLoadedTask
+    let mayComeFromPeer = digest.isEmpty || isLoaded
     let target = try operations(on: node, for: "the image's destination")
     let isPresent = try await target.listImages().contains { image in
       guard image.reference == name || image.reference == pinned else { return false }
-      return image.digest == digest || (digest.isEmpty || isLoaded) && record?.matches(image) ?? true
+      let matchesRecord = record?.matches(image) ?? true
+      return image.digest == digest || mayComeFromPeer && matchesRecord
     }
     if isPresent { return }
     // A node under disk pressure would remove the image again.
@@ -80,12 +81,13 @@ extension ManagerAPI {
       throw WarrenError(.resourceExhausted, "the disk of node \(node) is nearly full; free some space")
     }
     let copy = imageCopy(of: record?.id.rawValue ?? name, to: node, in: view)
-    if digest.isEmpty || isLoaded, try await copy.run(to: target, onStart: { _ in }) {
+    if mayComeFromPeer, try await copy.run(to: target, onStart: { _ in }) {
       if let record { try await store.update { try ImageRecords.noteCopy(of: record, to: node, in: &$0) } }
       return try await noteMove(of: view.imageRecords(named: name), on: node, target)
     }
-    let isPinned = name.contains("@") || !digest.isEmpty && !isLoaded
-    if !isPinned, isLoaded || container.options.pullPolicy == .never {
+    let isPinned = name.contains("@") || !mayComeFromPeer
+    let isPullable = !isLoaded && container.options.pullPolicy != .never
+    if !isPinned, !isPullable {
       throw WarrenError(.notFound, "no connected node can share it; run: warren image load FILE --node \(node)")
     }
     // Until a task has resolved the tag, it is not known which image to pull.

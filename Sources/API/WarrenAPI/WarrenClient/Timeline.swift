@@ -28,11 +28,13 @@ package struct Timeline: Sendable {
   package mutating func includes(_ event: Warren_V1_Event) -> Bool {
     switch event.kind {
     case .service, .task:
-      guard services.contains(event.serviceName) || isWholeStack && event.stack == stack else { return false }
+      let isOfWholeStack = isWholeStack && event.stack == stack
+      guard services.contains(event.serviceName) || isOfWholeStack else { return false }
       nodes.insert(event.nodeID)
       return true
     case .stack:
-      return event.id == stack && (isWholeStack || event.services.isEmpty || !services.isDisjoint(with: event.services))
+      let mayAffectServices = event.services.isEmpty || !services.isDisjoint(with: event.services)
+      return event.id == stack && (isWholeStack || mayAffectServices)
     case .operation: return !stack.isEmpty && event.stack == stack
     case .volume: return volumes.contains(event.id)
     case .node: return nodes.contains(event.id) && Self.nodeActions.contains(event.action)

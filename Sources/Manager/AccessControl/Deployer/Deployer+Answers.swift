@@ -28,8 +28,9 @@ extension Deployer {
       list.history.removeAll { !$0.isNode && !isOwn($0.name) }
       return list as? Answer
     case var list as Warren_V1_ListVolumesResponse:
-      list.volumes.removeAll {
-        !ownership.owns($0.labels) && !stacks.contains($0.origin.project) && !$0.services.contains(where: isOwn)
+      list.volumes.removeAll { volume in
+        let belongsToStacks = ownership.owns(volume.labels) || stacks.contains(volume.origin.project)
+        return !belongsToStacks && !volume.services.contains(where: isOwn)
       }
       return list as? Answer
     case var list as Warren_V1_ListNetworksResponse:
@@ -53,7 +54,10 @@ extension Deployer {
       return one as? Answer
     case var list as Warren_V1_ListAuditResponse:
       // Match by serial, because another team's context may have the same name.
-      list.records.removeAll { $0.serial != serial && ($0.stacks.isEmpty || !stacks.isSuperset(of: $0.stacks)) }
+      list.records.removeAll { record in
+        let concernsOnlyOwnStacks = !record.stacks.isEmpty && stacks.isSuperset(of: record.stacks)
+        return record.serial != serial && !concernsOnlyOwnStacks
+      }
       let paths = ForeignPaths(ownership)
       for (index, record) in list.records.enumerated() {
         if record.serial != serial { list.records[index].command = "" }
@@ -79,10 +83,9 @@ extension Deployer {
     case let status as Warren_V1_GetStatusResponse:
       return narrow(status: status, isOwn, in: view) as? Answer
     case let event as Warren_V1_Event:
-      let service = event.serviceName
-      let isShown =
-        event.kind == .stack ? stacks.contains(event.id) : [.service, .task].contains(event.kind) && isOwn(service)
-      return isShown || event.kind == .node ? answer : nil
+      let isOfOwnStack = event.kind == .stack && stacks.contains(event.id)
+      let isOfOwnService = [.service, .task].contains(event.kind) && isOwn(event.serviceName)
+      return isOfOwnStack || isOfOwnService || event.kind == .node ? answer : nil
     default: return answer
     }
   }

@@ -38,18 +38,20 @@ enum RootSetting {
       guard let path = hostPath(of: mount, in: view) else { return false }
       let isReadable = readableDirectories.contains(where: path.isWithin) && !path.hasSuffix(".sock")
       if mount.readOnly, isReadable, !(credentials + dataDirectories).contains(where: path.overlaps) { return false }
-      return (systemDirectories + dataDirectories).contains(where: path.overlaps) || holdsLogin(path)
-        || mount.propagation.hasSuffix("shared")
+      let overlapsSystem = (systemDirectories + dataDirectories).contains(where: path.overlaps)
+      return overlapsSystem || holdsLogin(path) || mount.propagation.hasSuffix("shared")
     }
     let capability = task.container.capAdd.first { !confinedCapabilities.contains(Self.capability($0)) }
     let device = task.container.devices.first {
       $0.contains("..") || !confinedDevices.contains(where: $0.hasPrefix)
     }
+    let hasPrivilegedHook = (options.postStart + options.preStop).contains(where: \.isPrivileged)
+    let joinsHostNetwork = view.service(named: task.networkOf)?.spec.task.network == .host
     let settings: [(key: String, isSet: Bool)] = [
-      ("privileged", options.isPrivileged || (options.postStart + options.preStop).contains(where: \.isPrivileged)),
+      ("privileged", options.isPrivileged || hasPrivilegedHook),
       ("pid: host", options.sharesHostPID),
       ("ipc: host", options.sharesHostIPC),
-      ("network_mode: host", task.network == .host || view.service(named: task.networkOf)?.spec.task.network == .host),
+      ("network_mode: host", task.network == .host || joinsHostNetwork),
       ("security_opt", options.securityOptions.contains { $0.hasSuffix("=unconfined") }),
       ("device_cgroup_rules", !options.deviceCgroupRules.isEmpty),
       ("cap_add: \(capability ?? "")", capability != nil),
