@@ -83,16 +83,14 @@ package struct Refounding: Sendable, Equatable {
       cluster.restoration = Cluster.Restoration(from: min(backup, earlier?.from ?? backup), at: now)
     }
     cluster.dataRecovery = dataRecovery(of: view)
-    // The image of a task that had not started may have a VOLUME.
-    cluster.verifiesData =
-      !view.volumes.isEmpty || view.services.contains { !$0.volumeSources.isEmpty }
-      || backup != nil && view.tasks.contains { $0.isMeantToRun && $0.status.state < .starting }
+    cluster.verifiesData = mayHaveData(view)
     view.rewrite(cluster)
     endOperations(in: &view)
     forgetDueRuns(in: &view)
     // A task's volumes may have been moved or replaced since, so its node must not start it on the old directories.
     for var task in view.tasks where cluster.verifiesData && !task.status.state.isTerminal {
-      guard !task.volumeIDs.isEmpty || backup != nil && task.isPlaced && task.status.state < .starting else { continue }
+      let hasVolumes = !task.volumeIDs.isEmpty
+      guard hasVolumes || task.isPlaced && mayHaveStartedSinceBackup(task) else { continue }
       task.awaitsVerification = true
       view.rewrite(task)
     }
@@ -101,7 +99,9 @@ package struct Refounding: Sendable, Equatable {
     for task in view.tasks where task.status.state == .pending && task.nodeID == nil { view.remove(task) }
     // Remove the tasks of nodes that are gone, because no worker is left to report that they have stopped.
     for var task in view.tasks {
-      guard let node = task.nodeID, view.node(node) == nil || node == manager && !runsContainers else { continue }
+      guard let node = task.nodeID else { continue }
+      let hasLostItsWorker = node == manager && !runsContainers
+      guard view.node(node) == nil || hasLostItsWorker else { continue }
       if task.isDone {
         task.nodeID = nil
         view.rewrite(task)
@@ -111,6 +111,14 @@ package struct Refounding: Sendable, Equatable {
     }
     return view
   }
+
+  /// Whether any node may hold data. A task that had not started counts too, because its image may have a VOLUME.
+  private func mayHaveData(_ view: StoreView) -> Bool {
+    let usesVolumes = !view.volumes.isEmpty || view.services.contains { !$0.volumeSources.isEmpty }
+    return usesVolumes || view.tasks.contains { $0.isMeantToRun && mayHaveStartedSinceBackup($0) }
+  }
+
+  private func mayHaveStartedSinceBackup(_ task: ClusterTask) -> Bool { backup != nil && task.status.state < .starting }
 
   /// Decides which workers to wait for. That is needed only after a backup: a manager's own state is nearly current.
   private func dataRecovery(of view: StoreView) -> DataRecovery {

@@ -104,8 +104,7 @@ struct DaemonConfiguration: Sendable {
     try Self.check(subnet: subnet)
     bridge = try Self.name(settings.bridge ?? "warren0", option: "--bridge", longest: 15)
     nameServers = settings.nameServers ?? []
-    if let wrong = nameServers.first(where: { !IPAddressText.isValid($0) || $0.contains(":") || $0.hasPrefix("127.") })
-    {
+    if let wrong = nameServers.first(where: { !Self.isReachableFromContainers($0) }) {
       throw WarrenError(
         .invalidArgument,
         "--dns '\(wrong)' is not an IPv4 address that containers reach; their own loopback is not this machine's")
@@ -114,6 +113,12 @@ struct DaemonConfiguration: Sendable {
     metricsAddress =
       settings.metricsAddress == "off"
       ? nil : try HostPort(parsing: settings.metricsAddress ?? "127.0.0.1:9090", option: "--metrics-addr")
+  }
+
+  private static func isReachableFromContainers(_ nameServer: String) -> Bool {
+    let isIPv4 = IPAddressText.isValid(nameServer) && !nameServer.contains(":")
+    let isLoopback = nameServer.hasPrefix("127.")
+    return isIPv4 && !isLoopback
   }
 
   /// Returns the host that other nodes dial to reach a listener on `address`.
