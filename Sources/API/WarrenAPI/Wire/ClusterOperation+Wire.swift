@@ -60,7 +60,9 @@ extension ClusterOperation.Work {
       let paths = ClusterOperation.RestoredPaths(
         staged: wire.stagedPaths.map(DataLocation.init), switched: wire.switchedPaths.map(DataLocation.init))
       self = try .restoreBackup(RestoreRequest(wire: wire.restore), paths, stage())
-    case .failOver: self = .failOver(FailoverRequest(wire: wire.failover), try stage())
+    case .failOver:
+      let request = FailoverRequest(wire: wire.failover)
+      self = .failOver(request, ClusterOperation.FailoverStage(try stage(), of: request))
     case .importVolume: self = .importVolume(try stage())
     case .deleteVolume: self = .deleteVolume
     case .undeleteVolume:

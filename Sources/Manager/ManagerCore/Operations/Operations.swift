@@ -42,7 +42,7 @@ package enum Operations {
           + "or run 'warren stack rollback \(operation.subject) --to \(update.previousDeploy)'")
     }
     // A promotion may already have consumed the standby copy, so only finishing it leads to a running service.
-    if operation.isPromotion, !operation.copies.isEmpty, transaction.view.isReady(operation.targetNode) { return }
+    if operation.failoverStage == .promoting, transaction.view.isReady(operation.targetNode) { return }
     var operation = operation
     operation.state = .cancelling
     try transaction.put(operation)

@@ -30,7 +30,7 @@ package struct FailoverRunner {
       try await context.pause()
     }
     if request.isSwitchover { return try await switchOver() }
-    if try store.view.findOperation(id.rawValue).copies.isEmpty { try await fence() }
+    if try store.view.findOperation(id.rawValue).failoverStage != .promoting { try await fence() }
     try await promote()
   }
 
@@ -111,7 +111,7 @@ package struct FailoverRunner {
       var fenced = request
       fenced.dataTime = try plan.dataTime(of: reading, accepted: request)
       try transaction.advance(id) { operation in
-        operation.work = .failOver(fenced, .copying)
+        operation.work = .failOver(fenced, .promoting)
         operation.copies = plan.volumes.map {
           DataLocation(node: plan.target, dataID: VolumeID.random().rawValue, volume: $0.name)
         }

@@ -11,7 +11,7 @@ extension ClusterOperation {
     /// The resources are networks, secrets and configs.
     case pruneStack(services: [ServiceID], resources: [ObjectName], StackStage = .waiting)
     case restoreBackup(RestoreRequest, RestoredPaths = RestoredPaths(), Step = .waiting)
-    case failOver(FailoverRequest, Step = .waiting)
+    case failOver(FailoverRequest, FailoverStage = .waiting)
     /// Only the client's call has the archive and its options, so a new leader can undo an import but not finish it.
     case importVolume(Step = .waiting)
     /// The transaction that starts the operation has already removed the record, so only the cleanup remains.
@@ -28,7 +28,7 @@ extension ClusterOperation {
     case importVolume, deleteVolume, undeleteVolume, drill, updateStack
   }
 
-  /// The stages of work that stops tasks and copies data. The other stage types are subsets with the same raw values.
+  /// The stages of work that stops tasks and copies data. Every other stage type maps to these.
   package enum Step: UInt8, Sendable {
     case waiting = 1
     case stopping
@@ -46,6 +46,18 @@ extension ClusterOperation {
   package enum UndeleteStage: UInt8, Sendable {
     case waiting = 1
     case cleaningUp = 4
+  }
+
+  /// A switchover has the stages of a move. A promotion waits for the primary's lease to end, and then promotes.
+  package enum FailoverStage: UInt8, Sendable {
+    case waiting = 1
+    case stopping, copying, cleaningUp
+    /// The primary is fenced, and the standby's node may already have consumed its copy. Stored as `Step.copying`.
+    case promoting
+
+    package init(_ step: Step, of request: FailoverRequest) {
+      self = step == .copying && !request.isSwitchover ? .promoting : Self(rawValue: step.rawValue) ?? .waiting
+    }
   }
 
   package struct RestoredPaths: Hashable, Sendable {
@@ -82,9 +94,10 @@ extension ClusterOperation {
     get {
       switch work {
       case .moveVolume(_, let step), .drainNode(_, let step), .exportVolume(let step), .importVolume(let step),
-        .restoreBackup(_, _, let step), .failOver(_, let step), .drill(_, let step), .updateStack(_, let step):
+        .restoreBackup(_, _, let step), .drill(_, let step), .updateStack(_, let step):
         step
       case .deleteStack(_, _, let stage), .pruneStack(_, _, let stage): Step(rawValue: stage.rawValue) ?? .waiting
+      case .failOver(_, let stage): Step(rawValue: stage.rawValue) ?? .copying
       case .deleteVolume: .cleaningUp
       case .undeleteVolume(_, let stage): Step(rawValue: stage.rawValue) ?? .waiting
       }
@@ -99,7 +112,7 @@ extension ClusterOperation {
       case .pruneStack(let services, let resources, let stage):
         work = .pruneStack(services: services, resources: resources, StackStage(rawValue: step.rawValue) ?? stage)
       case .restoreBackup(let request, let paths, _): work = .restoreBackup(request, paths, step)
-      case .failOver(let request, _): work = .failOver(request, step)
+      case .failOver(let request, _): work = .failOver(request, FailoverStage(step, of: request))
       case .importVolume: work = .importVolume(step)
       case .drill(let drill, _): work = .drill(drill, step)
       case .updateStack(let update, _): work = .updateStack(update, step)
@@ -112,6 +125,7 @@ extension ClusterOperation {
 
   package var restore: RestoreRequest? { if case .restoreBackup(let request, _, _) = work { request } else { nil } }
   package var failover: FailoverRequest? { if case .failOver(let request, _) = work { request } else { nil } }
+  package var failoverStage: FailoverStage? { if case .failOver(_, let stage) = work { stage } else { nil } }
   package var drill: Drill? { if case .drill(let drill, _) = work { drill } else { nil } }
 
   /// Setting it changes nothing for other kinds of work.
