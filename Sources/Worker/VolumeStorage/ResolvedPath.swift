@@ -1,3 +1,5 @@
+import FileCopy
+import Foundation
 import SystemPackage
 
 /// An absolute path whose symbolic links were followed one name at a time, as far as the path exists.
@@ -12,14 +14,15 @@ struct ResolvedPath {
   /// Every path in which a name was looked up. A process that can write to one of them can change the result.
   private(set) var searched: [FilePath] = []
 
-  /// Returns nil if the links form a loop. Blocks.
-  /// - Parameter linkTarget: reads a link, and returns nil for any other path.
-  init?(_ given: FilePath, linkTarget: (FilePath) -> FilePath?) {
+  /// Returns nil if the links form a loop, or a path that is too long to be examined. Blocks.
+  /// - Parameter honoursTrailingSlash: whether a link's target that ends in a slash counts as searched.
+  init?(_ given: FilePath, honoursTrailingSlash: Bool = false) {
     var rest = Array(given.components)[...]
     while let name = rest.popFirst() {
       searched.append(path)
       let next = path.appending(name).lexicallyNormalized()
-      guard let target = linkTarget(next) else {
+      guard next.length < PATH_MAX else { return nil }
+      guard let target = Self.target(of: next, honoursTrailingSlash: honoursTrailingSlash) else {
         path = next
         continue
       }
@@ -28,5 +31,16 @@ struct ResolvedPath {
       if target.isAbsolute { path = "/" }
       rest.insert(contentsOf: target.components, at: rest.startIndex)
     }
+  }
+
+  /// Reads a link as bytes, because a name need not be UTF-8. Returns nil for any other path.
+  private static func target(of link: FilePath, honoursTrailingSlash: Bool) -> FilePath? {
+    var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
+    let count = link.withPlatformString { readlink($0, &buffer, Int(PATH_MAX)) }
+    guard count > 0 else { return nil }
+    var target = Array(buffer.prefix(count))
+    // `FilePath` would drop a trailing slash, which requires the target to be a directory.
+    if honoursTrailingSlash, target.last == UInt8(ascii: "/") { target.append(UInt8(ascii: ".")) }
+    return FilePath(platformString: target.cString)
   }
 }

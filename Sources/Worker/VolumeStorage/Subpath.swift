@@ -113,21 +113,10 @@ struct Subpath: Sendable {
   private func realNames(_ names: [[UInt8]]) -> [[UInt8]]? {
     let bytes = Array(root.utf8) + names.flatMap { [UInt8(ascii: "/")] + $0 }
     let path = FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(platformString: bytes.cString))
-    guard let resolved = ResolvedPath(path, linkTarget: Self.linkTarget), Self.type(at: resolved.path) != nil,
+    guard let resolved = ResolvedPath(path, honoursTrailingSlash: true), Self.type(at: resolved.path) != nil,
       resolved.searched.allSatisfy({ Self.type(at: $0) == S_IFDIR })
     else { return nil }
     return resolved.path.withPlatformString { Self.names(in: UnsafeRawBufferPointer(start: $0, count: strlen($0))) }
-  }
-
-  /// Reads a link as bytes, because a name need not be UTF-8.
-  private static func linkTarget(of link: FilePath) -> FilePath? {
-    var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
-    let count = link.withPlatformString { readlink($0, &buffer, Int(PATH_MAX)) }
-    guard count > 0 else { return nil }
-    var target = Array(buffer.prefix(count))
-    // `FilePath` would drop a trailing slash, which requires the target to be a directory.
-    if target.last == UInt8(ascii: "/") { target.append(UInt8(ascii: ".")) }
-    return FilePath(platformString: target.cString)
   }
 
   private static func type(at path: FilePath) -> mode_t? {

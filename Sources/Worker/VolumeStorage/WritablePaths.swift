@@ -68,15 +68,18 @@ struct WritablePaths: Sendable {
     _ path: String, to verb: String, alsoWritable others: [String] = []
   ) throws(WarrenError) -> (path: String, isExposed: Bool) {
     let stored = stored
-    let resolved = ResolvedPath(FilePath(path)) { link in
-      (try? FileManager.default.destinationOfSymbolicLink(atPath: link.string)).map { FilePath($0) }
-    }
-    guard let resolved else {
-      throw WarrenError(.failedPrecondition, "cannot \(verb) \(path); its links form a loop; remove one of them")
+    guard let resolved = ResolvedPath(FilePath(path)) else {
+      throw WarrenError(
+        .failedPrecondition, "cannot \(verb) \(path); its links form a loop or too long a path; remove one")
     }
     let roots = (stored.directories + others).map { FilePath($0) }
     let isExposed = resolved.searched.contains { directory in roots.contains(where: directory.starts(with:)) }
     let target = resolved.path
+    // As a `String` the target would name another file, which was not checked.
+    if isExposed, String(validating: target) == nil {
+      throw WarrenError(
+        .failedPrecondition, "cannot \(verb) \(path); it leads to a name that is not UTF-8; rename that")
+    }
     if stored.targets[path.normalisedPath] == target.string { return (target.string, isExposed) }
     for root in roots where !target.starts(with: root) {
       guard let link = resolved.links.first(where: { $0.removingLastComponent().starts(with: root) }) else { continue }

@@ -92,6 +92,21 @@ import Testing
     await #expect(throws: WarrenError.self) { try await mounting(device: "app/out") }
   }
 
+  @Test(arguments: ["ln -s ../secret", "mkdir"])
+  func noDirectoryIsMadeThroughANameThatIsNotUTF8(command: String) async throws {
+    try await shell(#"name=$(printf '\377'); \#(command) "app/$name"; ln -s "$name" app/out"#)
+    await #expect(throws: WarrenError.self) { try await self.mounter().makeDirectory("\(self.base)/app/out/new") }
+    #expect(try await shell("find . -name new") == "")
+  }
+
+  @Test func noDirectoryIsMadeThroughALinkWhosePathIsTooLongToRead() async throws {
+    let deep = Array(repeating: String(repeating: "d", count: 250), count: 9).joined(separator: "/")
+    try await shell("mkdir -p app/\(deep); ln -s \(deep) app/a; mkdir -p app/a/\(deep); ln -s \(deep) app/a/b")
+    try await shell("ln -s \(base)/secret app/a/b/out")
+    await #expect(throws: WarrenError.self) { try await self.mounter().makeDirectory("\(self.base)/app/a/b/out/new") }
+    #expect(try await shell("rm -r app; ls secret") == "file\n")
+  }
+
   @Test func noDirectoryIsMadeOrCopiedThroughALinkThatLeadsOut() async throws {
     try await shell("ln -s ../secret app/out")
     await #expect(throws: WarrenError.self) { try await self.mounter().makeDirectory("\(self.base)/app/out/new") }
