@@ -94,7 +94,7 @@ extension ManagerAPI {
   private static func notOwn(_ what: String, _ own: NodeID) -> WarrenError {
     WarrenError(
       .permissionDenied,
-      "\(what.prefix(200)) is not of node \(own); a node may see its own tasks only; ask as an administrator")
+      "node \(own) may see only its own tasks, and not \(what.prefix(200)); ask as an administrator")
   }
 
   static let stopping = WarrenError(.unavailable, "the manager is stopping; the stream has ended; connect again")

@@ -9,8 +9,7 @@ extension StoreTransaction {
     if requestID.utf8.count > Self.longestRequestID {
       throw WarrenError(
         .invalidArgument,
-        "the request id has \(requestID.utf8.count) characters; at most \(Self.longestRequestID) are allowed; use a shorter one"
-      )
+        "the request id has \(requestID.utf8.count) bytes; use one of at most \(Self.longestRequestID)")
     }
     guard !requestID.isEmpty, let record = view.request(Identifier(requestID)) else { return nil }
     if record.method != method {

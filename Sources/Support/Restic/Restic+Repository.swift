@@ -33,7 +33,7 @@ extension Restic {
   var appendOnly: WarrenError {
     WarrenError(
       .failedPrecondition,
-      "\(repository) refuses deletions; start its server without --append-only, repeat the command, and turn that on")
+      "\(repository) refuses deletions; run its server without --append-only while you repeat the command")
   }
 
   /// Whether the repository is a directory on the file system of this path.

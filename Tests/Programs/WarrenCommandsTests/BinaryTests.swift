@@ -49,7 +49,7 @@ import Testing
     #expect(try await manager.run("service", "delete", "WEB").output == "✓ Service deleted: web\n")
     #expect(try await manager.run("service", "list", "-q").output == "")
     let (code, log) = manager.stop()
-    #expect(code == 0 && log.isEmpty == false || code == 0)
+    #expect(code == 0, "\(log)")
   }
 
   @Test func `A failed command prints one error line and exits with its code`() async throws {

@@ -101,7 +101,7 @@ extension AdminContext {
       if verified.identity.role.isNode {
         throw WarrenError(
           .invalidArgument,
-          "the context's certificate is that of \(verified.identity), not of an administrator; \(remedy)")
+          "the context has the certificate of a node (\(verified.identity)), not of an administrator; \(remedy)")
       }
     } catch let refusal as CertificateRefusal { throw refusal.error } catch let error as WarrenError {
       throw error

@@ -2,7 +2,7 @@
 package enum PathText {
   package static func parse(_ text: String) throws -> String {
     guard !text.isEmpty, !text.contains("\0") else {
-      throw ValueError("invalid path; leave the option out for the default")
+      throw ValueError("a path must not be empty or contain a NUL character")
     }
     return text
   }

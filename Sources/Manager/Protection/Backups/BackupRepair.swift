@@ -87,7 +87,7 @@ package struct BackupRepair: Sendable {
     for id in try marking.get() { try await report(.damaged(listed[id] ?? Self.foreignSnapshot(id))) }
     guard let kept = repairs.compactMap(\.keptSnapshotFiles).first else { return }
     throw WarrenError(
-      .failedPrecondition, "the repair of \(destination.name) is not complete; it has kept \(kept), and repair again")
+      .failedPrecondition, "the repair of \(destination.name) is not complete; it kept \(kept); then repeat the repair")
   }
 
   /// Why unreadable snapshot files are kept: they may be the only reference to a lost machine's or cluster's data.

@@ -84,7 +84,8 @@ package struct BackupRestorer {
     let name = item.record.backupName
     var texts = files.prefix(SnapshotFetch.mostNamedFiles).map { "\(name): \($0.quoted) is missing or incomplete" }
     if files.count > texts.count {
-      texts.append("\(name): so are more files; 'restic restore \(item.snapshot.shortID)' names them all")
+      texts.append(
+        "\(name): more files are missing or incomplete; 'restic restore \(item.snapshot.shortID)' names them all")
     }
     return texts.map { item.record.finding(.fileUnreadable, $0) }
   }

@@ -119,7 +119,7 @@ struct StopOnSignal: Service {
       }
       logger.notice("node.drained", metadata: ["node": "\(node)"])
     } catch {
-      let reason = Task.isCancelled ? "its caller has disconnected" : "\(error)"
+      let reason = Task.isCancelled ? "the wait was interrupted, for example by a second signal" : "\(error)"
       logger.warning(
         "node.not-drained",
         metadata: ["node": "\(node)", "error": "\(reason)", "next": "the daemon stops; its tasks keep running"])

@@ -12,7 +12,7 @@ import Testing
   private static let blob = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: [1, 2, 3]), size: 3)
 
   /// Resolves the image from a server with this certificate.
-  private static func resolve(_ tls: NIOSSLContext, _ hosts: String, needsToken: String? = nil) async throws {
+  private static func resolve(_ tls: NIOSSLContext, _ hosts: String) async throws {
     try await FakeRegistry.with(tls: tls, { _, _ in RegistryClientTests.served }) { server in
       let address = "localhost:\(server.port)"
       try await RegistryClientTests.temporary(["\(address)/hosts.toml": "server = \"https://\(address)\"\n\(hosts)"]) {
