@@ -42,13 +42,13 @@ extension ManagerAPI {
     let id = OperationID.random()
     var update = StackUpdate(request.hasDeploy ? .file : .tags)
     if request.hasDeploy {
-      activity.offer(try await rehearsal(of: request.deploy, as: id), for: id)
+      activity.keep(try await planFile(request.deploy), for: id)
     } else {
       update.services = request.services
       update.rehearses = !request.noRehearsal
     }
-    // Withdraw the offer if no operation was stored, because the request was refused or was a repeat.
-    defer { if store.view.operation(id) == nil { activity.offer(nil, for: id) } }
+    // Drop the plan if no operation was stored, because the request was refused or was a repeat.
+    defer { if store.view.operation(id) == nil { activity.keep(nil, for: id) } }
     let operations = try await start("StartUpdate", requestID: request.requestID) { transaction in
       let stack = request.hasDeploy ? request.deploy.stack : request.stack
       try StackUpdates.start(update, ofStack: stack, as: id, in: &transaction)
@@ -57,18 +57,12 @@ extension ManagerAPI {
     return .with { $0.operation = operations.first ?? .init() }
   }
 
-  /// Prepares a deploy's rehearsal. The plan stays in the leader's memory, so a failed rehearsal stores nothing.
-  private func rehearsal(
-    of request: Warren_V1_ApplyServicesRequest, as id: OperationID
-  ) async throws -> OperationActivity.Upload {
+  private func planFile(_ request: Warren_V1_ApplyServicesRequest) async throws -> FilePlan {
     if request.stack.isEmpty { throw WarrenError(.invalidArgument, "only a stack can be rehearsed; name one") }
     let (_, outcome, transaction) = try await dryRun(try Deploy(request, newID: ServiceID.random))
     if let missing = outcome.findings.first(where: { [.missingExternal, .notBuilt].contains($0.kind) }) {
       throw WarrenError(.notFound, missing.text)
     }
-    return { [backups, basis = transaction.base, planned = transaction.view] context in
-      try await UpdatePreparation(context: context, id: id, stack: request.stack, backups: backups)
-        .rehearseFile(changing: basis, to: planned)
-    }
+    return (basis: transaction.base, planned: transaction.view)
   }
 }

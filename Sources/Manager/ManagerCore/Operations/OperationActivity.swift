@@ -1,4 +1,5 @@
 package import ClusterModel
+package import ClusterStore
 import NIOConcurrencyHelpers
 
 /// The progress of a volume's copy.
@@ -16,6 +17,10 @@ package struct CopyProgress: Sendable, Equatable {
   }
 }
 
+/// The store before and after the dry run of a file's deploy. It is never stored, so a failed rehearsal leaves no trace
+/// of the file.
+package typealias FilePlan = (basis: StoreView, planned: StoreView)
+
 /// In-memory state that the leader's operations share with API calls, which changes too often for the Raft log.
 package final class OperationActivity: Sendable {
   /// The work of an operation whose input, such as an archive, is available only in its client's call.
@@ -31,6 +36,7 @@ package final class OperationActivity: Sendable {
   private struct State {
     var progress: [OperationID: CopyProgress] = [:]
     var uploads: [OperationID: Upload] = [:]
+    var plans: [OperationID: FilePlan] = [:]
     var leases: [String: Lease] = [:]
     /// The result of each export. One client's success overrides the others' failures.
     var exportResults: [OperationID: ClusterOperation.State] = [:]
@@ -51,6 +57,10 @@ package final class OperationActivity: Sendable {
   package func takeUpload(for id: OperationID) -> Upload? {
     state.withLockedValue { $0.uploads.removeValue(forKey: id) }
   }
+
+  package func keep(_ plan: FilePlan?, for id: OperationID) { state.withLockedValue { $0.plans[id] = plan } }
+
+  package func takePlan(for id: OperationID) -> FilePlan? { state.withLockedValue { $0.plans.removeValue(forKey: id) } }
 
   package func grantLease(_ id: String, on volume: String, for duration: Duration) {
     state.withLockedValue { $0.leases[id] = Lease(volume: volume, duration: duration) }

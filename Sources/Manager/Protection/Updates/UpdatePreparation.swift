@@ -1,29 +1,30 @@
-package import ClusterModel
-package import ClusterStore
+import ClusterModel
+import ClusterStore
 import DataRules
-package import ManagerCore
+import ManagerCore
 import Stacks
 
 /// The steps before an update's deploy, none of which changes the stack: resolve, pull, back up, rehearse, copy data.
-package struct UpdatePreparation: Sendable {
-  private let context: OperationContext
-  private let id: OperationID
-  private let stack: String
-  private let backups: BackupContext?
-
-  package init(context: OperationContext, id: OperationID, stack: String, backups: BackupContext?) {
-    self.context = context
-    self.id = id
-    self.stack = stack
-    self.backups = backups
-  }
+struct UpdatePreparation: Sendable {
+  let context: OperationContext
+  let id: OperationID
+  let stack: String
+  let backups: BackupContext?
 
   private var store: ClusterStore { context.store }
   private var update: StackUpdate { get throws { try store.view.findUpdate(id) } }
   private var copy: DrillCopy { DrillCopy(context: context, id: id) }
 
+  func run() async throws {
+    if try update.source == .tags { return try await deployMovedTags() }
+    guard let plan = context.activity.takePlan(for: id) else {
+      throw WarrenError(.failedPrecondition, "the rehearsal was interrupted, and the stack is unchanged; try again")
+    }
+    try await rehearseFile(changing: plan.basis, to: plan.planned)
+  }
+
   /// Prepares the update and commits its deploy. Nothing is deployed if no tag has moved.
-  func deployMovedTags() async throws {
+  private func deployMovedTags() async throws {
     try await beginAttempt()
     if try update.changes.isEmpty { try await findMovedTags() }
     if try update.changes.isEmpty { return }
@@ -40,7 +41,7 @@ package struct UpdatePreparation: Sendable {
   }
 
   /// - Parameter planned: the store after the dry run of a file's deploy.
-  package func rehearseFile(changing basis: StoreView, to planned: StoreView) async throws {
+  private func rehearseFile(changing basis: StoreView, to planned: StoreView) async throws {
     try await beginAttempt()
     var view = planned
     let changed = StackUpdates.changes(ofStack: stack, from: basis, to: view).map(\.service)

@@ -22,20 +22,12 @@ package struct UpdateRunner: Sendable {
   private var update: StackUpdate { get throws { try store.view.findUpdate(id) } }
 
   package func run(backups: BackupContext?) async throws {
-    if try update.stage == .preparing { try await prepare(backups: backups) }
+    if try update.stage == .preparing {
+      try await UpdatePreparation(context: context, id: id, stack: stack, backups: backups).run()
+    }
     if try update.stage == .deploying { try await watchDeploy() }
     if try update.stage == .rollingBack { try await watchRollback() }
     try await context.advance(id) { $0.step = .cleaningUp }
-  }
-
-  private func prepare(backups: BackupContext?) async throws {
-    if try update.source == .tags {
-      return try await UpdatePreparation(context: context, id: id, stack: stack, backups: backups).deployMovedTags()
-    }
-    guard let rehearse = context.activity.takeUpload(for: id) else {
-      throw WarrenError(.failedPrecondition, "the rehearsal was interrupted, and the stack is unchanged; try again")
-    }
-    try await rehearse(context)
   }
 
   private func watchDeploy() async throws {
@@ -77,7 +69,7 @@ package struct UpdateRunner: Sendable {
       watch.jobs = view.services(ofStack: stack).flatMap(\.spec.startsAfterCompletion)
       watch.patience = update.stage == .deploying ? update.patience : Rehearsal.patience
       for service in services { watch.rollouts[service.id] = update.awaitedRollout(of: service) }
-      for server in update.serving.compactMap(view.service(named:)) where DrillPlan.isMeantToRun(server) {
+      for server in update.serving.compactMap(view.service(named:)) where server.isMeantToRun {
         watch.servers[server.id] = Set(update.changes.first { $0.service == server.spec.name }?.ports ?? [])
       }
       return (services, watch)
