@@ -3,6 +3,15 @@ package import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
+  package func apply(
+    _ request: Warren_V1_ApplyServicesRequest, isDryRun: Bool, _ options: CallOptions
+  ) async throws -> Warren_V1_ApplyServicesResponse {
+    var request = request
+    request.dryRun = isDryRun
+    request.requestID = newRequestID()
+    return try await call { [request] in try await $0.applyServices(request, options: options) }
+  }
+
   package func stack(_ name: String, _ options: CallOptions) async throws -> Warren_V1_GetStackResponse {
     try await call(needing: .operations) { try await $0.getStack(.with { $0.name = name }, options: options) }
   }

@@ -57,8 +57,7 @@ struct StackExport: AsyncParsableCommand {
     let words =
       files.composeFiles.flatMap { ["-c", place(of: $0)] } + files.envFiles.flatMap { ["--env-file", place(of: $0)] }
       + files.profiles.flatMap { ["--profile", $0] }
-    return words.map { $0.wholeMatch(of: /[\w.\/-]+/) == nil ? "'\($0.replacing("'", with: "'\\''"))'" : $0 }
-      .joined(separator: " ")
+    return words.map(\.shellWord).joined(separator: " ")
   }
 
   private static func place(of path: String) -> String { path.hasPrefix("/") ? outside + path : path }

@@ -142,8 +142,3 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
     return words.isEmpty ? "the connection ended" : words
   }
 }
-
-extension String {
-  /// The string quoted as one word for a POSIX shell.
-  package var shellQuoted: String { "'\(replacing("'", with: #"'\''"#))'" }
-}

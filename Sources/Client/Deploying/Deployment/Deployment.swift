@@ -36,7 +36,7 @@ package struct Deployment {
   }
 
   private func findings(about request: Warren_V1_ApplyServicesRequest) async throws -> [Finding] {
-    try [Finding](wire: await send(request, isDryRun: true).findings)
+    try [Finding](wire: await client.apply(request, isDryRun: true, options.callOptions).findings)
   }
 
   /// Has the effect and the output of `plan` and `commit`, with a dry run only where one is needed.
@@ -70,7 +70,8 @@ package struct Deployment {
     if paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= .resilience }) {
       try FeatureLevel.resilience.require(ofManagersAmong: nodes)
     }
-    let plan = try ApplyPlan(wire, paths: paths.mounted, preview: await send(wire, isDryRun: isDryRun))
+    let plan = try ApplyPlan(
+      wire, paths: paths.mounted, preview: await client.apply(wire, isDryRun: isDryRun, options.callOptions))
     for spec in paths.set.services.map(\.spec)
     where !wire.intent.hasScope || wire.intent.scope.names.contains(spec.name) {
       Terminal.warnings(spec.warnings(among: nodes))
@@ -134,7 +135,7 @@ package struct Deployment {
   /// Sends this machine's files, and then commits the deploy.
   package func commit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
     try await LocalFileSender(client: client, options: options).send(plan)
-    return try finish(plan, with: await send(plan.commit, isDryRun: false))
+    return try finish(plan, with: await client.apply(plan.commit, isDryRun: false, options.callOptions))
   }
 
   /// Returns once the deploy has succeeded. From the commit on, the managers roll it back without this client.
@@ -148,7 +149,7 @@ package struct Deployment {
     try await LocalFileSender(client: client, options: options).send(plan)
     var request = plan.commit
     request.rehearsalID = rehearsal.id.rawValue
-    let committed = try await send(request, isDryRun: false)
+    let committed = try await client.apply(request, isDryRun: false, options.callOptions)
     let response = try finish(plan, with: committed)
     try await updates.wait(for: client.operation(committed.updateID, options.callOptions)).requireSuccess()
     return response
@@ -169,14 +170,5 @@ package struct Deployment {
     findings.printAboutData()
     Terminal.warnings(plan.serviceWarnings)
     return response
-  }
-
-  private func send(
-    _ request: Warren_V1_ApplyServicesRequest, isDryRun: Bool
-  ) async throws -> Warren_V1_ApplyServicesResponse {
-    var request = request
-    request.dryRun = isDryRun
-    request.requestID = newRequestID()
-    return try await client.call { [request] in try await $0.applyServices(request, options: options.callOptions) }
   }
 }

@@ -123,9 +123,3 @@ struct LocalCopy {
     return paths
   }
 }
-
-extension String {
-  var shellWord: String {
-    allSatisfy { $0.isLetter || $0.isNumber || "./_-=".contains($0) } ? self : "'\(replacing("'", with: "'\\''"))'"
-  }
-}

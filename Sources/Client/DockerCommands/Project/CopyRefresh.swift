@@ -22,7 +22,7 @@ struct CopyRefresh {
     if request.changes.isEmpty { return [] }
     // A deploy changes more than a restart should, so deploy only the services whose files have changed.
     let revisions = Dictionary(services.map { ($0.spec.name, $0.revision) }) { first, _ in first }
-    let plan = try await send(request, isDryRun: true)
+    let plan = try await client.apply(request, isDryRun: true, options.callOptions)
     let changed = plan.services.filter { $0.revision != revisions[$0.spec.name] }
     request.changes.removeAll { change in !changed.contains { $0.spec.name == change.spec.name } }
     if request.changes.isEmpty { return [] }
@@ -30,7 +30,7 @@ struct CopyRefresh {
     let others = try updated(.service, in: plan).filter { name in !changed.contains { $0.spec.name == name } }
     Terminal.notes(changed.map { "read-only files of \($0.spec.name) have changed, so its containers are replaced" })
     Terminal.notes(others.map { "\($0) mounts the same files, so its containers are replaced too" })
-    let response = try await send(request, isDryRun: false)
+    let response = try await client.apply(request, isDryRun: false, options.callOptions)
     let findings = try [Finding](wire: response.findings)
     Terminal.warnings(findings.filter { $0.kind == .dataMissing }.map(\.text))
     let running = response.services.filter { !$0.control.stopped }
@@ -131,7 +131,7 @@ struct CopyRefresh {
       }
     }
     // Ignore errors: a user who may restart a service may not be allowed to deploy it.
-    guard let plan = try? await send(request, isDryRun: true) else { return [] }
+    guard let plan = try? await client.apply(request, isDryRun: true, options.callOptions) else { return [] }
     let names = try updated(.config, in: plan)
     return Set(references.filter { names.contains($0.name) }.map { "\($0.name) (\($0.target))" }).sorted()
   }
@@ -151,14 +151,5 @@ struct CopyRefresh {
       Terminal.warn("changes of read-only paths are not sent: \(WarrenError.message(of: error))")
       return nil
     }
-  }
-
-  private func send(
-    _ request: Warren_V1_ApplyServicesRequest, isDryRun: Bool
-  ) async throws -> Warren_V1_ApplyServicesResponse {
-    var request = request
-    request.dryRun = isDryRun
-    request.requestID = newRequestID()
-    return try await client.call { [request] in try await $0.applyServices(request, options: options.callOptions) }
   }
 }

@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterStore
 import Ingress
+import ManagerCore
 import Orchestration
 
 /// Sorts the slots of a service that have no ready task by their cause: a node, planned work, or the service itself.
@@ -54,14 +55,6 @@ struct ServiceSlots {
       missing.append(task)
     }
   }
-}
-
-extension ClusterService {
-  var isMeantToRun: Bool { !deleting && !control.isStopped && spec.mode.replicas != 0 }
-}
-
-extension StoreView {
-  func isOnDownNode(_ task: ClusterTask) -> Bool { task.nodeID.flatMap(node)?.state == .down }
 }
 
 extension ServiceSlots {

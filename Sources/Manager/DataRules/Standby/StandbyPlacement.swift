@@ -55,9 +55,7 @@ package struct StandbyPlacement {
       // A deploy added this constraint for a relative path. It follows the data, so it is no obstacle.
       let hasPath = user.uses.contains { paths.contains(graph.outermost($0.record).id) }
       let own = hasPath ? "\(RelativePaths.constraint)\(primary ?? "")" : ""
-      let broken = user.service.spec.task.placement.constraints.first {
-        $0 != own && (try? Constraint(parsing: $0).matches(node)) != true
-      }
+      let broken = user.service.spec.task.placement.brokenConstraint(on: node, ignoring: [own])
       if let broken { return "\(user.service.spec.name) may not run on node \(id) (\(broken))" }
     }
     return node.platformObstacle(to: services)

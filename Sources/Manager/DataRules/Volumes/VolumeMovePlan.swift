@@ -49,9 +49,7 @@ package struct VolumeMovePlan: Sendable {
       if view.unfinishedOperation(.drainNode, of: node.id.rawValue) != nil { return "node \(node.id) is draining" }
       if tied.contains(where: { $0.standby != nil }), let obstacle = node.obstacleToStandbys { return obstacle }
       for user in group.users {
-        let broken = user.service.spec.task.placement.constraints.first {
-          (try? Constraint(parsing: $0).matches(node)) != true
-        }
+        let broken = user.service.spec.task.placement.brokenConstraint(on: node)
         if let broken { return "\(user.displayName) may not run on node \(node.id) (\(broken))" }
       }
       return node.hardwareObstacle(to: group.users.map(\.service))

@@ -25,6 +25,8 @@ extension StoreView {
     tasks(ofService: service.id).filter(\.isMeantToRun)
   }
 
+  package func isOnDownNode(_ task: ClusterTask) -> Bool { task.nodeID.flatMap(node)?.state == .down }
+
   /// Returns the service's tasks that have a node and have not ended, without one-off or scheduled runs.
   package func placedTasks(of service: ClusterService) -> [ClusterTask] {
     tasks(ofService: service.id).filter { $0.isPlaced && !$0.status.state.isTerminal }

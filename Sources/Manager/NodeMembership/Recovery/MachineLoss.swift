@@ -68,9 +68,7 @@ package struct MachineLoss: Sendable {
     return view.services.compactMap { service in
       let following = relative.filter { $0.lastUsers.contains { $0.service == service.spec.name } }
         .map { "\(RelativePaths.constraint)\($0.nodeID ?? "")" }
-      let broken = service.spec.task.placement.constraints.first {
-        !following.contains($0) && (try? Constraint(parsing: $0).matches(own)) != true
-      }
+      let broken = service.spec.task.placement.brokenConstraint(on: own, ignoring: following)
       return broken.map { "\(service.spec.name) (\($0))" }
     }.sorted()
   }

@@ -125,10 +125,6 @@ struct DrillPlan: Sendable {
     try add(originals, resolver)
   }
 
-  static func isMeantToRun(_ service: ClusterService) -> Bool {
-    !service.deleting && !service.control.isStopped && service.spec.mode.replicas != 0
-  }
-
   /// A finding for each backup that none of the checked services has used.
   /// - Parameter checked: the services that have passed a check.
   func untested(after checked: [Service]) -> [Finding] {
@@ -177,7 +173,7 @@ struct DrillPlan: Sendable {
         try add(service, data: data)
         continue
       }
-      if isRehearsal, Self.isMeantToRun(service), service.spec.schedule == nil { leftOut[name] = reason }
+      if isRehearsal, service.isMeantToRun, service.spec.schedule == nil { leftOut[name] = reason }
       let result = isRehearsal ? "was not rehearsed" : "is skipped"
       skipped.append(Finding(.drillSkipped, ObjectName(.service, name), text: "\(name) \(result), because \(reason)"))
     }
@@ -224,7 +220,7 @@ struct DrillPlan: Sendable {
   private func obstacle(to service: ClusterService) -> String? {
     let task = service.spec.task
     if service.spec.schedule != nil { return "it is a scheduled job" }
-    if !Self.isMeantToRun(service) { return "it is stopped" }
+    if !service.isMeantToRun { return "it is stopped" }
     if !task.networkOf.isEmpty, copy(of: task.networkOf) == nil {
       return "it uses the network of \(task.networkOf)"
     }

@@ -49,7 +49,7 @@ package enum Drills {
         let since = max(record.meta.createdAt, destination.meta.updatedAt)
         guard record.meta.version != 0, timing.isDue(record, since: since, now: now),
           lastBackup(of: stack, at: destination, coverage, in: view) != nil,
-          view.services(ofStack: stack).contains(where: DrillPlan.isMeantToRun),
+          view.services(ofStack: stack).contains(where: \.isMeantToRun),
           transaction.view.unfinishedOperation(.drill, of: stack) == nil
         else { continue }
         _ = try start(stack, at: destination, now: now, in: &transaction)

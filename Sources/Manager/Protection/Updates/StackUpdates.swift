@@ -29,7 +29,7 @@ package enum StackUpdates {
   /// Why the service keeps its image for now.
   static func obstacle(to service: ClusterService, in view: StoreView) -> String? {
     // A stopped service is not updated, because its next start would be the first, unwatched run of the new image.
-    if !DrillPlan.isMeantToRun(service) { return "it is stopped" }
+    if !service.isMeantToRun { return "it is stopped" }
     let hasFailed =
       service.rollout?.isPausedByFailure == true
       || view.wantedTasks(of: service).contains { task in

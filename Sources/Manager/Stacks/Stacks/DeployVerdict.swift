@@ -119,7 +119,7 @@ package struct DeployVerdict {
     } else if rollout.state == .promoted, let task = tasks.first(where: { $0.isStandby || $0.status.isStandby }) {
       waiting.append(Problem(name: task.displayName, message: "has not taken over yet"))
     } else if rollout.promotedAt != nil, !isDeclared,
-      let task = tasks.first(where: { isAway($0) ? !$0.status.isUp : settledAt($0, of: service) == nil })
+      let task = tasks.first(where: { view.isOnDownNode($0) ? !$0.status.isUp : settledAt($0, of: service) == nil })
     {
       // The rollout no longer monitors a promoted task, and one that keeps crashing is up between its crashes.
       waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
@@ -157,7 +157,7 @@ package struct DeployVerdict {
   }
 
   private mutating func judgeRecovery(of server: ClusterService) {
-    let tasks = view.wantedTasks(of: server).filter { $0.status.state != .complete && !isAway($0) }
+    let tasks = view.wantedTasks(of: server).filter { $0.status.state != .complete && !view.isOnDownNode($0) }
     guard !server.control.isStopped, !server.deleting, let task = tasks.first(where: { !$0.isServing }) else { return }
     recovering.append(
       Problem(name: task.displayName, message: "is no longer healthy", lastLines: task.lastLines, isOwnWords: true))
@@ -166,7 +166,7 @@ package struct DeployVerdict {
   /// Whether the service still has to be scaled down, or has a retired task that has yet to stop.
   private func hasSurplus(_ service: ClusterService) -> Bool {
     if Set(currentTasks(of: service).map(\.slot)).count > service.spec.mode.replicas ?? 1 { return true }
-    return view.placedTasks(of: service).contains { !$0.isMeantToRun && !isAway($0) }
+    return view.placedTasks(of: service).contains { !$0.isMeantToRun && !view.isOnDownNode($0) }
   }
 
   private mutating func judgeTasks(of service: ClusterService) {
@@ -186,7 +186,7 @@ package struct DeployVerdict {
       failures.append(Problem(name: name, message: message))
     } else if let task = unsettled.first {
       waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
-    } else if ControlOrder.tasksBehindControl(of: service, in: view).contains(where: { !isAway($0) }) {
+    } else if ControlOrder.tasksBehindControl(of: service, in: view).contains(where: { !view.isOnDownNode($0) }) {
       judgeControl(of: service)
     } else if service.waitsToStart || service.rollout?.state == .running {
       waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
@@ -248,7 +248,7 @@ package struct DeployVerdict {
 
   private mutating func judgeControl(of service: ClusterService) {
     let behind = ControlOrder.tasksBehindControl(of: service, in: view)
-    if let task = behind.first(where: { !isAway($0) }) {
+    if let task = behind.first(where: { !view.isOnDownNode($0) }) {
       let step = service.control.isStopped ? "stopped" : "started again"
       waiting.append(Problem(name: task.displayName, message: "has not \(step) yet"))
     } else if let task = behind.first, let node = task.nodeID {
@@ -259,21 +259,19 @@ package struct DeployVerdict {
 
   /// The current revision's tasks, without a global service's on nodes that are down, which rollouts skip too.
   private func currentTasks(of service: ClusterService) -> [ClusterTask] {
-    view.wantedTasks(of: service).filter { $0.revision == service.revision && ($0.slot > 0 || !isAway($0)) }
+    view.wantedTasks(of: service).filter { $0.revision == service.revision && ($0.slot > 0 || !view.isOnDownNode($0)) }
       .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
   }
-
-  private func isAway(_ task: ClusterTask) -> Bool { task.nodeID.flatMap(view.node)?.state == .down }
 
   private func isPastGrace(_ meta: Meta) -> Bool { now >= max(since, meta.updatedAt) + Self.placementGrace }
 
   /// When the task became healthy, completed, or had run for its monitor time; nil until then.
   private func settledAt(_ task: ClusterTask, of service: ClusterService) -> Timestamp? {
     if task.status.state == .complete { return task.meta.updatedAt }
-    if onlyStarting.contains(service.spec.name), task.hasRun, !isAway(task) { return task.meta.updatedAt }
+    if onlyStarting.contains(service.spec.name), task.hasRun, !view.isOnDownNode(task) { return task.meta.updatedAt }
     guard task.status.isUp, !jobs.contains(service.spec.name) else { return nil }
     // A replica whose data keeps it on a node that is down must not hold up the scaling or failover of the others.
-    if !awaitsOnlyReplicas, task.awaitsPostStart || isAway(task) { return nil }
+    if !awaitsOnlyReplicas, task.awaitsPostStart || view.isOnDownNode(task) { return nil }
     // A passed check is not enough after a crash, since a crash-looping container may pass it in between.
     if task.readinessCheck != nil, task.status.lastExit?.isOwnFault != true { return task.meta.updatedAt }
     // A short monitor time suffices, because a container that cannot run usually exits at once.
@@ -292,9 +290,9 @@ package struct DeployVerdict {
 
   private func placementFailure(of task: ClusterTask) -> String? {
     guard !waitsForNodes, isPastGrace(task.meta) else { return nil }
-    if let node = task.nodeID, isAway(task) {
+    if let node = task.nodeID, view.isOnDownNode(task) {
       let isReplaced = view.tasks(ofService: task.serviceID).contains {
-        $0.slot == task.slot && $0.isMeantToRun && !isAway($0)
+        $0.slot == task.slot && $0.isMeantToRun && !view.isOnDownNode($0)
       }
       return isReplaced ? nil : "is on node \(node), which is down; start that node, \(Self.waitHint)"
     }
@@ -333,7 +331,7 @@ package struct DeployVerdict {
       if other.id == service.id { return false }
       let tasks = currentTasks(of: other)
       guard service.spec.startsAfter.contains(other.spec.name) else {
-        return tasks.contains { $0.status.state == .preparing && $0.status.attempt == 0 && !isAway($0) }
+        return tasks.contains { $0.status.state == .preparing && $0.status.attempt == 0 && !view.isOnDownNode($0) }
       }
       // An unhealthy dependency is no excuse: it has had its time, and its check may be waiting for this task.
       return tasks.contains {

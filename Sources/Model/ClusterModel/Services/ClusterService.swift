@@ -42,4 +42,6 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
     self.spec = spec
     waitsToStart = !spec.startsAfter.isEmpty
   }
+
+  package var isMeantToRun: Bool { !deleting && !control.isStopped && spec.mode.replicas != 0 }
 }

@@ -90,3 +90,10 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
     WarrenError(.invalidArgument, "constraint \(text.quoted) is not valid; \(why); \(remedy)")
   }
 }
+
+extension Placement {
+  /// The first constraint that the node does not meet. One that cannot be parsed is never met.
+  package func brokenConstraint(on node: ClusterNode, ignoring ignored: [String] = []) -> String? {
+    constraints.first { !ignored.contains($0) && (try? Constraint(parsing: $0).matches(node)) != true }
+  }
+}

@@ -7,6 +7,15 @@ extension String {
     return "\"\(text)\(unicodeScalars.count > limit ? "…" : "")\""
   }
 
+  /// The string quoted as one word for a POSIX shell.
+  package var shellQuoted: String { "'\(replacing("'", with: #"'\''"#))'" }
+
+  /// Quoted only if a shell could interpret it, for commands that the user reads and pastes.
+  package var shellWord: String {
+    let isPlain = allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-=".contains($0)) }
+    return isPlain && !isEmpty ? self : shellQuoted
+  }
+
   /// The string without leading and trailing spaces and tabs.
   var trimmedBlanks: String {
     let isBlank: (Character) -> Bool = { $0 == " " || $0 == "\t" }

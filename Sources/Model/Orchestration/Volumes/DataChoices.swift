@@ -110,14 +110,6 @@ extension DataBindings {
   }
 }
 
-extension String {
-  /// Quoted if a shell would interpret it, because the operator pastes these commands.
-  fileprivate var shellWord: String {
-    let isPlain = allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-=".contains($0)) }
-    return isPlain ? self : "'\(replacing("'", with: "'\\''"))'"
-  }
-}
-
 extension ClusterVolume {
   /// Names the record on a command line.
   package var argument: String { name == path ? id.rawValue : name }
