@@ -8,6 +8,7 @@ import NIOSSL
 package struct ManagerTLS: Sendable {
   private enum Trust: Sendable {
     case cluster(CurrentCredentials)
+    case anonymous(CertificateVerifier)
     case pinned(PinnedAuthority, believed: @Sendable () -> Void)
   }
 
@@ -24,6 +25,13 @@ package struct ManagerTLS: Sendable {
   ) {
     trust = .cluster(credentials)
     self.patience = patience
+    self.now = now
+  }
+
+  /// Presents no certificate, and trusts the managers that the verifier accepts.
+  package init(anonymousWith verifier: CertificateVerifier, now: @escaping @Sendable () -> Timestamp) {
+    trust = .anonymous(verifier)
+    patience = Self.usualPatience
     self.now = now
   }
 
@@ -63,7 +71,7 @@ package struct ManagerTLS: Sendable {
   private func context() throws -> NIOSSLContext {
     switch trust {
     case .cluster(let credentials): return try credentials.clientContext()
-    case .pinned:
+    case .pinned, .anonymous:
       var configuration = TLSConfiguration.makeClientConfiguration()
       configuration.restrict()
       return try NIOSSLContext(configuration: configuration)
@@ -77,11 +85,15 @@ package struct ManagerTLS: Sendable {
       believed()
     case .cluster(let credentials):
       guard let own = credentials.value else { throw CertificateRefusal.missing.error }
-      let verifier = CertificateVerifier(cluster: own.identity.cluster, roots: own.trust.roots)
-      let peer: VerifiedCertificate
-      do { peer = try await verifier.verify(presented, as: .server, now: now()) } catch { throw error.error }
-      if peer.identity.role == .manager { return }
-      throw WarrenError(.unauthenticated, "\(peer.identity) answered instead of a manager; check the address")
+      try await check(presented, with: CertificateVerifier(cluster: own.identity.cluster, roots: own.trust.roots))
+    case .anonymous(let verifier): try await check(presented, with: verifier)
     }
+  }
+
+  private func check(_ presented: [[UInt8]], with verifier: CertificateVerifier) async throws(WarrenError) {
+    let peer: VerifiedCertificate
+    do { peer = try await verifier.verify(presented, as: .server, now: now()) } catch { throw error.error }
+    if peer.identity.role == .manager { return }
+    throw WarrenError(.unauthenticated, "\(peer.identity) answered instead of a manager; check the address")
   }
 }

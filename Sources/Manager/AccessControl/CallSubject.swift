@@ -147,6 +147,7 @@ package struct CallSubject: Sendable {
       case let request as Warren_V1_DeleteBackupDestinationRequest: request.name
       case let request as Warren_V1_RepairBackupsRequest: request.destination
       case let request as Warren_V1_PruneBackupsRequest: request.destination
+      case let request as Warren_V1_InviteRequest: "\(request.role) \(request.name)"
       case let request as Warren_V1_RevokeContextRequest: request.name
       case let request as Warren_V1_RevokeCertificateRequest: "\(request.subject) \(request.serial)"
       default: nil

@@ -275,7 +275,7 @@ extension ClusterOperation: StoreObject {
 extension IssuedContext: StoreObject {
   package static let storeCases = StoreCases(kind: .context, change: StoreChange.context) { .context($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.contexts }
-  package var requiredFeatureLevel: FeatureLevel { .verification }
+  package var requiredFeatureLevel: FeatureLevel { isBrowser ? .operability : .verification }
 }
 
 extension AuditRecord: StoreObject {

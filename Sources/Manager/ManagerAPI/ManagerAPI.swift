@@ -51,6 +51,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   /// Nil for a manager that has no network.
   package var portProbing: PortProbing?
   package var alertSender: AlertSender?
+  /// Nil for a manager that cannot serve the dashboard.
+  package var dashboard: (any DashboardServing)?
   /// Nil for a manager that has no data directory.
   package var eventLog: EventLog?
   package var conditionReader: ConditionReader

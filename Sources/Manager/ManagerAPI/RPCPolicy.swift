@@ -25,6 +25,9 @@ struct RPCPolicy: Sendable {
     case viewers
     /// Open to deployers, within the limits of `Deployer`.
     case deployers
+    /// Open to a login of the dashboard whose role may make the call, within `BrowserLimits`. No such call may run new
+    /// code, or return a credential or a file.
+    case browsers
     /// The call gives its caller the same access as a container's programs have.
     case entersContainers
   }
@@ -52,6 +55,11 @@ struct RPCPolicy: Sendable {
 
   func has(_ trait: Trait) -> Bool { traits.contains(trait) }
 
+  /// The names of the methods that this role may call.
+  static func methods(for role: NodeIdentity.Role, isBrowser: Bool) -> [String] {
+    table.filter { $0.value.access.scope(for: role) != nil && ($0.value.has(.browsers) || !isBrowser) }.keys.sorted()
+  }
+
   /// A method's name for users: its audit action, or else its name as words, such as `list alerts`.
   static func action(of method: String) -> String {
     table[method]?.action ?? method.replacing(/([a-z])([A-Z])/) { "\($0.1) \($0.2)" }.lowercased()
@@ -68,10 +76,10 @@ struct RPCPolicy: Sendable {
     "Session": RPCPolicy(.nodes, .forwardedToLeader),
     "Operate": RPCPolicy(.nodes, .forwardedToLeader),
 
-    "ListNodes": RPCPolicy(.adminsAndManagers, .viewers, .deployers),
+    "ListNodes": RPCPolicy(.adminsAndManagers, .viewers, .deployers, .browsers),
     "GetNode": RPCPolicy(.workersOwnObjects, .viewers, .deployers),
     // A node drains and removes itself when it leaves.
-    "UpdateNode": RPCPolicy(.nodesOwnObjects, .changes("node update")),
+    "UpdateNode": RPCPolicy(.nodesOwnObjects, .browsers, .changes("node update")),
     "RemoveNode": RPCPolicy(.nodesOwnObjects, .forwardedToLeader, .changes("node remove")),
     "ChangeNodeRole": RPCPolicy(
       AccessRule(admin: .everything, manager: .own), .forwardedToLeader, .changes("node role")),
@@ -79,23 +87,23 @@ struct RPCPolicy: Sendable {
     "CreateService": RPCPolicy(.admins, .runsInline, .forwardedForData, .changes("service create")),
     "UpdateService": RPCPolicy(.admins, .runsInline, .forwardedForData, .deployers, .changes("service update")),
     "DeleteService": RPCPolicy(.admins, .runsInline, .changes("service delete")),
-    "ChangeRollout": RPCPolicy(.admins, .forwardedForData, .deployers, .changes("service rollout")),
+    "ChangeRollout": RPCPolicy(.admins, .forwardedForData, .deployers, .browsers, .changes("service rollout")),
     "ApplyServices": RPCPolicy(.admins, .forwardedForData, .deployers, .changes("deploy")),
     "CheckDeploy": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
-    "ControlServices": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("service control")),
+    "ControlServices": RPCPolicy(.admins, .forwardedToLeader, .deployers, .browsers, .changes("service control")),
     "Rebalance": RPCPolicy(.admins, .forwardedToLeader, .changes("node rebalance")),
     "StartRun": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("run")),
     "AttachRun": RPCPolicy(.admins, .forwardedToLeader, .deployers, .entersContainers, .acts("attach")),
     "EndRun": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("task stop")),
-    "GetService": RPCPolicy(.adminsAndManagers, .viewers, .deployers),
-    "ListServices": RPCPolicy(.adminsAndManagers, .viewers, .deployers),
-    "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "GetService": RPCPolicy(.adminsAndManagers, .viewers, .deployers, .browsers),
+    "ListServices": RPCPolicy(.adminsAndManagers, .viewers, .deployers, .browsers),
+    "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
 
-    "GetStack": RPCPolicy(.admins, .viewers, .deployers),
+    "GetStack": RPCPolicy(.admins, .viewers, .deployers, .browsers),
     "GetStackFiles": RPCPolicy(.admins, .acts("stack export")),
-    "RollBackStack": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("stack rollback")),
+    "RollBackStack": RPCPolicy(.admins, .forwardedToLeader, .deployers, .browsers, .changes("stack rollback")),
     "CheckImages": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
-    "StartUpdate": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("stack update")),
+    "StartUpdate": RPCPolicy(.admins, .forwardedToLeader, .deployers, .browsers, .changes("stack update")),
     "DeleteStacks": RPCPolicy(.admins, .changes("stack delete")),
     "StartVolumeMove": RPCPolicy(.admins, .changes("volume move")),
     "StartDrain": RPCPolicy(.admins, .changes("node drain")),
@@ -106,9 +114,9 @@ struct RPCPolicy: Sendable {
     "CancelOperation": RPCPolicy(.admins, .changes("operation cancel")),
     // Only the leader knows the progress of a copy.
     "GetOperation": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
-    "ListOperations": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "ListOperations": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
 
-    "ListTasks": RPCPolicy(.workersOwnObjects, .viewers, .deployers),
+    "ListTasks": RPCPolicy(.workersOwnObjects, .viewers, .deployers, .browsers),
     "GetTask": RPCPolicy(.workersOwnObjects, .viewers, .deployers),
     "WatchTasks": RPCPolicy(.workersOwnObjects, .viewers, .deployers),
     "Exec": RPCPolicy(.admins, .forwardedToLeader, .deployers, .entersContainers, .acts("exec")),
@@ -129,9 +137,9 @@ struct RPCPolicy: Sendable {
     "UpdateSecret": RPCPolicy(.admins, .changes("secret update")),
     "GetSecretByName": RPCPolicy(.admins, .viewers, .acts("secret inspect")),
     "DeleteSecret": RPCPolicy(.admins, .changes("secret delete")),
-    "ListSecrets": RPCPolicy(.admins, .viewers, .deployers),
+    "ListSecrets": RPCPolicy(.admins, .viewers, .deployers, .browsers),
 
-    "GetStatus": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "GetStatus": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
     "AddCertificate": RPCPolicy(.admins, .changes("certificate add")),
     "ImportCertificate": RPCPolicy(.admins, .changes("certificate import")),
     "ListCertificates": RPCPolicy(.admins, .viewers),
@@ -142,27 +150,27 @@ struct RPCPolicy: Sendable {
     // A test alert must be sent by the leader, like real alerts.
     "TestAlert": RPCPolicy(.admins, .forwardedToLeader, .acts("alert test")),
     "DeleteAlert": RPCPolicy(.admins, .changes("alert delete")),
-    "SilenceAlerts": RPCPolicy(.admins, .changes("alert silence")),
+    "SilenceAlerts": RPCPolicy(.admins, .browsers, .changes("alert silence")),
 
     "EnableIngress": RPCPolicy(.admins, .forwardedToLeader, .changes("ingress enable")),
     "DisableIngress": RPCPolicy(.admins, .changes("ingress disable")),
-    "GetIngress": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "GetIngress": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
 
     "CreateNetwork": RPCPolicy(.admins, .changes("network create")),
     "GetNetwork": RPCPolicy(.admins, .viewers),
     "DeleteNetwork": RPCPolicy(.admins, .changes("network delete")),
     "ListNetworks": RPCPolicy(.admins, .viewers, .deployers),
-    "ListPeers": RPCPolicy(.admins, .forwardedToLeader, .viewers),
+    "ListPeers": RPCPolicy(.admins, .forwardedToLeader, .viewers, .browsers),
     "CheckSecondPort": RPCPolicy(.nodesOwnObjects, .forwardedToLeader),
     "ProbePorts": RPCPolicy(.adminsAndManagers),
-    "ListUsage": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
-    "MeasureDisks": RPCPolicy(.admins, .forwardedToLeader, .viewers),
+    "ListUsage": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
+    "MeasureDisks": RPCPolicy(.admins, .forwardedToLeader, .viewers, .browsers),
 
     "PutBackupDestination": RPCPolicy(.admins, .forwardedToLeader, .changes("backup destination")),
     "DeleteBackupDestination": RPCPolicy(.admins, .forwardedToLeader, .changes("backup delete")),
-    "ListBackups": RPCPolicy(.admins, .forwardedToLeader, .viewers),
+    "ListBackups": RPCPolicy(.admins, .forwardedToLeader, .viewers, .browsers),
     "ListBackupSnapshots": RPCPolicy(.admins, .forwardedToLeader, .viewers),
-    "RunBackup": RPCPolicy(.admins, .forwardedToLeader, .acts("backup run")),
+    "RunBackup": RPCPolicy(.admins, .forwardedToLeader, .browsers, .acts("backup run")),
     "CheckBackups": RPCPolicy(.admins, .forwardedToLeader, .acts("backup check")),
     "RepairBackups": RPCPolicy(.admins, .forwardedToLeader, .acts("backup repair")),
     "PruneBackups": RPCPolicy(.admins, .forwardedToLeader, .acts("backup prune")),
@@ -173,7 +181,7 @@ struct RPCPolicy: Sendable {
     "GetVolumeByName": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
     "DeleteVolume": RPCPolicy(.admins, .forwardedToLeader, .acts("volume delete")),
     "UndeleteVolume": RPCPolicy(.admins, .forwardedToLeader, .changes("volume undelete")),
-    "ListVolumes": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "ListVolumes": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers, .browsers),
     "ReleaseVolume": RPCPolicy(.admins, .forwardedToLeader, .changes("volume release")),
     "SyncFiles": RPCPolicy(.admins, .forwardedToLeader, .deployers, .acts("volume sync")),
     "AdoptVolume": RPCPolicy(.admins, .forwardedToLeader, .changes("volume adopt")),
@@ -187,6 +195,13 @@ struct RPCPolicy: Sendable {
     "RevokeContext": RPCPolicy(.admins, .changes("access revoke")),
     "ListAudit": RPCPolicy(.admins, .viewers, .deployers),
 
+    "EnableDashboard": RPCPolicy(.admins, .changes("dashboard enable")),
+    "DisableDashboard": RPCPolicy(.admins, .changes("dashboard disable")),
+    "Invite": RPCPolicy(.admins, .issuesCredentials, .changes("access invite")),
+    "AcceptInvitation": RPCPolicy(AccessRule(allowsUnauthenticated: true), .issuesCredentials, .changes("login")),
+    "GetCaller": RPCPolicy(.admins, .viewers, .deployers, .browsers),
+    "LogOut": RPCPolicy(.admins, .viewers, .deployers, .browsers, .changes("logout")),
+
     "JoinCluster": RPCPolicy(AccessRule(allowsUnauthenticated: true), .changes("node join")),
     "RequestCertificate": RPCPolicy(AccessRule(manager: .own, worker: .own, allowsExpired: true), .allowsChangedRole),
     "GenerateJoinToken": RPCPolicy(.admins, .issuesCredentials, .changes("cluster join-token")),
@@ -196,8 +211,8 @@ struct RPCPolicy: Sendable {
     "RotateAuthority": RPCPolicy(.admins, .issuesCredentials, .allowsOldAuthority, .changes("cluster rotate-ca")),
     "BackupCluster": RPCPolicy(.admins, .acts("cluster backup")),
     // Workers call this too, to learn of the other managers.
-    "GetClusterInfo": RPCPolicy(.allRoles, .forwardedToLeader, .viewers, .deployers),
-    "StreamEvents": RPCPolicy(.adminsAndManagers, .viewers, .deployers),
+    "GetClusterInfo": RPCPolicy(.allRoles, .forwardedToLeader, .viewers, .deployers, .browsers),
+    "StreamEvents": RPCPolicy(.adminsAndManagers, .viewers, .deployers, .browsers),
   ]
 }
 

@@ -50,6 +50,8 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var hostClaims: UInt64 = 0
   /// Nil until a service publishes a private host name.
   package var privateAuthority: PrivateAuthority?
+  /// Nil while the managers serve no dashboard.
+  package var dashboard: DashboardSettings?
   package var unknown = UnknownFields()
 
   package init(id: ClusterID) { self.id = id }

@@ -29,6 +29,22 @@ import Testing
     #expect(discord.hasPrefix("```\n") && discord.hasSuffix("\n```") && discord.count { $0 == "`" } == 6)
   }
 
+  @Test(arguments: [AlertReceiver.Format.json, .slack, .discord, .ntfy, .email])
+  func anAlertLinksToThePageOfItsStackWhileTheDashboardIsOn(_ format: AlertReceiver.Format) throws {
+    var receiver = AlertReceiver(id: "a", name: "phone")
+    receiver.format = format
+    var condition = Condition("crash-loop", .critical, .service("shop_db"), since: .epoch, summary: "", nextStep: "")
+    condition.stacks = ["shop"]
+    var dashboard = DashboardSettings(sealedKeys: [])
+    dashboard.host = "warren.example.com"
+    let notices = Array(repeating: AlertNotice(condition), count: 100)
+    let made = try AlertMessage(notices, for: receiver, cluster: "c", dashboard: dashboard)
+    let link = "https://warren.example.com:24780/#/stack/shop"
+    #expect(try text(of: made).contains("Dashboard: \(link)"))
+    if format == .ntfy { #expect(made.headers["Click"] == link) }
+    if format == .discord { #expect(try text(of: made).hasSuffix("```\n<\(link)>") && text(of: made).count <= 2000) }
+  }
+
   @Test(arguments: [(AlertReceiver.Format.discord, 2000), (.slack, 4000), (.ntfy, 4096)])
   func noticesThatExceedTheSizeLimitAreLeftForTheNextRequest(_ format: AlertReceiver.Format, limit: Int) throws {
     for length in [10, 5000] {

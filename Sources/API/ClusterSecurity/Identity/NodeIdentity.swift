@@ -31,11 +31,14 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
   package let cluster: ClusterID
   package let node: NodeID
   package let role: Role
+  /// Whether this is a login of the dashboard, whose URI ends with `/browser`. The mark is in the certificate, so that
+  /// the limits hold even if a restore has lost the context's record. A version that does not know it refuses the URI.
+  package let isBrowser: Bool
 
   static let longestName = 63
 
   /// - Throws: `invalidArgument` for names that no certificate can carry.
-  package init(cluster: ClusterID, node: NodeID, role: Role) throws(WarrenError) {
+  package init(cluster: ClusterID, node: NodeID, role: Role, isBrowser: Bool = false) throws(WarrenError) {
     guard cluster.rawValue.isName(upTo: Self.longestName) else {
       throw WarrenError(.invalidArgument, "\(cluster.rawValue.quoted) is not a cluster's id")
     }
@@ -48,19 +51,25 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
     self.cluster = cluster
     self.node = node
     self.role = role
+    self.isBrowser = isBrowser
   }
 
   /// Returns nil if the text is not a valid identity URI.
   package init?(uri: String) {
     guard uri.utf8.count <= 256, uri.hasPrefix("spiffe://") else { return nil }
     let parts = uri.dropFirst("spiffe://".count).fields(separator: "/").map(String.init)
-    guard parts.count == 3, let role = Role(rawValue: parts[1]),
-      let identity = try? NodeIdentity(cluster: ClusterID(parts[0]), node: NodeID(parts[2]), role: role)
+    let isBrowser = parts.dropFirst(3) == ["browser"]
+    guard parts.count == 3 || isBrowser, let role = Role(rawValue: parts[1]),
+      let identity = try? NodeIdentity(
+        cluster: ClusterID(parts[0]), node: NodeID(parts[2]), role: role, isBrowser: isBrowser)
     else { return nil }
     self = identity
   }
 
-  package var uri: String { "spiffe://\(cluster)/\(role.rawValue)/\(node)" }
+  package var uri: String { "spiffe://\(cluster)/\(role.rawValue)/\(node)\(isBrowser ? "/browser" : "")" }
+
+  /// Whether the holder may call only while the cluster has a record of its context.
+  package var isLimited: Bool { role.isLimitedContext || isBrowser }
 
   /// The certificate's DNS names, for TLS clients that check one: the node's own, and its role's (`ROLE.warren`).
   package var serverNames: [String] { [Self.serverName(of: node), Self.serverName(of: role)] }

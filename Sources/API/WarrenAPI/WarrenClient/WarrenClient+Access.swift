@@ -9,6 +9,17 @@ extension WarrenClient {
     }
   }
 
+  package func invite(
+    _ request: Warren_V1_InviteRequest, _ options: CallOptions
+  ) async throws -> Warren_V1_InviteResponse {
+    try await call(needing: .operability) { try await $0.invite(request, options: options) }
+  }
+
+  /// Works without a quorum.
+  package func caller(_ options: CallOptions) async throws -> Warren_V1_GetCallerResponse {
+    try await StaleReads.allowed { try await call { try await $0.getCaller(.init(), options: options) } }
+  }
+
   package func audit(
     _ request: Warren_V1_ListAuditRequest, _ options: CallOptions
   ) async throws -> [Warren_V1_AuditRecord] {

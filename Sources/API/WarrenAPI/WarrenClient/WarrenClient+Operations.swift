@@ -53,6 +53,14 @@ extension WarrenClient {
     return try await call(needing: .operations) { try await $0.startDrain(request, options: options) }.operation
   }
 
+  package func startUpdate(
+    _ request: Warren_V1_StartUpdateRequest, _ options: CallOptions
+  ) async throws -> Warren_V1_Operation {
+    var request = request
+    request.requestID = newRequestID()
+    return try await call(needing: .resilience) { try await $0.startUpdate(request, options: options) }.operation
+  }
+
   package func operation(_ id: String, _ options: CallOptions) async throws -> Warren_V1_Operation {
     try await call(needing: .operations) { try await $0.getOperation(.with { $0.id = id }, options: options) }.operation
   }

@@ -1,5 +1,6 @@
 package import ClusterModel
 package import GRPCCore
+import SwiftProtobuf
 package import WarrenProto
 
 extension WarrenClient {
@@ -25,6 +26,20 @@ extension WarrenClient {
     request.action = action
     request.requestID = newRequestID()
     return try await call { [request] in try await $0.changeRollout(request, options: options) }
+  }
+
+  /// - Parameter grace: overrides each service's stop timeout.
+  package func control(
+    _ action: Warren_V1_ControlServicesRequest.Action, services: [String], grace: Duration? = nil,
+    _ options: CallOptions
+  ) async throws -> [Warren_V1_Service] {
+    let request = Warren_V1_ControlServicesRequest.with {
+      $0.services = services
+      $0.action = action
+      if let grace { $0.grace = grace.wire }
+      $0.requestID = newRequestID()
+    }
+    return try await call(needing: .commands) { try await $0.controlServices(request, options: options) }.services
   }
 
   package func scaleService(

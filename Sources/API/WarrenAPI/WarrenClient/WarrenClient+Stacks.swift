@@ -41,4 +41,6 @@ extension WarrenClient {
 
 extension Warren_V1_Service {
   package var stack: String? { spec.labels[ServiceSpec.stackLabel] }
+  /// Whether `run` or `up --no-start` has stored the service, and it has never had a container of its own.
+  package var wasNeverStarted: Bool { waitsToStart && control.stopped }
 }

@@ -20,6 +20,7 @@ extension IssuedContext {
     ancestors = wire.ancestors.map { Identifier($0) }
     if wire.hasLastUsedAt { lastUsedAt = Timestamp(wire: wire.lastUsedAt) }
     if wire.hasRevokedAt { revokedAt = Timestamp(wire: wire.revokedAt) }
+    isBrowser = wire.browser
     unknown = UnknownFields(of: wire)
   }
 
@@ -35,6 +36,7 @@ extension IssuedContext {
       $0.expiresAt = expiresAt.wire
       if let lastUsedAt { $0.lastUsedAt = lastUsedAt.wire }
       if let revokedAt { $0.revokedAt = revokedAt.wire }
+      $0.browser = isBrowser
       $0.restore(unknown)
     }
   }

@@ -38,6 +38,7 @@ extension Cluster {
       privateAuthority = PrivateAuthority(
         certificate: authority.certificate, sealedKey: Array(authority.sealedKey), singleLabels: authority.singleLabels)
     }
+    if wire.hasDashboard { dashboard = try DashboardSettings(wire: wire.dashboard) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -73,6 +74,7 @@ extension Cluster {
       message.privateAuthority.sealedKey = Data(privateAuthority.sealedKey)
       message.privateAuthority.singleLabels = privateAuthority.singleLabels
     }
+    if let dashboard { message.dashboard = dashboard.wire }
     message.restore(unknown)
     return message
   }

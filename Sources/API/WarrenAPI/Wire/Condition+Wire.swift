@@ -75,6 +75,7 @@ extension NodeFaults {
     isMeshDown = wire.meshDown
     isFirewallClosed = wire.firewallClosed
     dockerCopies = wire.dockerCopies
+    dashboardProblem = wire.dashboardProblem
     if wire.hasCertificateExpiresAt { certificateExpiresAt = Timestamp(wire: wire.certificateExpiresAt) }
     unreachablePeers = wire.unreachablePeers.map { NodeID($0) }
   }
@@ -89,6 +90,7 @@ extension NodeFaults {
       $0.meshDown = isMeshDown
       $0.firewallClosed = isFirewallClosed
       $0.dockerCopies = dockerCopies
+      $0.dashboardProblem = dashboardProblem
       if let certificateExpiresAt { $0.certificateExpiresAt = certificateExpiresAt.wire }
       $0.unreachablePeers = unreachablePeers.map(\.rawValue)
     }

@@ -69,12 +69,14 @@ extension DiskQuery {
   package init(wire: Warren_V1_MeasureDisksRequest) {
     let timeLimit = wire.hasTimeLimit ? Duration(wire: wire.timeLimit) : Self.defaultTimeLimit
     self.init(timeLimit: timeLimit, containersOnly: wire.containersOnly)
+    disksOnly = wire.disksOnly
   }
 
   package var wire: Warren_V1_MeasureDisksRequest {
     .with {
       $0.timeLimit = timeLimit.wire
       $0.containersOnly = containersOnly
+      $0.disksOnly = disksOnly
     }
   }
 }

@@ -193,6 +193,12 @@ package nonisolated struct Warren_V1_IssuedContext: @unchecked Sendable {
   /// Clears the value of `revokedAt`. Subsequent reads from it will return its default value.
   package mutating func clearRevokedAt() {_uniqueStorage()._revokedAt = nil}
 
+  /// a login of the dashboard; needs feature level 13
+  package var browser: Bool {
+    get {_storage._browser}
+    set {_uniqueStorage()._browser = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -405,7 +411,7 @@ nonisolated extension Warren_V1_AuditResult: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".IssuedContext"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}serial\0\u{1}meta\0\u{1}name\0\u{1}role\0\u{1}stacks\0\u{1}issuer\0\u{1}ancestors\0\u{3}expires_at\0\u{3}last_used_at\0\u{3}revoked_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}serial\0\u{1}meta\0\u{1}name\0\u{1}role\0\u{1}stacks\0\u{1}issuer\0\u{1}ancestors\0\u{3}expires_at\0\u{3}last_used_at\0\u{3}revoked_at\0\u{1}browser\0")
 
   fileprivate class _StorageClass {
     var _serial: String = String()
@@ -418,6 +424,7 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
     var _expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _lastUsedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _revokedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _browser: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -438,6 +445,7 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
       _expiresAt = source._expiresAt
       _lastUsedAt = source._lastUsedAt
       _revokedAt = source._revokedAt
+      _browser = source._browser
     }
   }
 
@@ -466,6 +474,7 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._expiresAt) }()
         case 9: try { try decoder.decodeSingularMessageField(value: &_storage._lastUsedAt) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._revokedAt) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._browser) }()
         default: break
         }
       }
@@ -508,6 +517,9 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
       try { if let v = _storage._revokedAt {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
       } }()
+      if _storage._browser != false {
+        try visitor.visitSingularBoolField(value: _storage._browser, fieldNumber: 11)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -527,6 +539,7 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
         if _storage._expiresAt != rhs_storage._expiresAt {return false}
         if _storage._lastUsedAt != rhs_storage._lastUsedAt {return false}
         if _storage._revokedAt != rhs_storage._revokedAt {return false}
+        if _storage._browser != rhs_storage._browser {return false}
         return true
       }
       if !storagesAreEqual {return false}

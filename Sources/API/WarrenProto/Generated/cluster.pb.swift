@@ -217,6 +217,16 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
   /// Clears the value of `privateAuthority`. Subsequent reads from it will return its default value.
   package mutating func clearPrivateAuthority() {_uniqueStorage()._privateAuthority = nil}
 
+  /// absent while it is off; needs feature level 13
+  package var dashboard: Warren_V1_DashboardSettings {
+    get {_storage._dashboard ?? Warren_V1_DashboardSettings()}
+    set {_uniqueStorage()._dashboard = newValue}
+  }
+  /// Returns true if `dashboard` has been explicitly set.
+  package var hasDashboard: Bool {_storage._dashboard != nil}
+  /// Clears the value of `dashboard`. Subsequent reads from it will return its default value.
+  package mutating func clearDashboard() {_uniqueStorage()._dashboard = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -883,7 +893,7 @@ nonisolated extension Warren_V1_Suffrage: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Cluster"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{3}data_recovery\0\u{2}\u{18}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0\u{3}private_authority\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{3}data_recovery\0\u{2}\u{18}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0\u{3}private_authority\0\u{1}dashboard\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -907,6 +917,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
     var _ingress: Warren_V1_IngressSettings? = nil
     var _hostClaims: UInt64 = 0
     var _privateAuthority: Warren_V1_PrivateAuthority? = nil
+    var _dashboard: Warren_V1_DashboardSettings? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -938,6 +949,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       _ingress = source._ingress
       _hostClaims = source._hostClaims
       _privateAuthority = source._privateAuthority
+      _dashboard = source._dashboard
     }
   }
 
@@ -977,6 +989,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         case 140: try { try decoder.decodeSingularMessageField(value: &_storage._ingress) }()
         case 141: try { try decoder.decodeSingularUInt64Field(value: &_storage._hostClaims) }()
         case 142: try { try decoder.decodeSingularMessageField(value: &_storage._privateAuthority) }()
+        case 143: try { try decoder.decodeSingularMessageField(value: &_storage._dashboard) }()
         default: break
         }
       }
@@ -1052,6 +1065,9 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._privateAuthority {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 142)
       } }()
+      try { if let v = _storage._dashboard {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 143)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1082,6 +1098,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._ingress != rhs_storage._ingress {return false}
         if _storage._hostClaims != rhs_storage._hostClaims {return false}
         if _storage._privateAuthority != rhs_storage._privateAuthority {return false}
+        if _storage._dashboard != rhs_storage._dashboard {return false}
         return true
       }
       if !storagesAreEqual {return false}

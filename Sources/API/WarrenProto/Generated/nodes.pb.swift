@@ -766,6 +766,9 @@ package nonisolated struct Warren_V1_NodeFaults: Sendable {
   /// at a disk's steady rate; 0 unless that is soon
   package var daysUntilFull: UInt32 = 0
 
+  /// why this manager does not serve the dashboard
+  package var dashboardProblem: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -866,6 +869,9 @@ package nonisolated struct Warren_V1_MeasureDisksRequest: Sendable {
   package mutating func clearTimeLimit() {self._timeLimit = nil}
 
   package var containersOnly: Bool = false
+
+  /// only the size and the free space of each disk, which reads no file
+  package var disksOnly: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1890,7 +1896,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeFaults"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0\u{3}days_until_full\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0\u{3}days_until_full\0\u{3}dashboard_problem\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1908,6 +1914,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
       case 8: try { try decoder.decodeSingularBoolField(value: &self.lacksInodes) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.largestItems) }()
       case 10: try { try decoder.decodeSingularUInt32Field(value: &self.daysUntilFull) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.dashboardProblem) }()
       default: break
       }
     }
@@ -1948,6 +1955,9 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if self.daysUntilFull != 0 {
       try visitor.visitSingularUInt32Field(value: self.daysUntilFull, fieldNumber: 10)
     }
+    if !self.dashboardProblem.isEmpty {
+      try visitor.visitSingularStringField(value: self.dashboardProblem, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1962,6 +1972,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.lacksInodes != rhs.lacksInodes {return false}
     if lhs.largestItems != rhs.largestItems {return false}
     if lhs.daysUntilFull != rhs.daysUntilFull {return false}
+    if lhs.dashboardProblem != rhs.dashboardProblem {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2129,7 +2140,7 @@ nonisolated extension Warren_V1_DiskReport: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_MeasureDisksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".MeasureDisksRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}time_limit\0\u{3}containers_only\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}time_limit\0\u{3}containers_only\0\u{3}disks_only\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2140,6 +2151,7 @@ nonisolated extension Warren_V1_MeasureDisksRequest: SwiftProtobuf.Message, Swif
       case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._timeLimit) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.containersOnly) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.disksOnly) }()
       default: break
       }
     }
@@ -2159,6 +2171,9 @@ nonisolated extension Warren_V1_MeasureDisksRequest: SwiftProtobuf.Message, Swif
     if self.containersOnly != false {
       try visitor.visitSingularBoolField(value: self.containersOnly, fieldNumber: 3)
     }
+    if self.disksOnly != false {
+      try visitor.visitSingularBoolField(value: self.disksOnly, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2166,6 +2181,7 @@ nonisolated extension Warren_V1_MeasureDisksRequest: SwiftProtobuf.Message, Swif
     if lhs.node != rhs.node {return false}
     if lhs._timeLimit != rhs._timeLimit {return false}
     if lhs.containersOnly != rhs.containersOnly {return false}
+    if lhs.disksOnly != rhs.disksOnly {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

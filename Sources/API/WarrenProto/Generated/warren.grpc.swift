@@ -1353,6 +1353,84 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "EnableDashboard" metadata.
+        package enum EnableDashboard: Sendable {
+            /// Request type for "EnableDashboard".
+            package typealias Input = Warren_V1_EnableDashboardRequest
+            /// Response type for "EnableDashboard".
+            package typealias Output = Warren_V1_EnableDashboardResponse
+            /// Descriptor for "EnableDashboard".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "EnableDashboard",
+                type: .unary
+            )
+        }
+        /// Namespace for "DisableDashboard" metadata.
+        package enum DisableDashboard: Sendable {
+            /// Request type for "DisableDashboard".
+            package typealias Input = Warren_V1_DisableDashboardRequest
+            /// Response type for "DisableDashboard".
+            package typealias Output = Warren_V1_DisableDashboardResponse
+            /// Descriptor for "DisableDashboard".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "DisableDashboard",
+                type: .unary
+            )
+        }
+        /// Namespace for "Invite" metadata.
+        package enum Invite: Sendable {
+            /// Request type for "Invite".
+            package typealias Input = Warren_V1_InviteRequest
+            /// Response type for "Invite".
+            package typealias Output = Warren_V1_InviteResponse
+            /// Descriptor for "Invite".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "Invite",
+                type: .unary
+            )
+        }
+        /// Namespace for "AcceptInvitation" metadata.
+        package enum AcceptInvitation: Sendable {
+            /// Request type for "AcceptInvitation".
+            package typealias Input = Warren_V1_AcceptInvitationRequest
+            /// Response type for "AcceptInvitation".
+            package typealias Output = Warren_V1_IssueAdminCertificateResponse
+            /// Descriptor for "AcceptInvitation".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "AcceptInvitation",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetCaller" metadata.
+        package enum GetCaller: Sendable {
+            /// Request type for "GetCaller".
+            package typealias Input = Warren_V1_GetCallerRequest
+            /// Response type for "GetCaller".
+            package typealias Output = Warren_V1_GetCallerResponse
+            /// Descriptor for "GetCaller".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "GetCaller",
+                type: .unary
+            )
+        }
+        /// Namespace for "LogOut" metadata.
+        package enum LogOut: Sendable {
+            /// Request type for "LogOut".
+            package typealias Input = Warren_V1_LogOutRequest
+            /// Response type for "LogOut".
+            package typealias Output = Warren_V1_LogOutResponse
+            /// Descriptor for "LogOut".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "LogOut",
+                type: .unary
+            )
+        }
         /// Namespace for "GenerateJoinToken" metadata.
         package enum GenerateJoinToken: Sendable {
             /// Request type for "GenerateJoinToken".
@@ -1574,6 +1652,12 @@ package enum Warren_V1_WarrenAPI: Sendable {
             ListContexts.descriptor,
             RevokeContext.descriptor,
             ListAudit.descriptor,
+            EnableDashboard.descriptor,
+            DisableDashboard.descriptor,
+            Invite.descriptor,
+            AcceptInvitation.descriptor,
+            GetCaller.descriptor,
+            LogOut.descriptor,
             GenerateJoinToken.descriptor,
             JoinCluster.descriptor,
             RequestCertificate.descriptor,
@@ -3259,6 +3343,107 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ListAuditRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListAuditResponse>
+
+        /// Handle the "EnableDashboard" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The dashboard's login. These need feature level 13.
+        /// > Returns once the manager that was asked serves the dashboard.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_EnableDashboardRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_EnableDashboardResponse` messages.
+        func enableDashboard(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_EnableDashboardRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_EnableDashboardResponse>
+
+        /// Handle the "DisableDashboard" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Also revokes the context of every browser.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_DisableDashboardRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_DisableDashboardResponse` messages.
+        func disableDashboard(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_DisableDashboardRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DisableDashboardResponse>
+
+        /// Handle the "Invite" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_InviteRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_InviteResponse` messages.
+        func invite(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_InviteRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_InviteResponse>
+
+        /// Handle the "AcceptInvitation" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Needs no certificate. It trades an invitation's code for the context of a browser.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_AcceptInvitationRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_IssueAdminCertificateResponse` messages.
+        func acceptInvitation(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_AcceptInvitationRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_IssueAdminCertificateResponse>
+
+        /// Handle the "GetCaller" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_GetCallerRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_GetCallerResponse` messages.
+        func getCaller(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_GetCallerRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetCallerResponse>
+
+        /// Handle the "LogOut" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Revokes the calling browser's context.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_LogOutRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_LogOutResponse` messages.
+        func logOut(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_LogOutRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_LogOutResponse>
 
         /// Handle the "GenerateJoinToken" method.
         ///
@@ -5053,6 +5238,107 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_ListAuditRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListAuditResponse>
+
+        /// Handle the "EnableDashboard" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The dashboard's login. These need feature level 13.
+        /// > Returns once the manager that was asked serves the dashboard.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_EnableDashboardRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_EnableDashboardResponse` message.
+        func enableDashboard(
+            request: GRPCCore.ServerRequest<Warren_V1_EnableDashboardRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_EnableDashboardResponse>
+
+        /// Handle the "DisableDashboard" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Also revokes the context of every browser.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DisableDashboardRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_DisableDashboardResponse` message.
+        func disableDashboard(
+            request: GRPCCore.ServerRequest<Warren_V1_DisableDashboardRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_DisableDashboardResponse>
+
+        /// Handle the "Invite" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_InviteRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_InviteResponse` message.
+        func invite(
+            request: GRPCCore.ServerRequest<Warren_V1_InviteRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_InviteResponse>
+
+        /// Handle the "AcceptInvitation" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Needs no certificate. It trades an invitation's code for the context of a browser.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_AcceptInvitationRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_IssueAdminCertificateResponse` message.
+        func acceptInvitation(
+            request: GRPCCore.ServerRequest<Warren_V1_AcceptInvitationRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_IssueAdminCertificateResponse>
+
+        /// Handle the "GetCaller" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetCallerRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_GetCallerResponse` message.
+        func getCaller(
+            request: GRPCCore.ServerRequest<Warren_V1_GetCallerRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetCallerResponse>
+
+        /// Handle the "LogOut" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Revokes the calling browser's context.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_LogOutRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_LogOutResponse` message.
+        func logOut(
+            request: GRPCCore.ServerRequest<Warren_V1_LogOutRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_LogOutResponse>
 
         /// Handle the "GenerateJoinToken" method.
         ///
@@ -6861,6 +7147,107 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_ListAuditResponse
 
+        /// Handle the "EnableDashboard" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The dashboard's login. These need feature level 13.
+        /// > Returns once the manager that was asked serves the dashboard.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_EnableDashboardRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_EnableDashboardResponse` to respond with.
+        func enableDashboard(
+            request: Warren_V1_EnableDashboardRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_EnableDashboardResponse
+
+        /// Handle the "DisableDashboard" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Also revokes the context of every browser.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_DisableDashboardRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_DisableDashboardResponse` to respond with.
+        func disableDashboard(
+            request: Warren_V1_DisableDashboardRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_DisableDashboardResponse
+
+        /// Handle the "Invite" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_InviteRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_InviteResponse` to respond with.
+        func invite(
+            request: Warren_V1_InviteRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_InviteResponse
+
+        /// Handle the "AcceptInvitation" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Needs no certificate. It trades an invitation's code for the context of a browser.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_AcceptInvitationRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_IssueAdminCertificateResponse` to respond with.
+        func acceptInvitation(
+            request: Warren_V1_AcceptInvitationRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_IssueAdminCertificateResponse
+
+        /// Handle the "GetCaller" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_GetCallerRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_GetCallerResponse` to respond with.
+        func getCaller(
+            request: Warren_V1_GetCallerRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_GetCallerResponse
+
+        /// Handle the "LogOut" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Revokes the calling browser's context.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_LogOutRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_LogOutResponse` to respond with.
+        func logOut(
+            request: Warren_V1_LogOutRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_LogOutResponse
+
         /// Handle the "GenerateJoinToken" method.
         ///
         /// > Source IDL Documentation:
@@ -8126,6 +8513,72 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.EnableDashboard.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_EnableDashboardRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_EnableDashboardResponse>(),
+            handler: { request, context in
+                try await self.enableDashboard(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.DisableDashboard.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DisableDashboardRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DisableDashboardResponse>(),
+            handler: { request, context in
+                try await self.disableDashboard(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.Invite.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_InviteRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_InviteResponse>(),
+            handler: { request, context in
+                try await self.invite(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.AcceptInvitation.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_AcceptInvitationRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_IssueAdminCertificateResponse>(),
+            handler: { request, context in
+                try await self.acceptInvitation(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.GetCaller.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetCallerRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetCallerResponse>(),
+            handler: { request, context in
+                try await self.getCaller(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.LogOut.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_LogOutRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_LogOutResponse>(),
+            handler: { request, context in
+                try await self.logOut(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.GenerateJoinToken.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GenerateJoinTokenRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GenerateJoinTokenResponse>(),
@@ -9324,6 +9777,72 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListAuditResponse> {
         let response = try await self.listAudit(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func enableDashboard(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_EnableDashboardRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_EnableDashboardResponse> {
+        let response = try await self.enableDashboard(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func disableDashboard(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_DisableDashboardRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DisableDashboardResponse> {
+        let response = try await self.disableDashboard(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func invite(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_InviteRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_InviteResponse> {
+        let response = try await self.invite(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func acceptInvitation(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_AcceptInvitationRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_IssueAdminCertificateResponse> {
+        let response = try await self.acceptInvitation(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func getCaller(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_GetCallerRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetCallerResponse> {
+        let response = try await self.getCaller(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func logOut(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_LogOutRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_LogOutResponse> {
+        let response = try await self.logOut(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -10812,6 +11331,84 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListAuditResponse> {
         return GRPCCore.ServerResponse<Warren_V1_ListAuditResponse>(
             message: try await self.listAudit(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func enableDashboard(
+        request: GRPCCore.ServerRequest<Warren_V1_EnableDashboardRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_EnableDashboardResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_EnableDashboardResponse>(
+            message: try await self.enableDashboard(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func disableDashboard(
+        request: GRPCCore.ServerRequest<Warren_V1_DisableDashboardRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_DisableDashboardResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_DisableDashboardResponse>(
+            message: try await self.disableDashboard(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func invite(
+        request: GRPCCore.ServerRequest<Warren_V1_InviteRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_InviteResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_InviteResponse>(
+            message: try await self.invite(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func acceptInvitation(
+        request: GRPCCore.ServerRequest<Warren_V1_AcceptInvitationRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_IssueAdminCertificateResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_IssueAdminCertificateResponse>(
+            message: try await self.acceptInvitation(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func getCaller(
+        request: GRPCCore.ServerRequest<Warren_V1_GetCallerRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetCallerResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_GetCallerResponse>(
+            message: try await self.getCaller(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func logOut(
+        request: GRPCCore.ServerRequest<Warren_V1_LogOutRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_LogOutResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_LogOutResponse>(
+            message: try await self.logOut(
                 request: request.message,
                 context: context
             ),
@@ -13113,6 +13710,137 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListAuditResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListAuditResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "EnableDashboard" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The dashboard's login. These need feature level 13.
+        /// > Returns once the manager that was asked serves the dashboard.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_EnableDashboardRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_EnableDashboardRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_EnableDashboardResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func enableDashboard<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_EnableDashboardRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_EnableDashboardRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_EnableDashboardResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EnableDashboardResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DisableDashboard" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Also revokes the context of every browser.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DisableDashboardRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DisableDashboardRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DisableDashboardResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func disableDashboard<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DisableDashboardRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DisableDashboardRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DisableDashboardResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DisableDashboardResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Invite" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_InviteRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_InviteRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_InviteResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func invite<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_InviteRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_InviteRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_InviteResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_InviteResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "AcceptInvitation" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Needs no certificate. It trades an invitation's code for the context of a browser.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_AcceptInvitationRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_AcceptInvitationRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_IssueAdminCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func acceptInvitation<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_AcceptInvitationRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_AcceptInvitationRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_IssueAdminCertificateResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_IssueAdminCertificateResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetCaller" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetCallerRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetCallerRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetCallerResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getCaller<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetCallerRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetCallerRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetCallerResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetCallerResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "LogOut" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Revokes the calling browser's context.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_LogOutRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_LogOutRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_LogOutResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func logOut<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_LogOutRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_LogOutRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_LogOutResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_LogOutResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "GenerateJoinToken" method.
@@ -16564,6 +17292,203 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
+        /// Call the "EnableDashboard" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The dashboard's login. These need feature level 13.
+        /// > Returns once the manager that was asked serves the dashboard.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_EnableDashboardRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_EnableDashboardRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_EnableDashboardResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func enableDashboard<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_EnableDashboardRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_EnableDashboardRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_EnableDashboardResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EnableDashboardResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.EnableDashboard.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DisableDashboard" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Also revokes the context of every browser.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DisableDashboardRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DisableDashboardRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DisableDashboardResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func disableDashboard<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DisableDashboardRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DisableDashboardRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DisableDashboardResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DisableDashboardResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.DisableDashboard.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "Invite" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_InviteRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_InviteRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_InviteResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func invite<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_InviteRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_InviteRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_InviteResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_InviteResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.Invite.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "AcceptInvitation" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Needs no certificate. It trades an invitation's code for the context of a browser.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_AcceptInvitationRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_AcceptInvitationRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_IssueAdminCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func acceptInvitation<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_AcceptInvitationRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_AcceptInvitationRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_IssueAdminCertificateResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_IssueAdminCertificateResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.AcceptInvitation.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetCaller" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetCallerRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetCallerRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetCallerResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func getCaller<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetCallerRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetCallerRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetCallerResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetCallerResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.GetCaller.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "LogOut" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Revokes the calling browser's context.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_LogOutRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_LogOutRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_LogOutResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func logOut<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_LogOutRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_LogOutRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_LogOutResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_LogOutResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.LogOut.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "GenerateJoinToken" method.
         ///
         /// > Source IDL Documentation:
@@ -19581,6 +20506,173 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListAuditRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListAuditResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "EnableDashboard" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The dashboard's login. These need feature level 13.
+    /// > Returns once the manager that was asked serves the dashboard.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_EnableDashboardRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func enableDashboard<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_EnableDashboardRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EnableDashboardResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.enableDashboard(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_EnableDashboardRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_EnableDashboardResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DisableDashboard" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Also revokes the context of every browser.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_DisableDashboardRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func disableDashboard<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_DisableDashboardRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DisableDashboardResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.disableDashboard(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DisableDashboardRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DisableDashboardResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Invite" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_InviteRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func invite<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_InviteRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_InviteResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.invite(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_InviteRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_InviteResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AcceptInvitation" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Needs no certificate. It trades an invitation's code for the context of a browser.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_AcceptInvitationRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func acceptInvitation<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_AcceptInvitationRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_IssueAdminCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.acceptInvitation(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_AcceptInvitationRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_IssueAdminCertificateResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetCaller" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_GetCallerRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getCaller<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_GetCallerRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetCallerResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getCaller(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetCallerRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetCallerResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "LogOut" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Revokes the calling browser's context.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_LogOutRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func logOut<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_LogOutRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_LogOutResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.logOut(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_LogOutRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_LogOutResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -22970,6 +24062,197 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.listAudit(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "EnableDashboard" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The dashboard's login. These need feature level 13.
+    /// > Returns once the manager that was asked serves the dashboard.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func enableDashboard<Result>(
+        _ message: Warren_V1_EnableDashboardRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EnableDashboardResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_EnableDashboardRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.enableDashboard(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DisableDashboard" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Also revokes the context of every browser.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func disableDashboard<Result>(
+        _ message: Warren_V1_DisableDashboardRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DisableDashboardResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_DisableDashboardRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.disableDashboard(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Invite" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func invite<Result>(
+        _ message: Warren_V1_InviteRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_InviteResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_InviteRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.invite(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AcceptInvitation" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Needs no certificate. It trades an invitation's code for the context of a browser.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func acceptInvitation<Result>(
+        _ message: Warren_V1_AcceptInvitationRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_IssueAdminCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_AcceptInvitationRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.acceptInvitation(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetCaller" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getCaller<Result>(
+        _ message: Warren_V1_GetCallerRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetCallerResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_GetCallerRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getCaller(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "LogOut" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Revokes the calling browser's context.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func logOut<Result>(
+        _ message: Warren_V1_LogOutRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_LogOutResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_LogOutRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.logOut(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -15,11 +15,7 @@ package struct UpdateWait {
   }
 
   package func start(_ request: Warren_V1_StartUpdateRequest) async throws -> Warren_V1_Operation {
-    var request = request
-    request.requestID = newRequestID()
-    return try await client.call(needing: .resilience) { [request] in
-      try await $0.startUpdate(request, options: options.callOptions).operation
-    }
+    try await client.startUpdate(request, options.callOptions)
   }
 
   /// - Returns: the operation when it has finished, whatever its result.

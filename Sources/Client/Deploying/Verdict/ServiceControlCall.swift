@@ -28,15 +28,7 @@ package struct ServiceControlCall {
   package func run(
     _ action: Warren_V1_ControlServicesRequest.Action, on names: [String], grace: Duration? = nil
   ) async throws -> [Warren_V1_Service] {
-    let request = Warren_V1_ControlServicesRequest.with {
-      $0.services = names
-      $0.action = action
-      if let grace { $0.grace = grace.wire }
-      $0.requestID = newRequestID()
-    }
-    let services = try await client.call(needing: .commands) {
-      try await $0.controlServices(request, options: options.callOptions)
-    }.services
+    let services = try await client.control(action, services: names, grace: grace, options.callOptions)
     var verdict = VerdictWait(for: services, client, options)
     verdict.request.untilStarted = untilStarted
     verdict.endsOnSignal = endsOnSignal

@@ -146,8 +146,3 @@ extension Project {
 
   static var nameInEnvironment: String { ProcessInfo.processInfo.environment["COMPOSE_PROJECT_NAME"] ?? "" }
 }
-
-extension Warren_V1_Service {
-  /// Whether `run` or `up --no-start` has stored the service, and it has never had a container of its own.
-  var wasNeverStarted: Bool { waitsToStart && control.stopped }
-}

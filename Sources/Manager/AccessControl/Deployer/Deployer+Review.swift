@@ -30,6 +30,7 @@ extension Deployer {
         if let name = (new ?? old)?.name, !stacks.contains(name) { throw foreign("stack \(name)") }
       // Changes of these kinds follow from those above, and no request sets their content.
       case .cluster, .node, .secretValue, .stackDeploy, .operation, .request, .image, .standbyGroup: break
+      case .context(_?, let new?) where new.id.rawValue == serial && new.revokedAt != nil: break
       default: throw refusal("change a \(change.kind)")
       }
     }

@@ -42,6 +42,7 @@ enum FieldAccess {
     BackupDestination: id meta name repository schedule keep stack max_freeze -sealed_credentials verify_every
       drill_schedule bandwidth
     BackupPolicy: method ~command ~verify verify_only
+    BackupProgress: destination name step done_bytes total_bytes result lost damaged change
     BackupRecord: meta destination_id subject attempted_at running error incomplete failures succeeded_at snapshot_id
       size_bytes frozen_for shares_disk progress damage last_data_at warning
     BackupSelection: destination volume stack
@@ -105,6 +106,7 @@ enum FieldAccess {
     Finding: kind severity object node_id position text path remedy
     FloatingAddress: ip subnet
     GRPCProbe: port service
+    GetCallerResponse: name role browser methods
     GetClusterInfoResponse: cluster_id leader_id leader_address servers commit_index version authority
     GetIngressRequest: page
     GetIngressResponse: settings proxy ~compose_file problems hosts next_page_token address_holders address_backups
@@ -190,10 +192,10 @@ enum FieldAccess {
       own_ports data_directory floating_address devices boot_id
     NodeDevices: paths cdi problems
     NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down firewall_closed docker_copies
-      disk_full lacks_inodes largest_items days_until_full
+      disk_full lacks_inodes largest_items days_until_full dashboard_problem
     DiskItem: kind name id disk bytes files partial unused
     DiskReport: node_id disks items notes
-    MeasureDisksRequest: node time_limit containers_only
+    MeasureDisksRequest: node time_limit containers_only disks_only
     MeasureDisksResponse: reports
     NodeDisk: directory total_bytes free_bytes total_inodes free_inodes
     ObjectName: kind name
@@ -237,6 +239,8 @@ enum FieldAccess {
       starts_after_start schedule https http grpc backups standbys image_updates
     ServiceTally: running desired updated
     SignalTaskRequest: task signal
+    SilenceAlertsRequest: target duration
+    SilenceAlertsResponse: silence
     Stack: name meta members borrowed deploys deleting pruned_images failed_deploys disowned -sealed_files files_deploy
       image_checks
     StackDeploy: stack number meta previous restores adopted changes images -services -networks -secrets volumes failed
@@ -275,6 +279,8 @@ enum FieldAccess {
     Undelete: node_id trashed new_name replace replaces_empty
     Underlay: public_key port addresses routes firewall_problem remote_hosts
     UpdateFailure: at reason deployed
+    UpdateNodeRequest: id availability drain_grace -labels -removed_labels -upgrading -rebooting
+    UpdateNodeResponse: node leaving_tasks
     UpdatePolicy: slots percent delay order monitor failure_action max_failure_ratio strategy keep canary_weights
     UpdateServiceRequest: id version spec replicas request_id force renew_anonymous_volumes -release_pins -now
       local_node_id

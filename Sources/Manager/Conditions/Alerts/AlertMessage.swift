@@ -11,27 +11,35 @@ package struct AlertMessage: Sendable {
   /// The leading notices that fit into this request.
   private(set) var notices: [AlertNotice] = []
 
-  init(_ due: [AlertNotice], for receiver: AlertReceiver, cluster: String) throws {
+  /// - Parameter dashboard: if it is on, each notice links to its page.
+  init(_ due: [AlertNotice], for receiver: AlertReceiver, cluster: String, dashboard: DashboardSettings? = nil) throws {
     let format = receiver.format
+    let firstLink = due.first.flatMap { dashboard?.url(of: $0.condition) }
+    // Discord does not follow a link inside the code block, and angle brackets keep it from fetching a preview.
+    let footer = format == .discord ? firstLink.map { "\n<\($0)>" } ?? "" : ""
+    let room = format.mostBytes - footer.utf8.count
     var text = ""
     for notice in due {
-      let part = format.escaping("[\(receiver.name)] \(notice.text)").clipped(toBytes: format.mostBytes)
+      let link = dashboard.map { "\nDashboard: \($0.url(of: notice.condition))" } ?? ""
+      let part = format.escaping("[\(receiver.name)] \(notice.text)\(link)").clipped(toBytes: room)
       let longer = text.isEmpty ? part : "\(text)\n\n\(part)"
-      if longer.utf8.count > format.mostBytes { break }
+      if longer.utf8.count > room { break }
       text = longer
       notices.append(notice)
     }
     switch format {
     case .heartbeat: break
     case .json:
-      try setJSON(Webhook(cluster: cluster, alert: receiver.name, text: text, conditions: notices.map(Entry.init)))
+      let entries = notices.map { Entry($0, url: dashboard?.url(of: $0.condition)) }
+      try setJSON(Webhook(cluster: cluster, alert: receiver.name, text: text, conditions: entries))
     case .slack: try setJSON(Slack(text: text))
     // In a code block neither Markdown nor links are interpreted.
-    case .discord: try setJSON(Discord(content: "```\n\(text)\n```"), keys: .convertToSnakeCase)
+    case .discord: try setJSON(Discord(content: "```\n\(text)\n```\(footer)"), keys: .convertToSnakeCase)
     case .ntfy:
       let isUrgent = notices.contains { $0.endedAt == nil && $0.condition.severity == .critical }
       headers["Content-Type"] = "text/plain; charset=utf-8"
       headers["Title"] = "Warren"
+      headers["Click"] = firstLink
       headers["Priority"] = isUrgent ? "high" : "default"
       body = Array(text.utf8)
     case .email:
@@ -83,8 +91,9 @@ package struct AlertMessage: Sendable {
     let nodes: [String]
     let services: [String]
     let stacks: [String]
+    let url: String?
 
-    init(_ notice: AlertNotice) {
+    init(_ notice: AlertNotice, url: String?) {
       let condition = notice.condition
       id = condition.id
       state = notice.endedAt == nil ? "firing" : "resolved"
@@ -100,6 +109,7 @@ package struct AlertMessage: Sendable {
       nodes = condition.nodes.map(\.rawValue)
       services = condition.services
       stacks = condition.stacks
+      self.url = url
     }
   }
 }

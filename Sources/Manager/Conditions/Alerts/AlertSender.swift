@@ -22,14 +22,15 @@ package struct AlertSender: Sendable {
 
   /// - Returns: the notices that fitted into the request.
   func send(
-    _ notices: [AlertNotice], to receiver: AlertReceiver, cluster: ClusterID?
+    _ notices: [AlertNotice], to receiver: AlertReceiver, cluster: Cluster?
   ) async throws(DeliveryError) -> [AlertNotice] {
     guard let opened = try? sealer.keys().open(receiver.sealedURL, for: .alertURL(receiver.id)) else {
       throw DeliveryError("the leader's sealing keys do not open its URL")
     }
     do {
       let url = try AlertURL(String(decoding: opened, as: UTF8.self))
-      let message = try AlertMessage(notices, for: receiver, cluster: cluster?.rawValue ?? "")
+      let message = try AlertMessage(
+        notices, for: receiver, cluster: cluster?.id.rawValue ?? "", dashboard: cluster?.dashboard)
       try await withDeadline(Self.deadline, clock: clock) { try await transport.send(message, to: url) }
       return message.notices
     } catch is DeadlineExceeded {
@@ -54,7 +55,7 @@ package struct AlertSender: Sendable {
     let condition = Condition(
       "test", .warning, .alert(receiver.name), since: now, summary: "this is a test of Warren's alerts",
       nextStep: "nothing to do")
-    do { _ = try await send([AlertNotice(condition)], to: receiver, cluster: view.cluster?.id) } catch {
+    do { _ = try await send([AlertNotice(condition)], to: receiver, cluster: view.cluster) } catch {
       throw WarrenError(
         .failedPrecondition,
         "alert \(receiver.name) was not delivered to \(receiver.redactedURL); \(error.reason); "

@@ -5,7 +5,7 @@ import Ingress
 /// The ingress's certificates that fail or expire. The condition is critical if a published name has no valid one.
 enum HTTPSConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
-    guard inputs.view.cluster?.ingress != nil else { return [] }
+    guard inputs.view.needsCertificates else { return [] }
     let now = inputs.now
     let planner = OrderPlanner(inputs.view, now: now)
     func condition(_ problem: CertificateProblem?, name: String, hosts: [IngressHost]) -> Condition? {

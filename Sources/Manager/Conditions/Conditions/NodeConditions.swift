@@ -62,7 +62,14 @@ enum NodeConditions {
       let running = view.tasks(onNode: node.id).filter(\.isMeantToRun)
       found[index].services = Set(running.map(\.serviceName)).sorted()
     }
-    return found + dockerCopies(on: node, in: view)
+    return found + dockerCopies(on: node, in: view) + dashboardOutage(on: node, in: view)
+  }
+
+  private static func dashboardOutage(on node: ClusterNode, in view: StoreView) -> [Condition] {
+    let problem = node.reportedFaults.dashboardProblem
+    guard !problem.isEmpty, node.isManager, view.cluster?.dashboard != nil else { return [] }
+    let next = "free its port on \(node.id), or choose another with 'warren dashboard enable --listen'"
+    return [node.warning("dashboard-down", "does not serve the dashboard", next: next, detail: problem)]
   }
 
   /// Warns of services that also run in Docker: clients may reach the old data, and both may write to the same paths.

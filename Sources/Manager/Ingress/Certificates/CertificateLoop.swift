@@ -45,7 +45,7 @@ package actor CertificateLoop {
   }
 
   private func plan() async throws -> [StartedOrder] {
-    if store.view.cluster?.ingress == nil, store.view.acmeAccount == nil { return [] }
+    if !store.view.needsCertificates, store.view.acmeAccount == nil { return [] }
     try await store.update(in: loops.term) {
       try CertificateOrders.reconcileCertificates(running: running, sealer: sealer, now: store.now(), in: &$0)
     }

@@ -28,9 +28,9 @@ enum CertificateOrders {
       certificate.fail(OrderError(.interrupted), inputs: transaction.view.orderInputs(of: certificate), at: now)
       try transaction.put(certificate)
     }
-    guard let settings = transaction.view.cluster?.ingress else { return }
+    guard transaction.view.needsCertificates else { return }
     // A new email address needs a new account, because lego cannot change an account's contact.
-    if transaction.view.acmeAccount?.email != settings.email {
+    if let settings = transaction.view.cluster?.ingress, transaction.view.acmeAccount?.email != settings.email {
       try setAccountKey(P256.Signing.PrivateKey(), email: settings.email, sealer: sealer, in: &transaction)
     }
     try clampOrderTimes(to: now, in: &transaction)

@@ -15,11 +15,13 @@ package struct OrderPlanner {
   private(set) var hosts: [IngressCertificate.ID: [IngressHost]] = [:]
   package private(set) var uncovered: [IngressHost] = []
   package let coverage: CertificateCoverage
+  private let dashboardNames: [String]
 
   package init(_ view: StoreView, now: Timestamp) {
     self.view = view
     self.now = now
     coverage = CertificateCoverage(view.certificates)
+    dashboardNames = DashboardCertificate.names(in: view)
     for host in view.ingressHosts {
       if let certificate = coverage.responsible(for: host.name) {
         hosts[certificate.id, default: []].append(host)
@@ -31,7 +33,8 @@ package struct OrderPlanner {
 
   /// The names that get an automatic certificate.
   var missing: [String] {
-    let names = Set(uncovered.map(\.name)).filter { !HostName.isWildcard($0) || isIssuedHere($0) }
+    let wanted = uncovered.map(\.name) + dashboardNames.filter { coverage.responsible(for: $0) == nil }
+    let names = Set(wanted).filter { !HostName.isWildcard($0) || isIssuedHere($0) }
     return Array(names.sorted().prefix(max(0, Self.mostCertificates - view.certificates.count)))
   }
 
@@ -44,6 +47,7 @@ package struct OrderPlanner {
   }
 
   func isWanted(_ certificate: IngressCertificate) -> Bool {
+    if dashboardNames.contains(where: { coverage.responsible(for: $0)?.id == certificate.id }) { return true }
     guard view.cluster?.ingress != nil else { return false }
     switch certificate.source {
     case .automatic: return hosts[certificate.id] != nil
@@ -126,6 +130,7 @@ extension IngressCertificate {
 
 extension StoreView {
   var acmeAccount: ACMEAccount? { acmeAccounts.first }
+  package var needsCertificates: Bool { cluster?.ingress != nil || cluster?.dashboard != nil }
 
   /// Returns a hash of an order's inputs. When it changes, a failed order is retried and a running one is cancelled.
   func orderInputs(of certificate: IngressCertificate) -> String {

@@ -1,3 +1,4 @@
+import AccessControl
 import ClusterModel
 import ClusterSecurity
 import ClusterStore
@@ -49,7 +50,9 @@ struct AccessInterceptor: ServerInterceptor {
     guard case .network(let gate) = origin else { return try await serve(nil, at: nil) }
     let peer = await Self.peer(at: gate, context)
     if case .success(let known?) = peer { return try await serve(known, at: gate) }
-    return try await throttled(source) {
+    // The dashboard's process sends all logins from one address, and their failures must not keep a node from joining.
+    let isLogin = context.descriptor.method == "AcceptInvitation"
+    return try await throttled(isLogin ? "the dashboard at \(source)" : source) {
       let isOpen = try RPCPolicy.of(context.descriptor.method).access.allowsUnauthenticated
       guard case .failure(let refusal) = peer, refusal != .missing, !isOpen else {
         return try await serve(nil, at: nil)
@@ -115,7 +118,10 @@ struct AccessInterceptor: ServerInterceptor {
     try await identify(&call, metadata)
     // Errors name the command for a viewer or a deployer, and the RPC for other callers.
     let name = call.context == nil ? method : RPCPolicy.action(of: method).quoted
-    do { call.scope = try policy.access.check(name, by: caller, now: now()) } catch {
+    do throws(WarrenError) {
+      call.scope = try policy.access.check(name, by: caller, now: now())
+      if call.isBrowser, !policy.has(.browsers) { throw BrowserLimits.refusal("use \(name)") }
+    } catch {
       if error.code == .permissionDenied { try await audit.record(error, of: call, request) }
       throw error
     }
@@ -137,7 +143,7 @@ struct AccessInterceptor: ServerInterceptor {
       call.name = { name ?? identity.auditName }
       call.serial = metadata[stringValues: AuthorizedCall.forwardedSerialKey].first { _ in true }.map { String($0) }
     }
-    guard let identity = call.caller.identity, identity.role.isLimitedContext else { return }
+    guard let identity = call.caller.identity, identity.isLimited else { return }
     let id = IssuedContext.ID(call.serial ?? "")
     if audit.store.view.contexts[id] == nil { try await refresh() }
     guard let context = audit.store.view.contexts[id], context.revokedAt == nil,

@@ -32,6 +32,7 @@ struct AuditInterceptor: ServerInterceptor {
     var isAdmitted = false
     do {
       if let role = call.context?.role, var message = first {
+        if call.isBrowser { try BrowserLimits.check(message) }
         if let deployer = call.deployer {
           message = try deployer.admit(message, entersContainers: policy.has(.entersContainers), in: store.view)
         }
@@ -105,7 +106,8 @@ private struct FilteringWriter<Element: Sendable>: RPCWriterProtocol {
     guard let role = call.context?.role else { return try await base.write(contentsOf: elements) }
     var shown = Array(elements)
     if let deployer = call.deployer { shown = shown.compactMap { deployer.narrow($0, in: store.view) } }
-    try await base.write(contentsOf: shown.map { try FieldFilter.answer($0, for: role) })
+    let reader = call.isBrowser ? BrowserLimits.answerRole : role
+    try await base.write(contentsOf: shown.map { try FieldFilter.answer($0, for: reader) })
   }
 }
 

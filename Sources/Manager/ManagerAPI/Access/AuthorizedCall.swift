@@ -29,6 +29,7 @@ package struct AuthorizedCall: Sendable {
 
   /// The caller's name, in the form of `AuditRecord.caller`.
   var callerName: String { name() }
+  var isBrowser: Bool { caller.identity?.isBrowser == true }
   var deployer: Deployer? { context.flatMap { $0.role == .deployer ? Deployer($0) : nil } }
 
   /// The node to whose objects the caller is restricted; nil if no such restriction applies.

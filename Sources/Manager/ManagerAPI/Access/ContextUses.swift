@@ -30,7 +30,7 @@ struct ContextUses: Sendable {
     guard isDue, view.supports(.verification) else { return }
     Task.detached { [store] in
       try? await store.update { transaction in
-        if peer.identity.role != .admin, transaction.view.contexts[context.id] == nil { return }
+        if peer.identity.isLimited, transaction.view.contexts[context.id] == nil { return }
         try ContextRules.noteUse(of: context, now: now, in: &transaction)
       }
     }

@@ -44,7 +44,7 @@ package enum ContextRules {
     try transaction.put(context)
   }
 
-  private static func check(_ context: IssuedContext, in view: StoreView) throws(WarrenError) {
+  static func check(_ context: IssuedContext, in view: StoreView) throws(WarrenError) {
     if (context.role == .deployer) == context.stacks.isEmpty {
       throw .invalid("no context was issued", "only a deployer has stacks, and needs one", "check --role and --stack")
     }
@@ -75,12 +75,21 @@ package enum ContextRules {
   ) throws -> (revoked: [IssuedContext], remaining: [IssuedContext]) {
     let known = all(in: transaction.view).sorted { ($0.name, $0.id) < ($1.name, $1.id) }
     let named = known.filter { $0.name == name || $0.id.rawValue == name.lowercased() }
-    guard !named.isEmpty, var cluster = transaction.view.cluster else {
+    let wasInvited = try Invitations.withdraw(named: name, in: &transaction)
+    guard !named.isEmpty || wasInvited else {
       throw WarrenError(.notFound, "the cluster has issued no context \(name.quoted); see: warren access list")
     }
     let ids = Set(named.map(\.id))
     let issued = known.filter { !ids.contains($0.id) && !ids.isDisjoint(with: $0.ancestors) && $0.isValid(at: now) }
-    var revoked = withIssued ? named + issued : named
+    return (try revoke(withIssued ? named + issued : named, now: now, in: &transaction), withIssued ? [] : issued)
+  }
+
+  /// - Returns: the contexts with their times of revocation.
+  static func revoke(
+    _ contexts: [IssuedContext], now: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> [IssuedContext] {
+    guard var cluster = transaction.view.cluster else { throw NodeAdmission.noAuthority }
+    var revoked = contexts
     for (index, context) in revoked.enumerated() where context.revokedAt == nil {
       let serial = context.id.rawValue
       let subject = "\(context.role) \(context.name)"
@@ -90,6 +99,6 @@ package enum ContextRules {
       try transaction.put(revoked[index])
     }
     try transaction.put(cluster)
-    return (revoked, withIssued ? [] : issued)
+    return revoked
   }
 }

@@ -19,6 +19,7 @@ package enum NodeReports {
     faults.dockerCopies = faults.dockerCopies.prefix(NodeFaults.mostDockerCopies).filter {
       transaction.view.service(named: $0) != nil
     }
+    faults.dashboardProblem = faults.dashboardProblem.clipped(toBytes: 300)
     faults.largestItems = faults.largestItems.prefix(NodeFaults.mostLargestItems).map { item in
       var item = item
       item.name = item.name.clipped(toBytes: 200)
@@ -35,6 +36,8 @@ package enum NodeReports {
     throws
   {
     guard var cluster = transaction.view.cluster, certificate.validity >= shortestWatchedContext else { return }
+    // A browser's login ends on its page, where its user learns how to get another. That is no fault of the cluster.
+    if certificate.claimedIdentity?.isBrowser == true { return }
     let known = cluster.contexts
     if known.contains(where: { $0.name == name && $0.expiresAt >= certificate.expiresAt }) { return }
     let record = ContextRecord(name: name, serial: certificate.serialText, expiresAt: certificate.expiresAt)

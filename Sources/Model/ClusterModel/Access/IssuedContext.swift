@@ -18,6 +18,8 @@ package struct IssuedContext: Hashable, Sendable, Identifiable {
   package var expiresAt: Timestamp
   package var lastUsedAt: Timestamp?
   package var revokedAt: Timestamp?
+  /// Whether the context is a login of the dashboard. Its certificate says so too.
+  package var isBrowser = false
   package var unknown = UnknownFields()
 
   package init(serial: String, name: String, role: Role, expiresAt: Timestamp) {

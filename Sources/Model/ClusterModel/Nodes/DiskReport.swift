@@ -73,6 +73,8 @@ package struct DiskQuery: Hashable, Sendable {
   package var timeLimit: Duration
   /// Whether to measure only the files of containers.
   package var containersOnly: Bool
+  /// Report only the size and the free space of each disk, which reads no file.
+  package var disksOnly = false
 
   package init(timeLimit: Duration = defaultTimeLimit, containersOnly: Bool = false) {
     self.timeLimit = timeLimit

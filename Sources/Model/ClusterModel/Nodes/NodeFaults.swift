@@ -24,6 +24,8 @@ package struct NodeFaults: Hashable, Sendable {
   package var isFirewallClosed = false
   /// The names of the node's services of which Docker runs a copy on the same machine.
   package var dockerCopies: [String] = []
+  /// Why this manager does not serve the dashboard. Empty if it does, or if the dashboard is off.
+  package var dashboardProblem = ""
 
   package init() {}
 }

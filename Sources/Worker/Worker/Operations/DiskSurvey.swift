@@ -22,6 +22,8 @@ struct DiskSurvey {
     let directories = await runtime.directories()
     let disks = directories.all.compactMap { path in VolumeDirectories.device(of: path).map { ($0, path) } }
     let diskOfDevice = Dictionary(disks) { first, _ in first }
+    report.disks = Set(diskOfDevice.values).sorted().compactMap(NodeDisk.init(measuring:))
+    if query.disksOnly { return report }
     do {
       (trees, images) = try await withDeadline(query.timeLimit / 2) { try await askContainerd(query) }
     } catch {
@@ -40,7 +42,6 @@ struct DiskSurvey {
     let deleted = query.containersOnly ? [] : await deletedOpenFiles(on: diskOfDevice)
     let items = (measured.filter { $0.files > 0 || $0.isPartial } + images + deleted).sorted { $0.bytes > $1.bytes }
     report.items = Array(items.prefix(Self.mostItems))
-    report.disks = Set(diskOfDevice.values).sorted().compactMap(NodeDisk.init(measuring:))
     if !query.containersOnly, report.notes.isEmpty {
       report.items += report.disks.compactMap { rest(of: $0, beside: report.items) }
       report.items.sort { $0.bytes > $1.bytes }

@@ -13,7 +13,7 @@ import WarrenProto
     let schema = try ProtoSchema()
     var levels: [String: [String: FieldAccess.Level]] = [:]
     for (name, fields) in FieldAccess.levels { levels[try #require(name.components(separatedBy: ".").last)] = fields }
-    let open = RPCPolicy.table.filter { $0.value.has(.viewers) || $0.value.has(.deployers) }.keys
+    let open = RPCPolicy.table.filter { [.viewers, .deployers, .browsers].contains(where: $0.value.has) }.keys
     var pending = try open.flatMap { try #require(schema.methods[$0]) }
     var reached: Set<String> = []
     while let message = pending.popLast() {

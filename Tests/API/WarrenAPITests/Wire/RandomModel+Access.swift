@@ -9,6 +9,29 @@ extension RandomModel {
     value.ancestors = texts().map { Identifier($0) }
     value.lastUsedAt = optional { $0.time() }
     value.revokedAt = optional { $0.time() }
+    value.isBrowser = bool()
+    value.unknown = unknown()
+    return value
+  }
+
+  mutating func dashboardSettings() -> DashboardSettings {
+    var value = DashboardSettings(sealedKeys: Array(text().utf8))
+    value.host = text()
+    value.listen = HostPort(host: pick(["", "::1", "10.0.0.1"]), port: int(1...65535))
+    value.proxyURL = text()
+    value.managerHost = text()
+    value.invitations = list { $0.invitation() }
+    value.unknown = unknown()
+    return value
+  }
+
+  private mutating func invitation() -> Invitation {
+    var value = Invitation(name: text(), role: pick(IssuedContext.Role.allCases))
+    value.codeHash = text()
+    value.stacks = texts()
+    value.issuer = text()
+    value.issuerSerial = optional { "0" + $0.text() }
+    value.expiresAt = time()
     value.unknown = unknown()
     return value
   }

@@ -29,6 +29,7 @@ extension RandomModel {
     value.isDiskLow = bool()
     value.isDiskFull = bool()
     value.daysUntilFull = count()
+    value.dashboardProblem = text()
     value.lacksInodes = bool()
     value.largestItems = texts().map { diskItem(named: $0) }
     value.isMeshDown = bool()

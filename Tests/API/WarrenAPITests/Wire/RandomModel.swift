@@ -73,6 +73,7 @@ extension RandomModel {
     value.silences = list { AlertSilence(.init($0.text(), $0.text()), until: $0.time()) }
     value.ingress = optional { $0.ingressSettings() }
     value.hostClaims = uint64()
+    value.dashboard = optional { $0.dashboardSettings() }
     value.privateAuthority = optional {
       PrivateAuthority(certificate: $0.text(), sealedKey: Array($0.text().utf8), singleLabels: $0.texts())
     }

@@ -55,8 +55,10 @@ import WarrenProto
   @Test func aViewerMayOnlyRead() {
     let methods = RPCPolicy.table.filter { $0.value.access.scope(for: .viewer) != nil }.keys
     let others = methods.filter { !$0.hasPrefix("Get") && !$0.hasPrefix("List") }
-    #expect(
-      others.sorted() == ["CheckDeploy", "CheckImages", "MeasureDisks", "ServiceLogs", "StreamEvents", "WatchTasks"])
+    let expected = [
+      "CheckDeploy", "CheckImages", "LogOut", "MeasureDisks", "ServiceLogs", "StreamEvents", "WatchTasks",
+    ]
+    #expect(others.sorted() == expected)
     #expect(!methods.contains("GetStackFiles") && !methods.contains("ListProcesses"))
   }
 
@@ -82,6 +84,53 @@ import WarrenProto
           // Let time pass, so that the throttle forgets the stranger's failures.
           fixture.pass(.seconds(10))
         }
+      }
+    }
+  }
+
+  @Test func anAdministratorsBrowserMayChangeOnlyWhatTheDashboardHasButtonsFor() {
+    let methods = RPCPolicy.methods(for: .admin, isBrowser: true)
+    let changes = [
+      "ChangeRollout", "ControlServices", "LogOut", "RollBackStack", "RunBackup", "SilenceAlerts", "StartUpdate",
+      "UpdateNode",
+    ]
+    #expect(methods.filter { RPCPolicy.table[$0]?.action != nil } == changes)
+    #expect(!methods.contains { RPCPolicy.table[$0]?.has(.entersContainers) == true })
+  }
+
+  @Test func aBrowsersCertificateIsRefusedForEveryMethodThatIsNotOpenToBrowsers() async throws {
+    try await NetworkFixture.run(services: Self.sessions) { fixture in
+      try await fixture.withClient(try await fixture.browser(.admin, "x1")) { client in
+        for method in Warren_V1_WarrenAPI.Method.descriptors + Warren_V1_WorkerSessions.Method.descriptors
+        where RPCPolicy.table[method.method]?.has(.browsers) == false {
+          #expect(await Self.refusal(method, client)?.code == .permissionDenied, "\(method.method)")
+        }
+      }
+    }
+  }
+
+  /// An administrator's context needs no record, so without the mark in the certificate this one would gain all rights.
+  @Test func aBrowserWhoseRecordWasLostByARestoreIsRefused() async throws {
+    try await NetworkFixture.run { fixture in
+      let credentials = try await fixture.browser(.admin, "x1")
+      try await fixture.store.update { for context in $0.view.contexts { try $0.remove(context) } }
+      try await fixture.withClient(credentials) { client in
+        let refusal = await Self.refusal(Warren_V1_WarrenAPI.Method.ListNodes.descriptor, client)
+        #expect(refusal?.code == .unauthenticated)
+      }
+    }
+  }
+
+  @Test func aBrowserCannotSendASpecOrChangeTheLabelsOfANode() async throws {
+    try await NetworkFixture.run { fixture in
+      try await fixture.connected(try await fixture.browser(.admin, "x1")) { stub in
+        let spec = await #expect(throws: RPCError.self) {
+          try await stub.startUpdate(.with { $0.deploy.stack = "shop" })
+        }
+        let labels = await #expect(throws: RPCError.self) {
+          try await stub.updateNode(.with { $0.labels = ["zone": "a"] })
+        }
+        #expect(spec?.code == .permissionDenied && labels?.code == .permissionDenied)
       }
     }
   }

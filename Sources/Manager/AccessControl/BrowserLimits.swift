@@ -1,0 +1,20 @@
+package import ClusterModel
+import WarrenProto
+
+/// The limits of a browser's context within the calls that `RPCPolicy` opens to it. They hold for every role, because a
+/// login is easier to steal than a context's file.
+package enum BrowserLimits {
+  /// A browser gets the answers of a viewer, which have no value of a variable and no command.
+  package static let answerRole = IssuedContext.Role.viewer
+
+  /// Refuses a request that carries a spec, or sets a field that is for administrators.
+  package static func check(_ request: some Sendable) throws(WarrenError) {
+    let hasSpec = (request as? Warren_V1_StartUpdateRequest)?.hasDeploy == true
+    let hasOnlyOpenFields = (try? FieldFilter.check(request: request, for: answerRole)) != nil
+    if hasSpec || !hasOnlyOpenFields { throw refusal("send this request") }
+  }
+
+  package static func refusal(_ action: String) -> WarrenError {
+    WarrenError(.permissionDenied, "a dashboard login may not \(action); nothing was changed; use the command line")
+  }
+}

@@ -1,0 +1,42 @@
+package import ClusterModel
+import ClusterSecurity
+package import ClusterStore
+import Crypto
+import SwiftASN1
+
+/// Chooses the certificate of the managers' dashboard.
+package enum DashboardCertificate {
+  /// The names that `OrderPlanner` provides with a certificate. Orders for a public name need the ingress.
+  static func names(in view: StoreView) -> [String] {
+    guard let host = view.cluster?.dashboard?.host else { return [] }
+    let canBeIssued = !host.isEmpty && (HostName.isPrivate(host) || view.cluster?.ingress != nil)
+    return [DashboardSettings.fallbackName] + (canBeIssued ? [host] : [])
+  }
+
+  /// The certificate of the dashboard's host, or else the fallback. Nil until the leader has issued one.
+  package static func served(in view: StoreView) -> IssuedCertificate? {
+    guard let host = view.cluster?.dashboard?.host else { return nil }
+    let coverage = CertificateCoverage(view.certificates)
+    return (coverage.preferred(for: host) ?? coverage.preferred(for: DashboardSettings.fallbackName))?.issued
+  }
+
+  /// Says why the dashboard's host does not have its certificate. Nil if it has it, or if there is no host.
+  package static func warning(in view: StoreView) -> String? {
+    guard let host = view.cluster?.dashboard?.host, !host.isEmpty, !HostName.isPrivate(host),
+      CertificateCoverage(view.certificates).preferred(for: host) == nil
+    else { return nil }
+    let next =
+      view.cluster?.ingress == nil
+      ? "get one with 'warren ingress enable' or 'warren certificate import'"
+      : "it is being ordered; see 'warren certificate list'"
+    return "\(host) has no certificate, so browsers warn; \(next)"
+  }
+
+  /// The SHA-256 fingerprint that a browser shows for a certificate of the private authority. Nil for any other.
+  package static func fingerprint(of certificate: IssuedCertificate) -> String? {
+    guard certificate.server == PrivateAuthority.server,
+      let leaf = try? CertificateBundle.documents(in: Array(certificate.chain.utf8), what: "").first
+    else { return nil }
+    return Hexadecimal.text(SHA256.hash(data: leaf.derBytes))
+  }
+}

@@ -1,0 +1,93 @@
+package import ClusterModel
+package import ClusterSecurity
+package import ClusterStore
+import Crypto
+package import ManagerCore
+import X509
+
+/// Makes invitations to the dashboard, and trades their codes for the contexts of browsers.
+package enum Invitations {
+  package static let lifetime = Duration.seconds(600)
+  package static let loginValidity = Duration.seconds(30 * 86_400)
+  private static let mostOpen = 100
+
+  /// The code is sealed, so that the dashboard's process can refuse a made-up one without asking a manager.
+  /// - Returns: the link, which has the code in its fragment. A browser sends no fragment to a server.
+  package static func add(
+    _ invitation: Invitation, sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> String {
+    guard var cluster = transaction.view.cluster, var settings = cluster.dashboard else {
+      throw WarrenError(.failedPrecondition, "the dashboard is off; nobody was invited; run: warren dashboard enable")
+    }
+    guard invitation.name.isName(upTo: 63) else {
+      throw WarrenError.invalid(
+        "nobody was invited", "\(invitation.name.quoted) is not a valid name",
+        "use 1 to 63 letters, digits, '-', '_' and '.', with a letter or digit first")
+    }
+    try ContextRules.check(invitation.context(serial: "", expiresAt: now), in: transaction.view)
+    settings.invitations.removeAll { $0.expiresAt <= now }
+    guard settings.invitations.count < mostOpen else {
+      throw WarrenError(.resourceExhausted, "\(mostOpen) invitations are open; nobody was invited; wait ten minutes")
+    }
+    let secret = (0..<16).map { _ in UInt8.random(in: 0...255) }
+    let code = Hexadecimal.text(try settings.keys(sealer).seal(secret, for: .invitation))
+    var invitation = invitation
+    invitation.codeHash = hash(of: code)
+    invitation.expiresAt = now + lifetime
+    settings.invitations.append(invitation)
+    cluster.dashboard = settings
+    try transaction.put(cluster)
+    return "\(settings.url)#/login/\(code)"
+  }
+
+  /// Removes the invitation in the transaction that adds the context, so only one of two uses can commit.
+  package static func accept(
+    code: String, request: CertificateRequest, sealer: SecretSealer, now: Timestamp,
+    in transaction: inout StoreTransaction
+  ) throws -> NodeAdmission.Issued {
+    let codeHash = hash(of: code)
+    guard var cluster = transaction.view.cluster,
+      let invitation = cluster.dashboard?.invitations.first(where: { $0.codeHash == codeHash && now < $0.expiresAt })
+    else {
+      throw WarrenError(
+        .unauthenticated, "this link was used, or is older than ten minutes; get another with 'warren access invite'")
+    }
+    let authority = try NodeAdmission.authority(in: transaction.view, try sealer.keys())
+    let identity = try NodeIdentity(
+      cluster: cluster.id, node: NodeID(invitation.name), role: .init(invitation.role), isBrowser: true)
+    let chain = try authority.issue(identity, for: request.publicKey, now: now, validity: loginValidity)
+    let context = invitation.context(serial: chain[0].serialText, expiresAt: chain[0].expiresAt)
+    try ContextRules.add(context, issuedWith: invitation.issuerSerial, now: now, in: &transaction)
+    cluster = transaction.view.cluster ?? cluster
+    cluster.dashboard?.invitations.removeAll { $0.codeHash == codeHash }
+    try transaction.put(cluster)
+    return NodeAdmission.Issued(chain: chain, trust: authority.trust)
+  }
+
+  /// - Returns: whether there was an invitation of this name.
+  static func withdraw(named name: String, in transaction: inout StoreTransaction) throws -> Bool {
+    guard var cluster = transaction.view.cluster else { return false }
+    cluster.dashboard?.invitations.removeAll { $0.name == name }
+    if cluster == transaction.view.cluster { return false }
+    try transaction.put(cluster)
+    return true
+  }
+
+  private static func hash(of code: String) -> String { Hexadecimal.text(SHA256.hash(data: Array(code.utf8))) }
+}
+
+extension Invitation {
+  fileprivate func context(serial: String, expiresAt: Timestamp) -> IssuedContext {
+    var context = IssuedContext(serial: serial, name: name, role: role, expiresAt: expiresAt)
+    context.stacks = stacks
+    context.issuer = issuer
+    context.isBrowser = true
+    return context
+  }
+}
+
+extension DashboardSettings {
+  package func keys(_ sealer: SecretSealer) throws -> SealingKeyring {
+    try SealingKeyring(text: String(decoding: try sealer.keys().open(sealedKeys, for: .dashboardKeys), as: UTF8.self))
+  }
+}

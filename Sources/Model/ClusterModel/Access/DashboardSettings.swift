@@ -1,0 +1,36 @@
+/// The options of `warren dashboard enable`, and the invitations that have not been used.
+package struct DashboardSettings: Hashable, Sendable {
+  /// The port is next to Warren's second ports, which applications are unlikely to publish.
+  package static let defaultListen = HostPort(host: "", port: 24780)
+  /// The name in the private authority's certificate, which is served while `host` has no certificate.
+  package static let fallbackName = "dashboard.warren.internal"
+
+  /// The name in the dashboard's certificate and in its links. May be empty.
+  package var host = ""
+  /// Where every manager listens.
+  package var listen = defaultListen
+  /// The URL at which an owner's proxy serves the dashboard. May be empty.
+  package var proxyURL = ""
+  /// The address of the manager that enabled the dashboard. Links use it if there is neither a host nor a proxy.
+  package var managerHost = ""
+  /// The keyring that seals the codes of invitations and the contexts of browsers.
+  package var sealedKeys: [UInt8]
+  package var invitations: [Invitation] = []
+  package var unknown = UnknownFields()
+
+  package init(sealedKeys: [UInt8]) { self.sealedKeys = sealedKeys }
+
+  /// The URL of the overview. It ends with a slash.
+  package var url: String {
+    if !proxyURL.isEmpty { return proxyURL }
+    let hosts = [host, listen.host, managerHost].filter { !["", "0.0.0.0", "::"].contains($0) }
+    return "https://\(HostPort(host: hosts.first ?? "localhost", port: listen.port))/"
+  }
+
+  /// The URL of the page that shows the condition's cause, and has the buttons for it.
+  package func url(of condition: Condition) -> String {
+    if condition.subject.isNode { return url }
+    if condition.stacks.count == 1 { return "\(url)#/stack/\(condition.stacks[0])" }
+    return condition.subject.kind == "service" ? "\(url)#/service/\(condition.subject.name)" : url
+  }
+}
