@@ -26,9 +26,9 @@ let releaseLinking = [
 ]
 let packaging = ["control", "postinst", "postrm", "prerm", "warren.service"]
 let dashboardAssets = [
-  "index.html", "icon.svg", "style.css", "actions.js", "app.js", "charts.js", "dom.js", "lists.js", "logs.js",
-  "network.js",
-  "overview.js", "services.js", "state.js", "widgets.js",
+  "index.html", "icon.svg", "style.css", "actions.js", "app.js", "charts.js", "dom.js", "lists.js", "login.js",
+  "logs.js", "network.js", "overview.js", "problems.js", "server.js", "services.js", "stacks.js", "state.js",
+  "widgets.js",
 ]
 
 extension Target.Dependency {
@@ -316,8 +316,9 @@ let package = Package(
     library(
       "Client/Dashboard",
       [
-        "ClusterModel", "HTTPServing", "WarrenAPI", "WarrenProto",
-        .asyncAlgorithms, .grpc, .httpTypes, .hummingbird, .nioCore, .protobuf,
+        "ClusterModel", "ClusterSecurity", "ClusterTLS", "HTTPServing", "WarrenAPI", "WarrenProto",
+        .asyncAlgorithms, .crypto, .grpc, .httpTypes, .hummingbird, .logging, .nioConcurrency, .nioCore, .nioSSL,
+        .protobuf, .x509,
       ],
       small, resources: dashboardAssets.map { .embedInCode("Assets/\($0)") }),
     library(
@@ -384,7 +385,7 @@ let package = Package(
       "Programs/NodeDaemon",
       [
         "CLinux", "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "Containerd",
-        "DiskReserve", "DockerAPI", "ImageArchives",
+        "Dashboard", "DiskReserve", "DockerAPI", "ImageArchives",
         "HostNetwork", "Listeners", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
         "ManagerCore", "Ingress", "Protection", "NodeMembership", "Conditions", "Dispatching", "Leader", "DataRules",
         "ChildProcess", "ProgramSupport", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
@@ -408,7 +409,8 @@ let package = Package(
       ],
       small),
     .executableTarget(
-      name: "warren", dependencies: ["ClusterDNS", "Containerd", "HostNetwork", "WarrenCommands"] + pinnedOnly,
+      name: "warren",
+      dependencies: ["ClusterDNS", "Containerd", "HostNetwork", "NodeDaemon", "WarrenCommands"] + pinnedOnly,
       path: "Sources/Programs/warren", swiftSettings: settings,
       linkerSettings: [.unsafeFlags(releaseLinking, .when(platforms: [.linux], configuration: .release))]),
 
@@ -506,7 +508,10 @@ let package = Package(
     tests("Worker/HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "TestKit"]),
     tests(
       "Client/DashboardTests",
-      ["Dashboard", "WarrenAPI", "WarrenProto", "ClusterModel", .httpTypes, .hummingbird, .nioCore, .protobuf]),
+      [
+        "ClusterModel", "ClusterSecurity", "Dashboard", "ManagerAPI", "ManagerCore", "ManagerTestKit", "NodeMembership",
+        "WarrenAPI", "WarrenProto", .grpc, .httpTypes, .hummingbird, .nioCore, .protobuf,
+      ]),
     tests("Client/ManifestsTests", ["ClusterModel", "Manifests", "ManifestTestKit", "OCI", "TestKit"]),
     tests(
       "Client/ClientTests",

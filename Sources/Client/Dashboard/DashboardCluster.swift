@@ -6,49 +6,113 @@ import WarrenProto
 
 /// The dashboard's backend: the same calls that the commands make.
 package struct DashboardCluster: DashboardBackend {
-  let client: WarrenClient
   let call: CallOptions
-  /// Each log stream has a connection of its own, except through SSH.
   let connect: LogSubscription.Connect
+  /// Each log stream has a connection of its own, except through SSH.
+  let connectForLogs: LogSubscription.Connect
 
-  package init(client: WarrenClient, call: CallOptions, connect: @escaping LogSubscription.Connect) {
-    self.client = client
+  package init(
+    call: CallOptions, connect: @escaping LogSubscription.Connect, connectForLogs: @escaping LogSubscription.Connect
+  ) {
     self.call = call
     self.connect = connect
+    self.connectForLogs = connectForLogs
   }
 
-  package func follow(_ feed: DashboardFeed, send: @escaping Send) async {
-    let feeds = DashboardFeeds(cluster: self, send: send)
-    switch feed {
-    case .cluster: await feeds.overview()
-    case .peers: await feeds.peers()
-    case .volumes: await feeds.volumes()
-    case .protection: await feeds.protection()
-    case .events: await StaleReads.allowed { await feeds.events() }
-    case .service(let name): await feeds.service(name)
-    case .history(let days, let service, let stack): await feeds.history(days: days, ofService: service, stack: stack)
-    case .logs(let service): await feeds.logs { [service] }
-    case .stackLogs(let stack): await feeds.logs { try await client.services(ofStack: stack, call).map(\.spec.name) }
+  package func follow(_ feed: DashboardFeed, as caller: DashboardCaller, send: @escaping Send) async {
+    try? await connect { client in
+      await DashboardFeeds(cluster: self, parts: FeedParts(client: client, caller: caller, send: send)).follow(feed)
     }
   }
 
-  package func perform(_ action: DashboardAction, on target: String) async throws {
+  package func perform(_ action: DashboardAction, on target: String, value: UInt32) async throws -> [String] {
+    var findings: [Warren_V1_Finding] = []
+    try await connect { findings = try await perform(action, on: target, value: value, with: $0) }
+    return try findings.map(Finding.init(wire:)).filter { !$0.isChange }.map(\.text)
+  }
+
+  package func backUp(stack: String, send: @escaping Send) async {
+    let (events, report) = AsyncStream.makeStream(of: BackupEvent.self, bufferingPolicy: .bufferingNewest(1))
+    // A manager ends the backup with its call, so the call must outlive the browser's request.
+    Task {
+      var event = BackupEvent()
+      do {
+        try await connect { client in
+          event = try await client.stream { stub in
+            try await stub.runBackup(.with { $0.stack = stack }) { response in
+              var event = BackupEvent()
+              for try await progress in response.messages {
+                event.add(progress)
+                report.yield(event)
+              }
+              return event
+            }
+          }
+        }
+        event.finish()
+      } catch { event.fail(WarrenError.message(of: error)) }
+      report.yield(event)
+      report.finish()
+    }
+    for await event in events {
+      if let json = try? event.json() { await send("backup", json) }
+    }
+  }
+
+  private func perform(
+    _ action: DashboardAction, on target: String, value: UInt32, with client: WarrenClient
+  ) async throws -> [Warren_V1_Finding] {
     switch action {
-    case .scale(let replicas): _ = try await client.scaleService(target, to: replicas)
-    case .rollBack(let revision): _ = try await client.changeRollout(target, .rollBackTo(revision), call)
+    case .scale: _ = try await client.scaleService(target, to: value)
+    case .restart: try await replaceTasks(of: target, with: client)
+    case .restartContainers: _ = try await client.control(.restart, services: [target], call)
+    case .start: _ = try await client.control(.start, services: [target], call)
+    case .stop: _ = try await client.control(.stop, services: [target], call)
     case .promote: _ = try await client.changeRollout(target, .promote(true), call)
-    case .restart:
-      let service = try await client.service(target, call)
-      let request = Warren_V1_UpdateServiceRequest.with {
-        ($0.id, $0.version, $0.spec, $0.force) = (service.id, service.meta.version, service.spec, true)
-        $0.requestID = newRequestID()
+    case .rollBack: return try await client.changeRollout(target, .rollBackTo(UInt64(value)), call).findings
+    case .startStack: try await control(.start, stack: target, with: client)
+    case .stopStack: try await control(.stop, stack: target, with: client)
+    case .restartStack: try await control(.restart, stack: target, with: client)
+    case .updateStack: _ = try await client.startUpdate(.with { $0.stack = target }, call)
+    case .rollBackStack: return try await client.rollBackStack(target, from: UInt64(value), to: nil, call).findings
+    case .backUpStack: throw WarrenError(.internalError, "a backup needs a stream; this is a bug in warren; report it")
+    case .silence:
+      let request = Warren_V1_SilenceAlertsRequest.with {
+        $0.target = target
+        $0.duration = Duration.seconds(3600 * Int64(value)).wire
       }
-      _ = try await client.call { try await $0.updateService(request, options: call) }
+      _ = try await client.call(needing: .safeguards) { try await $0.silenceAlerts(request, options: call) }
     case .drain, .activate:
       let request = Warren_V1_UpdateNodeRequest.with {
-        ($0.id, $0.availability) = (target, action == .drain ? .drain : .active)
+        $0.id = target
+        $0.availability = action == .drain ? .drain : .active
       }
       _ = try await client.call { try await $0.updateNode(request, options: call) }
     }
+    return []
+  }
+
+  private func replaceTasks(of name: String, with client: WarrenClient) async throws {
+    let service = try await client.service(name, call)
+    let request = Warren_V1_UpdateServiceRequest.with {
+      $0.id = service.id
+      $0.version = service.meta.version
+      $0.spec = service.spec
+      $0.force = true
+      $0.requestID = newRequestID()
+    }
+    _ = try await client.call { try await $0.updateService(request, options: call) }
+  }
+
+  /// Chooses the services as `compose` does. It starts none that only `compose run` has stored, such as a tool of a
+  /// profile, and it does not restart a scheduled job, whose run would end without being repeated.
+  private func control(
+    _ action: Warren_V1_ControlServicesRequest.Action, stack: String, with client: WarrenClient
+  ) async throws {
+    var services = try await client.services(ofStack: stack, call).filter { !$0.deleting }
+    if !services.allSatisfy(\.wasNeverStarted) { services.removeAll(where: \.wasNeverStarted) }
+    if action == .restart { services.removeAll { $0.spec.hasSchedule && !$0.control.stopped } }
+    if services.isEmpty { throw WarrenError(.failedPrecondition, "stack \(stack) has no service to \(action)") }
+    _ = try await client.control(action, services: services.map(\.spec.name), call)
   }
 }

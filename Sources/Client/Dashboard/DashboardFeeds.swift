@@ -5,88 +5,150 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Sends one browser the API's messages as JSON. A part is sent whole whenever it has changed; `failure` says that one
-/// could not be read.
+/// Sends one browser the API's messages as JSON.
 struct DashboardFeeds: Sendable {
+  /// How far the overview and a stack's timeline look back.
+  private static let timelineDays = 7
+
   let cluster: DashboardCluster
-  let send: DashboardBackend.Send
+  let parts: FeedParts
 
   private var call: CallOptions { cluster.call }
+  private var client: WarrenClient { parts.client }
 
-  func overview() async {
-    await withDiscardingTaskGroup { group in
-      group.addTask {
-        await part("objects", watching: [], every: .seconds(5)) { client in
-          async let nodes = client.allNodes(call)
-          async let services = client.allServices(call)
-          async let tasks = client.allTasks(service: "", currentOnly: true, call)
-          return try await ObjectsEvent(nodes: nodes, services: services, tasks: tasks).json()
-        }
-      }
-      group.addTask {
-        await part("secrets", watching: [.secret, .config, .registry, .service], every: .seconds(60)) { client in
-          var all: [Warren_V1_Secret] = []
-          for kind in [ClusterSecret.Kind.secret, .config, .registry] { all += try await client.allSecrets(kind, call) }
-          return try all.map(EncodableMessage.init).json()
-        }
-      }
-      group.addTask {
-        await part("managers", every: .seconds(1)) { client in
-          try await client.call { try await $0.getClusterInfo(Warren_V1_GetClusterInfoRequest(), options: call) }.json()
-        }
-      }
-      group.addTask {
-        await part("status", watching: [], every: .seconds(2)) { try await $0.status(call).json() }
-      }
-      group.addTask {
-        var meter = UsageMeter()
-        await part("usage", every: .seconds(2)) { client in
-          meter.add(try await client.usage(call).usage)
-          return try UsageEvent(meter).json()
-        }
-      }
+  func follow(_ feed: DashboardFeed) async {
+    let logs = LogFeed(parts: parts, connect: cluster.connectForLogs)
+    switch feed {
+    case .cluster: await run(objects, beside: [secrets, managers, status, usage])
+    case .overview: await run(headlines, beside: [backups, hosts, disks])
+    case .peers: await peers()
+    case .volumes: await run(volumes, beside: [standbys])
+    case .events: await events(ofLastDays: 1) { { _ in true } }
+    case .service(let name): await service(name)
+    case .stack(let name):
+      let own: [@Sendable () async -> Void] = [{ await stack(name) }, { await operation(ofStack: name) }]
+      await run({ await timeline(ofStack: name) }, beside: own + [backups, standbys, hosts])
+    case .history(let days, let service, let stack): await history(days: days, ofService: service, stack: stack)
+    case .logs(let service, let search): await logs.follow(search: search) { [service] }
+    case .stackLogs(let stack, let search):
+      await logs.follow(search: search) { try await client.services(ofStack: stack, call).map(\.spec.name) }
     }
   }
 
-  func peers() async {
-    await part("peers", every: .seconds(2)) { client in
+  /// The feed ends with its main part. The browser then connects again, and starts afresh.
+  private func run(_ main: () async -> Void, beside others: [@Sendable () async -> Void]) async {
+    await withDiscardingTaskGroup { group in
+      for part in others { group.addTask { await part() } }
+      await main()
+      group.cancelAll()
+    }
+  }
+
+  private func objects() async {
+    await parts.follow("objects", watching: [], every: .seconds(5)) {
+      async let nodes = client.allNodes(call)
+      async let services = client.allServices(call)
+      async let tasks = client.allTasks(service: "", currentOnly: true, call)
+      return try await ObjectsEvent(nodes: nodes, services: services, tasks: tasks).json()
+    }
+  }
+
+  private func secrets() async {
+    await parts.follow("secrets", watching: [.secret, .config, .registry, .service], every: .seconds(60)) {
+      var all: [Warren_V1_Secret] = []
+      for kind in [ClusterSecret.Kind.secret, .config, .registry] { all += try await client.allSecrets(kind, call) }
+      return try all.map(EncodableMessage.init).json()
+    }
+  }
+
+  private func managers() async {
+    await parts.follow("managers", every: .seconds(1)) {
+      try await client.call { try await $0.getClusterInfo(.init(), options: call) }.json()
+    }
+  }
+
+  private func status() async {
+    await parts.follow("status", watching: [], every: .seconds(2)) { try await client.status(call).json() }
+  }
+
+  private func usage() async {
+    var meter = UsageMeter()
+    await parts.follow("usage", every: .seconds(2)) {
+      meter.add(try await client.usage(call).usage)
+      return try UsageEvent(meter).json()
+    }
+  }
+
+  private func peers() async {
+    await parts.follow("peers", needing: "ListPeers", every: .seconds(2)) {
       try await client.call(needing: .networks) { try await $0.listPeers(.init(), options: call) }.json()
     }
   }
 
-  func volumes() async {
-    // Sizes are costly to measure, while the age of a standby has to be current.
-    async let standbys: Void = standbys()
-    await part("volumes", watching: [.volume], every: .seconds(60)) {
-      try await $0.allVolumes(sizes: true, call).json()
+  /// Sizes are costly to measure, so they are read less often than the age of a standby.
+  private func volumes() async {
+    await parts.follow("volumes", watching: [.volume], every: .seconds(60)) {
+      try await client.allVolumes(sizes: true, call).json()
     }
-    await standbys
-  }
-
-  func protection() async {
-    async let standbys: Void = standbys()
-    await part("backups", every: .seconds(5)) { try await $0.backups(call).map(EncodableMessage.init).json() }
-    await standbys
   }
 
   private func standbys() async {
-    await part("standbys", every: .seconds(2)) { client in
+    await parts.follow("standbys", every: .seconds(2)) {
       var list = try await client.allVolumes(paths: true, call)
       list.volumes.removeAll { !$0.hasStandbyStatus }
       return try list.json()
     }
   }
 
-  func service(_ name: String) async {
-    await part("service", watching: [.service, .task], every: .seconds(2)) { client in
+  private func backups() async {
+    await parts.follow("backups", needing: "ListBackups", every: .seconds(5)) {
+      try await client.backups(call).map(EncodableMessage.init).json()
+    }
+  }
+
+  private func hosts() async {
+    await parts.follow("hosts", watching: [.service], every: .seconds(60)) {
+      try await client.ingress(call).hosts.map(EncodableMessage.init).json()
+    }
+  }
+
+  private func disks() async {
+    var query = DiskQuery()
+    query.disksOnly = true
+    await parts.follow("disks", needing: "MeasureDisks", every: .seconds(15)) {
+      try await client.measureDisks(query).map(EncodableMessage.init).json()
+    }
+  }
+
+  private func service(_ name: String) async {
+    await parts.follow("service", watching: [.service, .task], every: .seconds(2)) {
       let service = try await client.service(name, call)
       let tasks = try await client.allTasks(service: service.id, currentOnly: false, call)
       return try ServiceEvent(service, tasks: tasks).json()
     }
   }
 
-  func history(days: Int, ofService service: String?, stack: String?) async {
-    await part("history", every: .seconds(60)) { client in
+  private func stack(_ name: String) async {
+    await parts.follow("stack", watching: [.stack, .service, .task], every: .seconds(30)) {
+      var tasks: [Warren_V1_Task] = []
+      for service in try await client.services(ofStack: name, call) {
+        tasks += try await client.allTasks(service: service.id, currentOnly: false, call)
+      }
+      return try StackEvent(deploys: try await client.stack(name, call).deploys, tasks: tasks).json()
+    }
+  }
+
+  /// The stack's latest update, restore or drill. Its progress has no event.
+  private func operation(ofStack name: String) async {
+    await parts.follow("operations", every: .seconds(2)) {
+      let kinds: [Warren_V1_OperationKind] = [.updateStack, .restoreBackup, .drill]
+      let own = try await client.allOperations(call).filter { $0.subject == name && kinds.contains($0.kind) }
+      return try own.prefix(1).map(EncodableMessage.init).json()
+    }
+  }
+
+  private func history(days: Int, ofService service: String?, stack: String?) async {
+    await parts.follow("history", every: .seconds(60)) {
       let since = Self.time(daysAgo: days)
       let timeline = try await client.timeline(ofService: service, stack: stack, call)
       let usage = try await client.usageHistory(
@@ -100,88 +162,38 @@ struct DashboardFeeds: Sendable {
     }
   }
 
-  /// Ends with the stream. The browser then connects again, and starts afresh.
-  func events() async {
-    do {
-      let request = Warren_V1_StreamEventsRequest.with {
-        $0.follow = true
-        $0.since = Self.time(daysAgo: 1).wire
-      }
-      try await cluster.client.stream { stub in
-        try await stub.streamEvents(request) { response in
-          for try await event in response.messages { await send("event", try event.json()) }
-        }
-      }
-    } catch { await fail("events", error) }
-  }
+  private func headlines() async { await events(ofLastDays: Self.timelineDays) { \.isHeadline } }
 
-  func logs(of services: () async throws -> [String]) async {
-    let subscription = LogSubscription {
-      await send("log", try $0.json())
-    } onNote: {
-      await fail("logs", WarrenError(.unavailable, $0))
+  private func timeline(ofStack name: String) async {
+    await events(ofLastDays: Self.timelineDays) {
+      var timeline = try await client.timeline(ofService: nil, stack: name, call)
+      return { timeline.includes($0) && $0.isNotable }
     }
-    do {
-      let services = try await services()
-      await withDiscardingTaskGroup { group in
-        for service in services {
-          group.addTask {
-            let request = Warren_V1_ServiceLogsRequest.with { ($0.service, $0.follow, $0.tail) = (service, true, 200) }
-            do {
-              try await subscription.run(request, .defaults, connect: cluster.connect)
-            } catch { await fail("logs", error) }
-          }
-        }
-      }
-    } catch { await fail("logs", error) }
   }
 
-  /// Reads a part until it is cancelled: after each event of these kinds (empty means all), and at intervals for what
-  /// has no event.
-  private func part(
-    _ name: String, watching kinds: [Warren_V1_ObjectKind]? = nil, every interval: Duration,
-    _ read: (WarrenClient) async throws -> String
+  /// Sends the recorded events, and then the new ones, until the manager ends the stream.
+  private func events(
+    ofLastDays days: Int, makeFilter: @escaping @Sendable () async throws -> (Warren_V1_Event) -> Bool
   ) async {
-    let (wakeUps, wake) = AsyncStream.makeWakeUps()
-    await withDiscardingTaskGroup { group in
-      group.addTask { repeat { wake.yield() } while (try? await Task.sleep(for: interval)) != nil }
-      if let kinds {
-        group.addTask {
-          await StaleReads.allowed { for await _ in cluster.client.changes(kinds: kinds) { wake.yield() } }
-        }
-      }
-      var (sent, hasSent) = ("", false)
-      for await _ in wakeUps {
-        let start = ContinuousClock.now
-        do {
-          let json = try await read(cluster.client)
-          if json != sent { await send(name, json) }
-          (sent, hasSent) = (json, true)
-        } catch let error as WarrenError where error.code == .permissionDenied {
-          // Each further try would be a record in the audit log.
-          await fail(name, error)
-          return group.cancelAll()
-        } catch {
-          // For a page that is opened while the cluster has no quorum.
-          if !hasSent, let json = try? await StaleReads.allowed({ try await read(cluster.client) }) {
-            await send(name, json)
+    let request = Warren_V1_StreamEventsRequest.with {
+      $0.follow = true
+      $0.since = Self.time(daysAgo: days).wire
+    }
+    await StaleReads.allowed {
+      do {
+        try await client.stream { stub in
+          try await stub.streamEvents(request) { response in
+            let isShown = try await makeFilter()
+            for try await event in response.messages where isShown(event) {
+              await parts.send("event", try event.json())
+            }
           }
-          await fail(name, error)
-          (sent, hasSent) = ("", true)
-          wake.yield()
         }
-        // A busy cluster is read at most half of the time.
-        try? await Task.sleep(for: sent.isEmpty ? .seconds(1) : max(.milliseconds(200), min(.seconds(2), .now - start)))
-      }
+      } catch { await parts.fail("events", error) }
     }
   }
 
   private static func time(daysAgo days: Int) -> Timestamp {
     Timestamp(seconds: Int64(Date.now.timeIntervalSince1970) - 86_400 * Int64(days))
-  }
-
-  private func fail(_ part: String, _ error: any Error) async {
-    let failure = FailureEvent(part: part, message: WarrenError.message(of: error))
-    if let json = try? failure.json() { await send("failure", json) }
   }
 }

@@ -13,6 +13,9 @@ package struct HTTPServer: Sendable {
   /// The connection of the request that is being answered.
   @TaskLocal static var connection: (any Channel)?
 
+  /// Adds handlers in front of those for HTTP, such as TLS. It runs on the event loop of each new connection.
+  package var prepare: @Sendable (any Channel) throws -> Void = { _ in }
+
   private let connectionLimit: Int
   /// The time limit for an idle connection, for a request's head, and for a response that is not streamed.
   private let timeout: Duration
@@ -40,7 +43,10 @@ package struct HTTPServer: Sendable {
           maxHeaderFieldSize: Self.headerLimit, maxHeaderListSize: Self.headerLimit, maxHeaderFieldCount: 100)))
     let listener = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
       .childChannelOption(.allowRemoteHalfClosure, value: true)
-      .bind(descriptor) { http.setup(channel: $0, logger: logger).map { AcceptedConnection($0) } }
+      .bind(descriptor) { channel in
+        channel.eventLoop.makeCompletedFuture { try prepare(channel) }
+          .flatMap { http.setup(channel: channel, logger: logger) }.map { AcceptedConnection($0) }
+      }
     listening(listener.channel)
     let open = ConnectionCount()
     try await withThrowingDiscardingTaskGroup { group in

@@ -17,6 +17,8 @@ struct LeadingOptionsTests {
     ("--manager ssh://m1 compose -f a.yaml up", "compose --manager=ssh://m1 -f a.yaml up"),
     ("--context prod help service", "help service"), ("--context prod service lst", "service lst"),
     ("service list --context prod", "service list --context prod"),
+    ("--context prod dashboard", "dashboard --context=prod"),
+    ("--context prod dashboard enable", "dashboard enable --context=prod"),
     ("docker exec web ls -c x", "docker exec web ls -c x"),
   ])
   func `Leading connection options are moved after the subcommand`(typed: String, moved: String) throws {

@@ -22,8 +22,9 @@ struct AccessList: AsyncParsableCommand {
 
     var cells: [String] {
       let hasExpired = context.expiresAt.seconds <= TimeText.now().seconds
+      let role = "\(context.role)\(context.browser ? "/browser" : "")"
       return [
-        context.name, "\(context.role)", context.stacks.joined(separator: ",").orDash, context.issuer.orDash,
+        context.name, role, context.stacks.joined(separator: ",").orDash, context.issuer.orDash,
         context.hasRevokedAt ? "revoked" : hasExpired ? "expired" : "valid", TimeText.wholeSeconds(context.expiresAt),
         TimeText.age(of: context.lastUsedAt), context.serial,
       ]

@@ -49,12 +49,13 @@ struct AccessRevoke: AsyncParsableCommand {
 
   static func text(_ answer: Warren_V1_RevokeContextResponse, _ name: String) -> String {
     var lines = answer.revoked.map { "✓ Context revoked: \($0.name) (\($0.role), certificate \($0.serial))" }
+    if lines.isEmpty { lines = ["✓ Invitation withdrawn: \(name)"] }
     if !answer.remaining.isEmpty {
       lines.append("It has issued these, which are still valid:")
       lines += answer.remaining.map { "  \($0.name) (\($0.role), issued by \($0.issuer))" }
       lines.append("To end them too: warren access revoke \(name) --with-issued")
     }
-    if answer.revoked.contains(where: { $0.role == .admin }) {
+    if answer.revoked.contains(where: { $0.role == .admin && !$0.browser }) {
       lines.append("An administrator may also have made join tokens or copied keys; see: warren audit --by NAME")
     }
     return SafeText.lines(lines.joined(separator: "\n") + "\n")

@@ -17,7 +17,17 @@ struct ContextExport: AsyncParsableCommand {
       "warren context export laptop.json", "warren context export ci.json --role deployer --stack shop",
       note: "The file holds a key, valid until it expires or is revoked. It has mode 0600."))
 
-  enum Role: String, Choice { case admin, viewer, deployer }
+  enum Role: String, Choice {
+    case admin, viewer, deployer
+
+    var wire: Warren_V1_ContextRole {
+      switch self {
+      case .admin: .admin
+      case .viewer: .viewer
+      case .deployer: .deployer
+      }
+    }
+  }
 
   @Argument(help: "The file to write, which must not be there yet.", completion: .file()) var file: String
   @Option(help: ArgumentHelp("Its name in the audit log (default: the file's name).", valueName: "name"))
@@ -54,7 +64,7 @@ struct ContextExport: AsyncParsableCommand {
     let request = Warren_V1_IssueContextRequest.with {
       $0.certificateRequest = Data(signing)
       if let validity { $0.validity = validity.wire }
-      $0.role = role == .viewer ? .viewer : .deployer
+      $0.role = role.wire
       $0.stacks = stack
     }
     let answer = try await options.call(needing: .verification) { stub, call in

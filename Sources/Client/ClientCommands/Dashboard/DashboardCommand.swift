@@ -14,10 +14,10 @@ struct DashboardCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "dashboard", abstract: "Serve a web dashboard of the cluster on this machine.",
     discussion: example(
-      "warren dashboard", "warren dashboard --context prod --read-only",
-      note:
-        "It listens on 127.0.0.1 until you press Ctrl-C. Anyone on this machine who has the URL has your access to the cluster."
-    ))
+      "warren dashboard", "warren dashboard --context prod --read-only", "warren dashboard enable",
+      note: "It listens on 127.0.0.1 until you press Ctrl-C. Anyone on this machine who has the URL has your access "
+        + "to the cluster. For a dashboard that is always there, with a login, use 'enable'."),
+    subcommands: [DashboardEnable.self, DashboardDisable.self])
 
   @Option(help: ArgumentHelp("Port to listen on (default: a free one).", valueName: "port")) var port: UInt16?
   @Flag(help: "Turn off all actions.") var readOnly = false
@@ -33,10 +33,13 @@ struct DashboardCommand: AsyncParsableCommand {
     try await self.options.withClient { [options, isReadOnly] client in
       // Fails now if the cluster cannot be reached. A lost quorum is for the page to show.
       _ = try await StaleReads.allowed { try await client.allNodes(options.callOptions) }
-      let cluster = DashboardCluster(client: client, call: options.callOptions) {
+      let cluster = DashboardCluster(call: options.callOptions) {
+        try await $0(client)
+      } connectForLogs: {
         try await options.withClient($0)
       }
-      let routes = DashboardRoutes(backend: cluster, isReadOnly: isReadOnly)
+      let caller = DashboardCaller(try? await client.caller(options.callOptions), isReadOnly: isReadOnly)
+      let routes = LocalRoutes(backend: cluster, caller: caller, isReadOnly: isReadOnly)
       let listener = try TCPListener(host: "127.0.0.1", port: Int(port ?? 0), for: .dashboard)
       Terminal.line("http://127.0.0.1:\(listener.port)/\(routes.token)/")
       Terminal.note("Open this URL in a browser. Ctrl-C stops the dashboard.")

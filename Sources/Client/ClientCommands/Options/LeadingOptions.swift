@@ -10,6 +10,9 @@ package struct LeadingOptions {
   /// The value for `ClusterTarget.dockerContext`.
   package private(set) var contextForDocker: String?
 
+  /// The commands that have subcommands, and still take options when no subcommand follows.
+  private static let commandsWithVerbs = [["compose"], ["dashboard"]]
+
   package init(_ typed: [String], root: any ParsableCommand.Type) throws {
     var words = typed[...]
     var command = root
@@ -29,7 +32,9 @@ package struct LeadingOptions {
     if path == ["docker"] {
       contextForDocker = options.last { $0.hasPrefix("--context=") }.map { String($0.trimmingPrefix("--context=")) }
       options.removeAll { $0.hasPrefix("--context=") }
-    } else if path != ["compose"], !command.configuration.subcommands.isEmpty, words.first?.hasPrefix("-") != true {
+    } else if !Self.commandsWithVerbs.contains(path), !command.configuration.subcommands.isEmpty,
+      words.first?.hasPrefix("-") != true
+    {
       // No command is named, so help or an error about the unknown word follows.
       options = []
     }

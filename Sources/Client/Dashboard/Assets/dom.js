@@ -32,7 +32,7 @@ function morph(parent, wanted) {
     } else {
       for (const name of node.getAttributeNames()) if (!next.hasAttribute(name)) node.removeAttribute(name);
       for (const { name, value } of next.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
-      for (const handler of ['onclick', 'oninput', 'onchange']) node[handler] = next[handler];
+      for (const handler of ['onclick', 'oninput', 'onchange', 'onsubmit']) node[handler] = next[handler];
       morph(node, next);
     }
   });

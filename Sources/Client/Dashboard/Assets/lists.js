@@ -1,8 +1,8 @@
-// Volumes, secrets and events.
+// Volumes, secrets, events and timelines.
 import { h } from './dom.js';
 import { state, word } from './state.js';
 import {
-  age, badge, bytes, clock, empty, filter, heading, matches, notice, serviceLinks, span, table,
+  age, badge, bytes, clock, empty, filter, heading, link, matches, moment, notice, serviceLinks, span, table,
 } from './widgets.js';
 
 const mostRows = 300;
@@ -64,4 +64,16 @@ export function events() {
   ]);
   return list('Events', [state.failures.events], ['Time', 'Kind', 'Object', 'Event', 'Node', 'Message'], rows.filter((cells) => matches(...cells)),
     empty('No events yet. New ones appear here.'));
+}
+
+const alarming = new Set(['crashed', 'memory-kill', 'unhealthy', 'failed', 'rejected', 'down', 'degraded', 'disk-low']);
+
+/** The last events of the view's feed, newest first. */
+export function timeline(count) {
+  const latest = (state.view.events ?? []).slice(-count).reverse();
+  if (!latest.length) return empty(state.failures.events ?? 'Nothing has happened in the last week.');
+  const subject = ({ kind, id, name = id, stack }) => (word(kind) === 'stack' || stack ? link('stack', stack ?? id, name) : name);
+  return h('ol.card.timeline', null, latest.map((event) => h('li', null, h('time', null, moment(event.at)),
+    h('div', null, subject(event), ' ', alarming.has(event.action) ? badge(['bad', event.action]) : event.action,
+      event.caller && ` by ${event.caller}`, event.message && h('small', null, ` ${event.message}`)))));
 }

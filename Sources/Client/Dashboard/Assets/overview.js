@@ -1,33 +1,30 @@
-// What is wrong now, the managers, and each node with its tasks.
+// What is wrong now, the stacks, what happened lately, and the machines.
 import { button } from './actions.js';
 import { h } from './dom.js';
-import { clusterFailure, groupBy, nodeStatus, state, taskName, taskStatus, word } from './state.js';
-import { serviceTable } from './services.js';
-import { age, badge, bytes, heading, link, path, percent, plural, section, symbols } from './widgets.js';
+import { timeline } from './lists.js';
+import { problems } from './problems.js';
+import { noServices, serviceTable } from './services.js';
+import { stackTable } from './stacks.js';
+import { clusterFailure, groupBy, nodeStatus, stackOf, state, taskName, taskStatus, word } from './state.js';
+import { age, badge, bytes, heading, path, percent, plural, section, symbols } from './widgets.js';
 
-const [mostProblems, mostTiles, mostServices] = [12, 120, 10];
-
-function problem({ severity, subject, summary, detail, since, nextStep, silenced }) {
-  return h('li', null, badge(word(severity) === 'critical' ? ['bad', 'Critical'] : ['warn', 'Warning']),
-    h('div', null,
-      h('strong', null, subject.kind === 'service' ? link('service', subject.name, summary) : summary),
-      detail && h('div', null, detail),
-      h('div', null, h('small', null, 'Began ', age(since), silenced && ' · Silenced', ` · Next: ${nextStep}`))));
-}
+const [mostTiles, mostEvents, mostGaps] = [120, 8, 12];
 
 function attention(isStale) {
-  const { conditions = [], omitted = 0, gaps = [] } = state.status ?? {};
+  const { conditions = [], omitted = 0, incidents = [] } = state.status ?? {};
   const card = (status, text) => h('div.card.health', null, badge(status), text);
-  if (!conditions.length) {
-    if (isStale) return card(['warn', 'Unknown'], 'The present state cannot be read.');
-    if (state.failures.status) return card(['warn', 'Unknown'], state.failures.status);
-    if (!state.status) return card(['busy', 'Loading'], '');
-    const unprotected = `Not protected: ${plural(gaps.length, 'gap')}, which "warren status" lists.`;
-    return card(['good', 'Healthy'], gaps.length ? unprotected : 'Nothing needs attention.');
-  }
-  const more = conditions.length + omitted - mostProblems;
-  return h('ul.card.problems', { 'aria-label': 'Problems' },
-    conditions.slice(0, mostProblems).map(problem), more > 0 && h('li', null, `and ${more} more`));
+  if (conditions.length) return problems(conditions, omitted);
+  if (isStale) return card(['warn', 'Unknown'], 'The present state cannot be read.');
+  if (state.failures.status) return card(['warn', 'Unknown'], state.failures.status);
+  if (!state.status) return card(['busy', 'Loading'], '');
+  const [last] = incidents;
+  return card(['good', 'Healthy'], last ? `Nothing is wrong now. The last incident was in ${last.service}, ${age(last.lastAt)}.` : 'Nothing needs attention.');
+}
+
+function gaps(all) {
+  return h('ul.card.problems.gaps', null,
+    all.slice(0, mostGaps).map(({ summary, nextStep }) => h('li', null, h('div', null, summary, h('div', null, h('small', null, `Next: ${nextStep}`))))),
+    all.length > mostGaps && h('li', null, `and ${all.length - mostGaps} more, which "warren status" lists`));
 }
 
 function managers(isStale) {
@@ -47,6 +44,12 @@ function managers(isStale) {
 const meter = (name, value, max, text) =>
   h('div.meter', null, h('span', null, name), h('progress', { value: value ?? 0, max: max || 1, 'aria-label': name }), h('span', null, text));
 
+function disks(node) {
+  const { disks: all = [] } = state.view.disks?.find((report) => report.nodeId === node.id) ?? {};
+  return all.map(({ directory, totalBytes, freeBytes = 0 }) =>
+    h('div.disk', null, meter('Disk', totalBytes - freeBytes, totalBytes, `${bytes(freeBytes)} free of ${bytes(totalBytes)}`), h('small', null, directory)));
+}
+
 function tile(task) {
   const [tone, text] = taskStatus(task);
   const title = `${taskName(task)}: ${text}`;
@@ -57,15 +60,17 @@ function nodeCard(node, tasks) {
   const usage = state.nodeUsage.get(node.id);
   const cores = Number(node.description?.resources?.nanoCpus ?? 1e9) / 1e9;
   const roles = node.roles.map(word);
+  const isDrained = word(node.availability) === 'drain';
   const busy = usage?.cpuPercent === undefined ? undefined : Math.min(100, usage.cpuPercent / cores);
   const ordered = tasks.length > mostTiles ? tasks.toSorted((one, other) => (taskStatus(one)[0] === 'good') - (taskStatus(other)[0] === 'good')) : tasks;
   return h('article.card.node', null,
     h('div.heading', null, h('h3', null, node.id), badge(nodeStatus(node)),
-      roles.includes('worker') && h('div.buttons', null, button(word(node.availability) === 'drain' ? 'activate' : 'drain', node.id))),
+      roles.includes('worker') && h('div.buttons', null, isDrained ? button('activate', node.id) : state.nodes.length > 1 && button('drain', node.id))),
     h('small', null, [roles.join(' and '), plural(cores, 'core'), node.description?.architecture].filter(Boolean).join(' · ')),
     roles.includes('worker') ? [
       meter('CPU', busy, 100, percent(busy)),
       meter('Memory', usage?.memoryBytes, usage?.memoryLimitBytes, usage ? `${bytes(usage.memoryBytes)} of ${bytes(usage.memoryLimitBytes)}` : '–'),
+      disks(node),
       h('div.tiles', null, ordered.slice(0, mostTiles).map(tile),
         tasks.length > mostTiles && h('small', null, `and ${tasks.length - mostTiles} more`), !tasks.length && h('small', null, 'No tasks.')),
     ] : h('small', null, 'It runs no tasks.'));
@@ -77,11 +82,16 @@ export function overview() {
   const byNode = groupBy(state.tasks.filter((task) => !isOver(task)), (task) => task.nodeId);
   const running = state.tasks.filter((task) => word(task.status.state) === 'running').length;
   const counts = [plural(state.nodes.length, 'node'), plural(state.services.length, 'service'), plural(running, 'running task')];
+  const stacks = stackTable();
+  const others = state.services.filter((service) => !stackOf(service));
   return [
     heading('Overview', h('small', null, counts.join(' · '))),
     attention(isStale),
-    section('Managers', managers(isStale)),
+    !state.services.length && noServices(),
+    stacks && section('Stacks', stacks),
+    others.length > 0 && section('Services without a stack', serviceTable(others)),
+    h('div.columns', null, section('Lately', timeline(mostEvents)), state.status?.gaps && section('Not protected', gaps(state.status.gaps))),
     section('Nodes', h('div.grid', null, state.nodes.map((node) => nodeCard(node, byNode.get(node.id) ?? [])))),
-    state.services.length <= mostServices && section('Services', serviceTable(state.services)),
+    state.managers?.servers?.length > 1 && section('Managers', managers(isStale)),
   ];
 }

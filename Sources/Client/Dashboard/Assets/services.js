@@ -1,9 +1,8 @@
-// The list of services, one stack, and one service.
+// The list of services, and one service.
 import { button } from './actions.js';
 import { charts } from './charts.js';
 import { h } from './dom.js';
-import { standby } from './lists.js';
-import { findService, serviceStatus, servicesOf, stackOf, state, taskName, tasksByService, taskStatus, usageOf, word } from './state.js';
+import { findService, serviceStatus, stackOf, state, taskName, tasksByService, taskStatus, usageOf, word } from './state.js';
 import { age, badge, bytes, empty, facts, filter, heading, joined, link, matches, moment, notice, path, percent, plural, section, table } from './widgets.js';
 
 const mostRows = 200;
@@ -11,31 +10,37 @@ const mostRows = 200;
 const mostPorts = 32;
 const portText = (port) =>
   `${port.hostPort ?? 'auto'}→${port.containerPort}${word(port.protocol) === 'udp' ? '/udp' : ''}${port.mesh ? ' (mesh)' : ''}`;
-const ports = ({ spec: { task: { ports: all = [] } } }) =>
+export const ports = ({ spec: { task: { ports: all = [] } } }) =>
   all.slice(0, mostPorts).map(portText).concat(all.length > mostPorts ? `${all.length - mostPorts} more` : []);
-const mounts = ({ spec }, kind) => (spec.task.container.mounts ?? []).filter((mount) => word(mount.kind) === kind);
+export const mounts = ({ spec }, kind) => (spec.task.container.mounts ?? []).filter((mount) => word(mount.kind) === kind);
 const mountText = (mount) => `${mount.source ?? 'anonymous'} at ${mount.target}${mount.readOnly ? ' (read-only)' : ''}`;
 const lines = (texts) => (texts.length ? texts.map((text) => h('div', null, text)) : '–');
-const distinct = (items) => [...new Set(items)];
-const logsLink = (view, name) => h('a.button', { href: path(view, name) }, 'Logs');
+export const logsLink = (view, name) => h('a.button', { href: path(view, name) }, 'Logs');
 const nextRun = ({ scheduleState }) => scheduleState?.nextRunAt && moment(scheduleState.nextRunAt);
 
-/** The image, with what the last check found. */
-function image({ spec, imageCheck: check = {} }) {
+/** What the last check of the service's image found, as a status; false if there is nothing to say. */
+export function imageStatus({ imageCheck: check = {} }) {
   const news = [check.newSince && 'new image', check.newerTag, check.newerMajorTag].filter(Boolean).join(', ');
-  const status = check.failure ? ['bad', 'update failed'] : news ? ['warn', `available: ${news}`]
+  return check.failure ? ['bad', 'update failed'] : news ? ['warn', `available: ${news}`]
     : word(check.state) === 'unknown' && ['warn', 'check failed'];
+}
+
+function image(service) {
+  const { spec, imageCheck: check } = service;
+  const status = imageStatus(service);
   if (!status) return spec.task.container.image;
   return h('span', { title: `Checked ${age(check.checkedAt)}` }, `${spec.task.container.image} `, badge(status));
 }
 
-function networks({ spec }) {
+export function networks({ spec }) {
   const mode = word(spec.task.network);
   return ['host', 'none'].includes(mode) ? [mode] : spec.task.networks?.map((network) => network.name) ?? ['default'];
 }
 
+export const noServices = () => empty('No services yet. Deploy a Compose file:', 'warren stack deploy -c compose.yaml NAME');
+
 export function serviceTable(services) {
-  if (!state.services.length) return empty('No services yet. Deploy a Compose file:', 'warren stack deploy -c compose.yaml NAME');
+  if (!state.services.length) return noServices();
   if (!services.length) return empty('No service matches.');
   const tasks = tasksByService();
   const rows = services.slice(0, mostRows).map((service) => [
@@ -56,7 +61,7 @@ export const serviceList = () => [
   serviceTable(state.services.filter(({ spec }) => matches(spec.name, spec.task.container.image))),
 ];
 
-function rollout(service) {
+export function rollout(service) {
   const { rollout: change, tally, spec } = service;
   const phase = word(change?.state);
   if (!['running', 'paused', 'staged'].includes(phase)) return null;
@@ -67,44 +72,6 @@ function rollout(service) {
     h('progress', { value: tally.updated ?? 0, max: tally.desired || 1, 'aria-label': 'Updated tasks' }),
     h('small', null, `${tally.updated ?? 0} of ${plural(tally.desired, 'task')} updated · ${phase} · began ${age(change.startedAt)}`),
     change.message && h('p', null, change.message), change.lastLines && h('pre', null, change.lastLines.join('\n')));
-}
-
-/** The last backup, check and drill at each destination, and the standbys. */
-function protection(name, services) {
-  const rows = (state.view.backups ?? []).flatMap(({ destination, entries = [], check = {}, drills = [] }) => {
-    const own = entries.filter((entry) => entry.stack === name && entry.state !== 'excluded');
-    if (!own.length) return [];
-    const failed = own.find((entry) => entry.reason);
-    const oldest = own.map((entry) => entry.record?.succeededAt ?? '').sort()[0];
-    const drill = drills.find((entry) => entry.stack === name);
-    const cell = (failure, time) => (failure ? badge(['bad', failure]) : time ? age(time) : 'never');
-    return [[
-      destination.name, cell(failed?.state, oldest),
-      cell(check.damage ? 'damaged' : check.error && 'failed', check.succeededAt),
-      cell(drill?.reason ? 'failed' : drill?.record?.incomplete && 'in part', drill?.record?.succeededAt),
-    ]];
-  });
-  const names = services.map((service) => service.spec.name);
-  const copies = (state.view.standbys?.volumes ?? []).filter((volume) => volume.services?.some((user) => names.includes(user)));
-  return [
-    rows.length ? table(['Backup', 'Last backup', 'Last check', 'Last drill'], rows) : empty('No backup covers its data.', 'warren status'),
-    copies.length ? table(['Volume', 'Standby'], copies.map((volume) => [volume.name, standby(volume.standbyStatus)])) : empty('It has no standby.'),
-  ];
-}
-
-export function stack(name) {
-  const services = servicesOf(name);
-  if (!services.length) return [heading(name), empty('There is no such stack.', 'warren stack list')];
-  return [
-    heading(name, h('small', null, `Stack of ${plural(services.length, 'service')}`), h('div.buttons', null, logsLink('stack-logs', name))),
-    h('div', null, services.map(rollout)), charts(services, 'stack', name),
-    section('Services', serviceTable(services)),
-    section('Protection', state.view.backups ? protection(name, services) : empty(state.failures.backups ?? 'Loading…')),
-    section('Resources', facts([
-      ['Ports', joined(services.flatMap(ports))], ['Networks', joined(distinct(services.flatMap(networks)))],
-      ['Volumes', joined(distinct(services.flatMap((service) => mounts(service, 'volume').map((mount) => mount.source ?? 'anonymous'))))],
-    ])),
-  ];
 }
 
 function taskTable(tasks) {
@@ -150,8 +117,8 @@ function lastLines(tasks) {
 
 function revisionTable(service, revisions) {
   return table(['Revision', 'Made', 'Differences from the one before', 'Action'], revisions.map(({ number, madeAt, changes }, index) => [
-    number, age(madeAt), changes.length ? h('pre', null, changes.join('\n')) : index === revisions.length - 1 ? 'The oldest one kept.' : 'None: a restart.',
-    `${number}` === service.revision ? badge(['good', 'current']) : button('rollback', service.spec.name, number),
+    number, age(madeAt), changes.length ? h('pre', null, changes.join('\n')) : index === revisions.length - 1 ? 'The oldest one kept.' : 'None that is shown: a restart, or a hidden value.',
+    `${number}` === service.revision ? badge(['good', 'current']) : button('rollback', service.spec.name, number, `to revision ${number}`),
   ]));
 }
 
@@ -164,7 +131,8 @@ export function service(name) {
   return [
     heading(name, badge(serviceStatus(found, tasksByService().get(name) ?? [])), h('div.buttons', null,
       logsLink('logs', name), !spec.schedule && spec.replicated && button('scale', name, spec.replicated.replicas ?? 0),
-      !spec.schedule && button('restart', name),
+      button(found.control?.stopped ? 'start' : 'stop', name),
+      !spec.schedule && (button('restart', name) || button('restart-containers', name)),
       found.rollout && button('rollback', name))),
     h('div', null, notice(!state.failures.managers && state.failures.service), rollout(found),
       detail && lastLines(detail.tasks)),

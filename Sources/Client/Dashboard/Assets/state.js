@@ -1,10 +1,14 @@
 // What the page knows of the cluster, and the feeds that keep it current.
+import { subscribe } from './server.js';
 
 const historyLength = 150;
 const listLength = 1000;
 
 export const state = {
-  isConnected: false, wasConnected: false, readOnly: true,
+  isConnected: false, wasConnected: false, hasFailed: false,
+  caller: { methods: [], actions: [] },
+  /** Why this browser has no valid login; null while it has one, or needs none. */
+  logout: null,
   nodes: null, services: [], tasks: [], secrets: [], managers: null, status: null,
   nodeUsage: new Map(),
   /** Samples of the last five minutes: { at, services: Map }. */
@@ -35,7 +39,11 @@ function append(list, item) {
 const decode = (base64) => new TextDecoder().decode(Uint8Array.from(atob(base64 ?? ''), (character) => character.charCodeAt(0)));
 
 const handlers = {
-  settings: (settings) => Object.assign(state, settings),
+  caller: (caller) => Object.assign(state, { caller }),
+  logout({ message }) {
+    Object.assign(state, { logout: message || 'this browser is not logged in', view: {} });
+    unfollow();
+  },
   objects: (objects) => Object.assign(state, objects),
   secrets: (secrets) => Object.assign(state, { secrets }),
   managers: (managers) => Object.assign(state, { managers }),
@@ -48,6 +56,11 @@ const handlers = {
   volumes: (volumes) => setView({ volumes }),
   standbys: (standbys) => setView({ standbys }),
   backups: (backups) => setView({ backups }),
+  hosts: (hosts) => setView({ hosts }),
+  disks: (disks) => setView({ disks }),
+  operations: (operations) => setView({ operations }),
+  stack: (detail) => setView({ detail }),
+  searched: () => setView({ hasSearched: true }),
   history: (history) => setView({ history }),
   service: (detail) => setView({ detail }),
   event: (event) => append('events', event),
@@ -56,56 +69,55 @@ const handlers = {
   failure: ({ part, message }) => { state.failures[part] = message; },
 };
 
-function subscribe(path) {
-  const source = new EventSource(`feeds/${path}`);
-  for (const [name, handle] of Object.entries(handlers)) {
-    source.addEventListener(name, (event) => {
-      delete state.failures[name];
-      handle(JSON.parse(event.data));
-      changed();
-    });
-  }
-  return source;
+function handle(name, data) {
+  delete state.failures[name];
+  handlers[name]?.(data);
+  changed();
 }
 
+// The functions that end the three feeds.
 let cluster = null;
 let view = null;
 let recorded = null;
 
 /** Follows the recorded usage of the last days. 0 days ends that. */
 export function followHistory(days, feed) {
-  recorded?.close();
+  recorded?.();
   delete state.failures.history;
-  recorded = days ? subscribe(feed) : null;
+  recorded = days ? subscribe(feed, handle) : null;
   setView({ days, historyFeed: feed, history: null });
+}
+
+export function unfollow() {
+  for (const end of [cluster, view, recorded]) end?.();
+  [cluster, view, recorded] = [null, null, null];
 }
 
 /** Follows the cluster, and the feed of a view. A hidden tab follows nothing: browsers allow six connections to a host. */
 export function follow(feed) {
-  view?.close();
-  recorded?.close();
-  if (document.hidden) {
-    cluster?.close();
-    cluster = null;
+  if (document.hidden || state.logout) {
+    unfollow();
     return;
   }
-  if (!cluster) {
-    cluster = subscribe('cluster');
-    cluster.onopen = () => Object.assign(state, { isConnected: true, wasConnected: true });
-    cluster.onerror = () => {
-      state.isConnected = false;
+  view?.();
+  recorded?.();
+  cluster ??= subscribe('cluster', handle, {
+    onopen: () => Object.assign(state, { isConnected: true, wasConnected: true }),
+    onclose() {
+      Object.assign(state, { isConnected: false, hasFailed: true });
       changed();
-    };
-  }
-  if (state.view.days) recorded = subscribe(state.view.historyFeed);
-  if (!feed) return;
-  view = subscribe(feed);
-  view.onopen = () => {
-    for (const part of ['logs', 'events', 'service']) delete state.failures[part];
-    setView({ logs: [], events: [] });
-  };
+    },
+  });
+  if (state.view.days) recorded = subscribe(state.view.historyFeed, handle);
+  view = feed && subscribe(feed, handle, {
+    onopen() {
+      for (const part of ['logs', 'events', 'service', 'stack']) delete state.failures[part];
+      setView({ logs: [], events: [], hasSearched: false });
+    },
+  }) || null;
 }
 
+export const may = (method) => state.caller.methods.includes(method);
 export const clusterFailure = () => state.failures.managers ?? state.failures.objects;
 export const stackOf = (service) => service.spec.labels?.['com.docker.stack.namespace'];
 export const findService = (name) => state.services.find((service) => service.spec.name === name);

@@ -33,6 +33,7 @@ struct ManagerRole: NodeRole {
   private let control: ControlPlane
   private let apiPorts: YieldingListener?
   private let raftPorts: YieldingListener?
+  private let dashboard: DashboardSupervisor
   private let purpose: Purpose
   private let console: Console
   private let logger: Logger
@@ -43,6 +44,7 @@ struct ManagerRole: NodeRole {
   var member: UInt64 { membership.storage.identity.memberID }
   var managerSeeds: [String] { [] }
   var yieldingListeners: [YieldingListener] { [apiPorts, raftPorts].compactMap(\.self) }
+  var dashboardProblem: String { dashboard.problem }
 
   init(_ invocation: DaemonInvocation, as purpose: Purpose, logger: Logger) async throws {
     self.purpose = purpose
@@ -62,6 +64,12 @@ struct ManagerRole: NodeRole {
     credentials = CurrentCredentials(control.credentials)
     apiPorts =
       control.credentials == nil ? nil : try membership.configuration.listen(on: .api, for: .api, logger: logger)
+    // A service may take the API's first port, but never its second.
+    let api = membership.configuration.apiListener
+    let host = ["", "0.0.0.0", "::"].contains(api.host) ? "127.0.0.1" : api.host
+    dashboard = DashboardSupervisor(
+      store: control.store, sealer: SecretSealer(keys: membership.sealingKeys),
+      api: HostPort(host: host, port: apiPorts?.second.port ?? api.port), logger: logger)
   }
 
   func renewReserve() async throws { try await membership.storage.renewReserve() }
@@ -101,6 +109,7 @@ struct ManagerRole: NodeRole {
     if worker == nil { parts.serving.append(FaultWatch(self, store: store)) }
     parts.serving += [
       server,
+      dashboard,
       AdminDockerAPI(
         socket: configuration.socket,
         routes: DockerRoutes(cluster: cluster, node: configuration.nodeID, version: WarrenVersion.current),
@@ -154,6 +163,7 @@ struct ManagerRole: NodeRole {
     api.conditionReader = control.duties.conditionReader
     api.alertSender = control.duties.alertSender
     api.eventLog = control.events
+    api.dashboard = network == nil ? nil : dashboard
     api.isDiskFull = { [directory = membership.storage.location.directory] in Allocation.isFull(at: directory) }
     control.duties.attach(to: api.copier)
     control.duties.attach(images: { [api] in try await api.provideImage(of: $0, on: $1) })

@@ -72,6 +72,7 @@ struct FaultWatch: Service {
         faults.isMeshDown = statuses == nil
         faults.isFirewallClosed = await isFirewallClosed(statuses?.isEmpty == false)
         faults.dockerCopies = Self.dockerCopies(of: await serviceNames())
+        faults.dashboardProblem = role.dashboardProblem
         suspects = unreachable
         await report(faults)
       }

@@ -18,6 +18,8 @@ protocol NodeRole: Sendable {
   var managerSeeds: [String] { get }
   /// The listeners whose ports can be yielded to tasks.
   var yieldingListeners: [YieldingListener] { get }
+  /// See `NodeFaults.dashboardProblem`.
+  var dashboardProblem: String { get }
 
   /// Keeps room on the disk for what the role has to write while the disk is full.
   func renewReserve() async throws

@@ -21,6 +21,7 @@ struct WorkerRole: NodeRole {
   var member: UInt64 { 0 }
   var managerSeeds: [String] { membership.managers }
   var yieldingListeners: [YieldingListener] { [] }
+  var dashboardProblem: String { "" }
 
   /// Neither `managers` nor `token` is needed to resume.
   init(_ invocation: DaemonInvocation, managers: [String] = [], token: JoinSecret? = nil, logger: Logger) async throws {

@@ -1,7 +1,6 @@
 import ClusterModel
 import HTTPTypes
 import HummingbirdCore
-import NIOCore
 import Synchronization
 import Testing
 
@@ -10,25 +9,21 @@ import Testing
 private final class FakeBackend: DashboardBackend {
   let calls = Mutex<[String]>([])
 
-  func follow(_ feed: DashboardFeed, send: @escaping Send) async {
+  func follow(_ feed: DashboardFeed, as caller: DashboardCaller, send: @escaping Send) async {
     calls.withLock { $0.append("\(feed)") }
     await send("objects", "{}")
   }
 
-  func perform(_ action: DashboardAction, on target: String) throws {
+  func perform(_ action: DashboardAction, on target: String, value: UInt32) throws -> [String] {
     if target == "missing" { throw WarrenError(.notFound, "there is no service missing") }
-    calls.withLock { $0.append("\(action) \(target)") }
+    calls.withLock { $0.append("\(action) \(value) \(target)") }
+    return []
   }
+
+  func backUp(stack: String, send: @escaping Send) async { calls.withLock { $0.append("backup \(stack)") } }
 }
 
-private final class BodyCollector: ResponseBodyWriter {
-  var text = ""
-
-  func write(_ buffer: ByteBuffer) { text += String(buffer: buffer) }
-  func finish(_ trailingHeaders: HTTPFields?) {}
-}
-
-@Suite struct DashboardRoutesTests {
+@Suite struct LocalRoutesTests {
   private static let origin = "http://127.0.0.1:4000"
   private let backend = FakeBackend()
   private var calls: [String] { backend.calls.withLock { $0 } }
@@ -38,7 +33,8 @@ private final class BodyCollector: ResponseBodyWriter {
     _ method: HTTPRequest.Method, _ path: String, host: String? = "127.0.0.1:4000", origin: String? = nil,
     isReadOnly: Bool = false
   ) async throws -> (status: Int, headers: HTTPFields, body: String) {
-    let routes = DashboardRoutes(backend: backend, isReadOnly: isReadOnly)
+    let routes = LocalRoutes(
+      backend: backend, caller: DashboardCaller(nil, isReadOnly: isReadOnly), isReadOnly: isReadOnly)
     var request = HTTPRequest(
       method: method, scheme: "http", authority: host, path: path.replacing("TOKEN", with: routes.token))
     request.headerFields[.origin] = origin
@@ -93,7 +89,7 @@ private final class BodyCollector: ResponseBodyWriter {
     for action in ["scale?name=web&value=3", "rollback?name=web&value=2", "promote?name=a%20b"] {
       #expect(try await ask(.post, "/TOKEN/actions/\(action)", origin: Self.origin).status == 204)
     }
-    #expect(calls == ["scale(3) web", "rollBack(to: 2) web", "promote a b"])
+    #expect(calls == ["scale 3 web", "rollBack 2 web", "promote 0 a b"])
     let refused = try await ask(.post, "/TOKEN/actions/restart?name=missing", origin: Self.origin)
     #expect(refused.status == 409 && refused.body == "there is no service missing\n")
   }
@@ -114,7 +110,8 @@ private final class BodyCollector: ResponseBodyWriter {
   @Test func aFeedIsAnEventStream() async throws {
     let feed = try await ask(.get, "/TOKEN/feeds/service?name=web", isReadOnly: true)
     #expect(feed.headers[.contentType] == "text/event-stream")
-    #expect(feed.body == "retry: 1000\nevent: settings\ndata: {\"readOnly\":true}\n\nevent: objects\ndata: {}\n\n")
+    #expect(feed.body.hasPrefix("event: caller\ndata: {\"actions\":[],"))
+    #expect(feed.body.hasSuffix("}\n\nevent: objects\ndata: {}\n\n"))
     #expect(calls == [#"service("web")"#])
     for path in ["feeds/service", "feeds/other", "../etc/passwd", "other.js"] {
       #expect(try await ask(.get, "/TOKEN/\(path)").status == 404)

@@ -1,0 +1,33 @@
+// The list of conditions, on the overview and on a stack's page.
+import { button } from './actions.js';
+import { h } from './dom.js';
+import { word } from './state.js';
+import { age, badge, link } from './widgets.js';
+
+const mostProblems = 12;
+const silenceHours = 2;
+
+/** What 'warren alert silence' would name. Other conditions can be silenced only together with everything. */
+function silenceTarget({ subject, stacks = [] }) {
+  if (['node', 'stack', 'service'].includes(subject.kind)) return `${subject.kind}/${subject.name}`;
+  return stacks.length === 1 && `stack/${stacks[0]}`;
+}
+
+function problem(condition) {
+  const { severity, subject, summary, detail, since, nextStep, silenced, stacks = [] } = condition;
+  const page = subject.kind !== 'node' && stacks.length === 1 ? ['stack', stacks[0]] : subject.kind === 'service' && ['service', subject.name];
+  const target = silenceTarget(condition);
+  return h('li', null, badge(word(severity) === 'critical' ? ['bad', 'Critical'] : ['warn', 'Warning']),
+    h('div', null,
+      h('strong', null, page ? link(...page, summary) : summary),
+      detail && h('div', null, detail),
+      h('div', null, h('small', null, 'Began ', age(since), silenced && ' · Silenced', ` · Next: ${nextStep}`))),
+    h('div.buttons', null, target && button('silence', target, silenced ? 0 : silenceHours)));
+}
+
+/** @param omitted the number of conditions that the manager has left out */
+export function problems(conditions, omitted = 0) {
+  const more = conditions.length + omitted - mostProblems;
+  return h('ul.card.problems', { 'aria-label': 'Problems' },
+    conditions.slice(0, mostProblems).map(problem), more > 0 && h('li', null, `and ${more} more`));
+}

@@ -1,0 +1,153 @@
+// The table of stacks, and one stack.
+import { button } from './actions.js';
+import { charts } from './charts.js';
+import { h } from './dom.js';
+import { standby, timeline } from './lists.js';
+import { problems } from './problems.js';
+import { imageStatus, logsLink, mounts, networks, ports, rollout, serviceTable } from './services.js';
+import { groupBy, may, serviceStatus, servicesOf, stackOf, state, tasksByService, usageOf, word } from './state.js';
+import { age, badge, bytes, empty, facts, heading, joined, link, moment, notice, plural, section, table } from './widgets.js';
+
+const worstFirst = ['bad', 'warn', 'busy', 'idle', 'good'];
+// SSH, mail, DNS, brokers and databases: a browser cannot open these.
+const otherProtocols = new Set([22, 25, 53, 143, 465, 587, 993, 1883, 3306, 5432, 5672, 6379, 11211, 27017]);
+const [mostLinks, mostEvents] = [4, 30];
+
+const distinct = (items) => [...new Set(items)];
+const shortName = (service) => service.spec.name.replace(`${stackOf(service)}_`, '');
+
+/** The state of the stack's worst service. A job that has completed counts as running. */
+function stackStatus(services, tasks) {
+  const all = services.map((service) => ({ service, status: serviceStatus(service, tasks.get(service.spec.name) ?? []) }));
+  const lasting = all.filter(({ status }) => status[1] !== 'completed');
+  const [worst = all[0]] = lasting.toSorted((one, other) => worstFirst.indexOf(one.status[0]) - worstFirst.indexOf(other.status[0]));
+  const [tone, text] = worst.status;
+  if (tone === 'good') return [tone, 'running'];
+  return [tone, lasting.every(({ status }) => status[1] === text) ? text : `${shortName(worst.service)}: ${text}`];
+}
+
+/** The URLs of a service's host names, or else of its published ports. Each is built here, so it is http or https. */
+function urls(service, tasks) {
+  const { spec } = service;
+  const names = (state.view.hosts ?? []).filter((host) => host.service === spec.name && /^[a-z0-9.-]+$/.test(host.name));
+  if (names.length) return names.map(({ name }) => `${spec.http?.some(({ host }) => host === name) ? 'http' : 'https'}://${name}`);
+  const node = state.nodes.find(({ id }) => id === tasks.get(spec.name)?.[0]?.nodeId);
+  const isOnlyNode = state.nodes.length === 1;
+  return (spec.task.ports ?? []).filter((port) => word(port.protocol) !== 'udp' && !otherProtocols.has(port.containerPort)).flatMap((port) => {
+    const host = port.hostIp && port.hostIp !== '0.0.0.0' ? port.hostIp
+      : isOnlyNode || port.mesh ? location.hostname : node?.description?.underlay?.addresses?.[0];
+    const isReachable = port.hostPort && /^[a-z0-9.-]+$/.test(host ?? '') && !(port.hostIp ?? '').startsWith('127.');
+    return isReachable ? [`${[443, 8443].includes(port.containerPort) ? 'https' : 'http'}://${host}:${port.hostPort}`] : [];
+  });
+}
+
+function links(services, tasks) {
+  const all = distinct(services.flatMap((service) => urls(service, tasks))).slice(0, mostLinks);
+  return joined(all.map((url) => h('a', { href: url, target: '_blank', rel: 'noreferrer' }, url.replace(/^https?:\/\//, ''))));
+}
+
+const backupEntries = (destination, name) => (destination.entries ?? []).filter((entry) => entry.stack === name && entry.state !== 'excluded');
+const outcome = (failure, time) => (failure ? badge(['bad', failure]) : time ? age(time) : 'never');
+
+/** The age of the oldest of the stack's volumes at one destination. */
+function lastBackup(entries) {
+  if (entries.some((entry) => entry.state === 'running')) return badge(['busy', 'running']);
+  const failed = entries.find((entry) => ['failed', 'incomplete', 'overdue'].includes(entry.state));
+  return outcome(failed?.state, entries.map((entry) => entry.record?.succeededAt ?? '').sort()[0]);
+}
+
+export function stackTable() {
+  const tasks = tasksByService();
+  const stacks = [...groupBy(state.services.filter(stackOf), stackOf)].sort(([one], [other]) => one.localeCompare(other));
+  const backups = (name) => (state.view.backups ?? []).map((destination) => backupEntries(destination, name)).filter((entries) => entries.length);
+  const news = (services) => services.filter(imageStatus).map((service) => {
+    const [tone, text] = imageStatus(service);
+    return h('div', null, badge([tone, `${shortName(service)}: ${text.replace('available: ', '')}`]));
+  });
+  const seesBackups = may('ListBackups');
+  return stacks.length > 0 && table(['Stack', 'State', 'Links', seesBackups && 'Last backup', 'New images', 'Memory'].filter(Boolean), stacks.map(([name, services]) => [
+    link('stack', name), badge(stackStatus(services, tasks)), links(services, tasks), seesBackups && joined(backups(name).map(lastBackup)),
+    news(services).length ? news(services) : '–', bytes(services.reduce((sum, service) => sum + Number(usageOf(service)?.memoryBytes ?? 0), 0)),
+  ].filter((cell) => cell !== false)));
+}
+
+/** The last backup, check and drill at each destination, and the standbys. */
+function protection(name, services) {
+  const rows = state.view.backups.filter((destination) => backupEntries(destination, name).length).map((status) => {
+    const { destination, check = {}, drills = [] } = status;
+    const drill = drills.find((entry) => entry.stack === name);
+    return [
+      destination.name, lastBackup(backupEntries(status, name)),
+      outcome(check.damage ? 'damaged' : check.error && 'failed', check.succeededAt),
+      outcome(drill?.reason ? 'failed' : drill?.record?.incomplete && 'in part', drill?.record?.succeededAt),
+    ];
+  });
+  const names = services.map((service) => service.spec.name);
+  const copies = (state.view.standbys?.volumes ?? []).filter((volume) => volume.services?.some((user) => names.includes(user)));
+  return [
+    rows.length ? table(['Backup', 'Last backup', 'Last check', 'Last drill'], rows) : empty('No backup covers its data.', 'warren status'),
+    copies.length > 0 && table(['Volume', 'Standby'], copies.map((volume) => [volume.name, standby(volume.standbyStatus)])),
+  ];
+}
+
+/** The latest update, restore or drill, while it runs and for a day afterwards. */
+function operation({ kind, state: phase, meta, progress, doneBytes, totalBytes, error, update, findings = [] }) {
+  const isRunning = ['running', 'cancelling'].includes(word(phase));
+  if (!isRunning && Date.now() - Date.parse(meta.updatedAt) > 86_400_000) return null;
+  const title = { OPERATION_KIND_UPDATE_STACK: 'Update', OPERATION_KIND_RESTORE_BACKUP: 'Restore' }[kind] ?? 'Drill';
+  const isWithoutNews = word(phase) === 'succeeded' && word(update?.source) === 'tags' && !update.changes;
+  return h('div.card.rollout.operation', null,
+    h('div.heading', null, h('strong', null, title), badge([isRunning ? 'busy' : error ? 'bad' : 'good', word(phase)]),
+      h('small', null, `began ${age(meta.createdAt)}`)),
+    isRunning && [h('progress', { value: totalBytes && (doneBytes ?? 0), max: totalBytes, 'aria-label': title }), h('small', null, progress)],
+    isWithoutNews && h('p', null, 'No new image was found; nothing was changed.'), error && h('p', null, error),
+    findings.slice(-5).map(({ text }) => h('small', null, text)));
+}
+
+function crash({ service, exit }) {
+  return h('div.card.rollout.crash', null,
+    h('div', null, h('strong', null, link('service', service)), ` failed ${age(exit.at)} with exit code ${exit.code ?? 0}`,
+      exit.reason !== 'exited' && ` (${exit.reason})`, '. Its last lines:'),
+    h('pre', null, exit.lastLines.join('\n')));
+}
+
+function deployTable(deploys) {
+  const changes = ({ changes: objects = [], changedKeys = {} }) =>
+    objects.map(({ name }) => h('div', null, name, changedKeys[name] && h('small', null, `: ${changedKeys[name]}`)));
+  return table(['Deploy', 'Made', 'By', 'Changes'], deploys.map((deploy, index) => [
+    [`${deploy.number} `, deploy.failed ? badge(['bad', 'failed']) : index === 0 && badge(['good', 'current'])],
+    moment(deploy.meta.createdAt), deploy.caller ?? '–', [deploy.restores && h('div', null, `Rollback to deploy ${deploy.restores}`), changes(deploy)],
+  ]));
+}
+
+function buttons(name, services) {
+  const [current] = state.view.detail?.deploys ?? [];
+  const isStopped = (service) => service.control?.stopped;
+  return h('div.buttons', null, logsLink('stack-logs', name),
+    services.some(isStopped) && button('start-stack', name),
+    !services.every(isStopped) && [button('stop-stack', name), button('restart-stack', name), button('update-stack', name)],
+    current?.previous && button('rollback-stack', name, current.number, `to deploy ${current.previous}`),
+    state.view.backups?.length > 0 && button('backup-stack', name));
+}
+
+export function stack(name) {
+  const services = servicesOf(name);
+  if (!services.length) return [heading(name), empty('There is no such stack.', 'warren stack list')];
+  const tasks = tasksByService();
+  const { detail, operations = [] } = state.view;
+  const conditions = (state.status?.conditions ?? []).filter((condition) => condition.stacks?.includes(name));
+  const crashes = (detail?.crashes ?? []).filter(({ exit }) => Date.now() - Date.parse(exit.at) < 7 * 86_400_000);
+  return [
+    heading(name, badge(stackStatus(services, tasks)), h('small', null, plural(services.length, 'service')), buttons(name, services)),
+    h('div.cards', null, notice(!state.failures.managers && state.failures.stack), conditions.length > 0 && problems(conditions),
+      operations.map(operation), services.map(rollout), crashes.map(crash)),
+    section('Services', serviceTable(services)), charts(services, 'stack', name),
+    section('Timeline', timeline(mostEvents), h('small', null, 'For more: ', h('code', null, `warren events --stack ${name} --since 7d`))),
+    section('Deploys', detail ? deployTable(detail.deploys) : empty('Loading…')),
+    may('ListBackups') && section('Protection', state.view.backups ? protection(name, services) : empty(state.failures.backups ?? 'Loading…')),
+    section('Resources', facts([
+      ['Links', links(services, tasks)], ['Ports', joined(services.flatMap(ports))], ['Networks', joined(distinct(services.flatMap(networks)))],
+      ['Volumes', joined(distinct(services.flatMap((service) => mounts(service, 'volume').map((mount) => mount.source ?? 'anonymous'))))],
+    ])),
+  ];
+}

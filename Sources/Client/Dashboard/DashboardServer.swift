@@ -1,0 +1,62 @@
+package import ClusterModel
+import ClusterSecurity
+import ClusterTLS
+import HTTPServing
+import HummingbirdCore
+import Logging
+import NIOCore
+import NIOSSL
+import X509
+
+/// Serves the dashboard with a login, over HTTPS.
+package struct DashboardServer: Sendable {
+  /// All that the server is given. It has no key of a node, and nothing that a manager accepts as an identity.
+  package struct Configuration: Codable, Equatable, Sendable {
+    package var listen = ""
+    /// The certificate chain and its key, in PEM.
+    package var chain = ""
+    package var key = ""
+    /// The `SealingKeyring.text` of the keys for invitations and tokens.
+    package var loginKeys = ""
+    package var cluster = ""
+    /// The root certificates of the cluster, in DER.
+    package var roots: [[UInt8]] = []
+    /// The API of the manager on this machine.
+    package var manager = ""
+
+    package init() {}
+  }
+
+  /// A visible tab holds three connections. The others are room for strangers, whose idle connections time out.
+  private static let connectionLimit = 2048
+
+  private let routes: LoginRoutes
+  private let tls: NIOSSLContext
+
+  package init(_ configuration: Configuration, now: @escaping @Sendable () -> Timestamp) throws {
+    let roots = try TrustBundle(rootsDER: configuration.roots).roots
+    let logins = BrowserLogins(
+      keys: try SealingKeyring(text: configuration.loginKeys),
+      verifier: CertificateVerifier(cluster: ClusterID(configuration.cluster), roots: roots),
+      manager: try HostPort(manager: configuration.manager), now: now)
+    routes = LoginRoutes(logins: logins)
+    var settings = TLSConfiguration.makeServerConfiguration(
+      certificateChain: try NIOSSLCertificate.fromPEMBytes(Array(configuration.chain.utf8)).map { .certificate($0) },
+      privateKey: .privateKey(try NIOSSLPrivateKey(bytes: Array(configuration.key.utf8), format: .pem)))
+    settings.minimumTLSVersion = .tlsv12
+    settings.applicationProtocols = ["http/1.1"]
+    // No client certificate is asked for, so the system's roots are not loaded.
+    settings.trustRoots = .certificates([])
+    tls = try NIOSSLContext(configuration: settings)
+  }
+
+  /// Serves until it is cancelled. It logs no request.
+  package func run(on descriptor: CInt, listening: () -> Void) async throws {
+    let logger = Logger(label: "dashboard") { _ in SwiftLogNoOpLogHandler() }
+    var server = HTTPServer(connectionLimit: Self.connectionLimit, timeout: .seconds(10), logger: logger) {
+      await routes.respond(to: $0.head)
+    }
+    server.prepare = { try $0.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: tls)) }
+    try await server.run(on: descriptor) { _ in listening() }
+  }
+}

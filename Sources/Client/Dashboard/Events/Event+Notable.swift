@@ -1,0 +1,17 @@
+import WarrenProto
+
+extension Warren_V1_Event {
+  /// Whether a stack's timeline shows the event. It leaves out the routine steps of each task and each object.
+  var isNotable: Bool {
+    switch kind {
+    case .task: ["crashed", "memory-kill", "unhealthy", "failed", "rejected", "warning"].contains(action)
+    case .volume: ["frozen", "moved", "left-behind"].contains(action)
+    case .service: !["created", "deleting"].contains(action)
+    case .stack, .node, .operation, .cluster: true
+    default: false
+    }
+  }
+
+  /// Whether the overview shows the event. A deploy stands for the changes of its services.
+  var isHeadline: Bool { isNotable && kind != .volume && (kind != .service || stack.isEmpty) }
+}

@@ -1,4 +1,0 @@
-/// The first event of every feed.
-struct SettingsEvent: Encodable {
-  let readOnly: Bool
-}

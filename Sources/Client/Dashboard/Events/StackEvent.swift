@@ -1,0 +1,27 @@
+import ClusterModel
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// What the page of one stack adds to `ObjectsEvent`.
+struct StackEvent: Encodable {
+  struct Crash: Encodable {
+    let service: String
+    let exit: EncodableMessage
+  }
+
+  /// Newest first.
+  let deploys: [EncodableMessage]
+  /// The last failed exit of each service that left lines in its log, newest first. A rollout may have replaced its
+  /// task since.
+  let crashes: [Crash]
+
+  init(deploys: [Warren_V1_StackDeploy], tasks: [Warren_V1_Task]) {
+    self.deploys = deploys.map(EncodableMessage.init)
+    let failed = tasks.filter { !$0.status.lastExit.lastLines.isEmpty }
+    let newestFirst = failed.sorted { Timestamp(wire: $0.status.lastExit.at) > Timestamp(wire: $1.status.lastExit.at) }
+    crashes = newestFirst.distinct(by: \.serviceName).map {
+      Crash(service: $0.serviceName, exit: EncodableMessage($0.status.lastExit))
+    }
+  }
+}

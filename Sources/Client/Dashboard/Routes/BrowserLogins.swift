@@ -1,0 +1,110 @@
+import ClusterModel
+import ClusterSecurity
+import ClusterTLS
+import Crypto
+import FoundationEssentials
+import GRPCCore
+import NIOConcurrencyHelpers
+import WarrenAPI
+import WarrenProto
+import X509
+
+/// Turns an invitation's code into a token, and a token into a connection with its user's certificate.
+///
+/// A token is the browser's context, sealed: its private key and its certificate. Nothing is stored here, and no call
+/// is made with another identity than the user's.
+///
+/// All calls reach the manager from one address, whose strangers the manager limits. So what the manager would refuse
+/// must not reach it: a made-up code or token does not open, and a real one that it has refused is remembered.
+final class BrowserLogins: Sendable {
+  private static let keyBytes = 32
+  private static let call = CallOptions.limited(to: .seconds(25))
+  private static let spentLink = WarrenError(
+    .unauthenticated, "this link was used, or is older than ten minutes; get another with 'warren access invite'")
+
+  private let keys: SealingKeyring
+  private let verifier: CertificateVerifier
+  private let manager: HostPort
+  private let now: @Sendable () -> Timestamp
+  /// The codes and tokens that are no longer valid. Only the cluster can make one, which bounds their number.
+  private let refused = NIOLockedValueBox<Set<String>>([])
+
+  init(keys: SealingKeyring, verifier: CertificateVerifier, manager: HostPort, now: @escaping @Sendable () -> Timestamp)
+  {
+    self.keys = keys
+    self.verifier = verifier
+    self.manager = manager
+    self.now = now
+  }
+
+  /// - Returns: the token.
+  func logIn(code: String) async throws -> String {
+    guard open(code, for: .invitation) != nil else {
+      throw WarrenError(
+        .unauthenticated, "this link is incomplete, or not of this cluster; get another with 'warren access invite'")
+    }
+    guard refused.withLockedValue({ $0.insert(code).inserted }) else { throw Self.spentLink }
+    let key = P256.Signing.PrivateKey()
+    let request = try Warren_V1_AcceptInvitationRequest.with {
+      $0.code = code
+      $0.certificateRequest = Data(try CertificateRequest.make(for: "browser", key: key))
+    }
+    do {
+      let tls = ManagerTLS(anonymousWith: verifier, now: now)
+      let answer = try await WarrenClient.connected(to: ManagerReach(manager), tls: tls) { client in
+        try await client.call { try await $0.acceptInvitation(request, options: Self.call) }
+      }
+      let context = Array(key.rawRepresentation) + (answer.issued.chain.first ?? Data())
+      return Hexadecimal.text(try keys.seal(context, for: .browserContext))
+    } catch {
+      // The link may still work, for example once the cluster has a quorum again.
+      if (error as? WarrenError)?.code != .unauthenticated { refused.withLockedValue { _ = $0.remove(code) } }
+      throw error
+    }
+  }
+
+  /// Asks the manager whose token this is.
+  func session(of token: String) async throws -> (DashboardCluster, DashboardCaller) {
+    let connect = try connection(with: token)
+    var caller: Warren_V1_GetCallerResponse?
+    do {
+      try await connect { caller = try await $0.caller(Self.call) }
+    } catch let error as WarrenError where error.reason == .certificateRevoked {
+      refused.withLockedValue { _ = $0.insert(token) }
+      throw Self.ended("was revoked")
+    }
+    return (DashboardCluster(call: Self.call, connect: connect, connectForLogs: connect), DashboardCaller(caller))
+  }
+
+  func logOut(_ token: String) async throws {
+    let connect = try connection(with: token)
+    do {
+      try await connect { client in _ = try await client.call { try await $0.logOut(.init(), options: Self.call) } }
+    } catch let error as WarrenError where error.reason == .certificateRevoked {
+      // The revocation may cut the connection before the answer, and the repeated call is then refused.
+    }
+    refused.withLockedValue { _ = $0.insert(token) }
+  }
+
+  private func connection(with token: String) throws -> LogSubscription.Connect {
+    guard let context = open(token, for: .browserContext) else {
+      throw WarrenError(.unauthenticated, "this browser is not logged in")
+    }
+    if refused.withLockedValue({ $0.contains(token) }) { throw Self.ended("was revoked") }
+    let credentials = try NodeCredentials(
+      chainDER: [Array(context.dropFirst(Self.keyBytes))],
+      key: try P256.Signing.PrivateKey(rawRepresentation: context.prefix(Self.keyBytes)),
+      trust: TrustBundle(roots: verifier.roots))
+    if credentials.certificate.expiresAt < now() { throw Self.ended("has expired") }
+    let tls = ManagerTLS(CurrentCredentials(credentials), now: now)
+    return { [manager] body in try await WarrenClient.connected(to: ManagerReach(manager), tls: tls, body) }
+  }
+
+  private func open(_ text: String, for purpose: SealingPurpose) -> [UInt8]? {
+    Hexadecimal.bytes(text).flatMap { try? keys.open($0, for: purpose) }
+  }
+
+  private static func ended(_ how: String) -> WarrenError {
+    WarrenError(.unauthenticated, "this browser's login \(how)")
+  }
+}
