@@ -7,7 +7,7 @@ browser_up() {
   on "$1" env HOME="$MACHINE/browser" TMPDIR="$MACHINE" chromedriver --port=9515 >"$log/chromedriver.log" 2>&1 &
   disown
   eventually 30 on "$1" curl -fsS 127.0.0.1:9515/status
-  browser_session=/$(webdriver '' '{capabilities: {alwaysMatch: {"goog:loggingPrefs": {browser: "ALL"},
+  browser_session=/$(webdriver '' '{capabilities: {alwaysMatch: {acceptInsecureCerts: true, "goog:loggingPrefs": {browser: "ALL"},
     "goog:chromeOptions": {args: ["--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars"]}}}}' | jq -er .sessionId)
 }
 

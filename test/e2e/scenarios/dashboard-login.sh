@@ -1,0 +1,66 @@
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154
+# The dashboard that a manager serves: a link logs in once, the process has no right of its own, and a revocation ends it.
+machine_power_off
+for library in fleet probes dashboard; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+API=h1
+fleet_up h1
+check "a cluster begins" starts h1 cluster init --node-id h1
+check "with an image" load_image h1
+cat >"$FLEET/compose.yaml" <<END
+services:
+  web:
+    image: web:demo
+    command: [sh, -c, 'while :; do echo tick; sleep 1; done']
+    environment: {COLOUR: hunter2}
+    stop_grace_period: 0s
+END
+check "and a stack" api stack deploy -c "$FLEET/compose.yaml" shop
+check "the dashboard is off by default" cannot_connect on h1 curl -sk -m 5 https://127.0.0.1:24780/
+check "so nobody can be invited" refuses 1 'warren dashboard enable' api access invite ann --role viewer
+check "a port that is taken is refused" refuses 1 'another program listens there' api dashboard enable --listen 8080
+check "and so is the local dashboard's option" refuses 2 'use --listen' api dashboard enable --port 9443
+
+check "it is enabled" says 'Dashboard enabled: https://' api dashboard enable
+link=$(grep '#/login/' <<<"$last_output")
+fingerprint=$(on h1 openssl s_client -connect 127.0.0.1:24780 </dev/null 2>/dev/null | openssl x509 -outform der | sha256sum)
+check "with the certificate that the command named" grep -F "${fingerprint%% *}" <<<"$last_output"
+check "the page needs no login" says '<title>' page '' ''
+check "a feed does" refuses 22 'not logged in' page feeds/cluster ''
+admin=$(log_in "$link")
+check "the first link logs in" feed_has "$admin" cluster '"name":"admin"'
+check "once" refuses 22 'was used' log_in "$link"
+check "the browser is a context" says 'admin/browser' api access list
+check "enabling it again prints no new link" lacks '#/login/' api dashboard enable
+
+pid=$(dashboard_pid h1)
+check "its process is not root" equal "$(on h1 awk '/^(Uid|CapEff|NoNewPrivs)/ { print $2 }' "/proc/$pid/status" | xargs)" \
+  '65534 0000000000000000 1'
+check "and holds no file of the node" lacks '/var/lib/warren\|/run/' on h1 ls -l "/proc/$pid/fd"
+check "an administrator's page has the service" feed_has "$admin" 'service?name=shop_web' '"revisions"'
+check "but may send no spec" refuses 22 'a dashboard login may not' acts "$admin" restart shop_web
+check "it stops the stack" acts "$admin" stop-stack shop
+check "which stops" eventually 30 runs_containers h1 0
+check "and starts it" acts "$admin" start-stack shop
+check "under its own name" says 'service start' api audit --by admin
+check "the overview has the disk" feed_has "$admin" overview '"freeBytes"'
+
+ann=$(log_in "$(api access invite ann --role viewer -q)")
+check "a viewer cannot act" refuses 22 'ann has the role viewer' acts "$ann" stop-stack shop
+check "the daemon is killed" ends KILL h1
+check "and its dashboard ends too" eventually 10 finds_nothing dashboard_pid h1
+check "it starts again" starts h1 start
+check "and the login still works" eventually 30 feed_has "$ann" 'stack-logs?name=shop&search=TICK' 'event: log'
+page 'feeds/stack-logs?name=shop' "$ann" >"$log/stream" 2>&1 &
+stream=$!
+check "a log stream is open" eventually 30 grep -q 'event: log$' "$log/stream"
+check "a revocation" api access revoke ann
+check "ends it" wait $stream
+check "with the reason" grep -A 1 'event: logout' "$log/stream"
+check "no credential is in the daemon's log" finds_nothing grep -F -e "${link##*/}" -e "$admin" "$log/h1.log"
+
+check "it is disabled" says 'Logins revoked: 1' api dashboard disable
+check "and closed" cannot_connect on h1 curl -sk -m 5 https://127.0.0.1:24780/
+check "nothing is wrong afterwards" api status
