@@ -36,6 +36,7 @@ nav:
       - guides/high-availability.md
       - guides/alerts.md
       - guides/logs.md
+      - guides/usage.md
       - guides/dashboard.md
       - guides/cluster.md
       - guides/nodes.md

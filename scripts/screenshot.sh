@@ -40,7 +40,7 @@ devtools() { webdriver /goog/cdp/execute "{\"cmd\": \"$1\", \"params\": $2}"; }
 is_drawn() {
   local text
   text=$(webdriver /execute/sync '{"script": "return document.body.innerText", "args": []}') || exit 1
-  [[ $text == *Nodes*%*Services*%* && $text != *Loading* ]]
+  [[ $text == *Stacks*deployed*Nodes*%*free* && $text != *Loading* ]]
 }
 
 .build/demo/warren dashboard --socket "$socket" >"$work/dashboard.log" 2>&1 &
