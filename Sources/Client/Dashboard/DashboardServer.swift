@@ -51,7 +51,7 @@ package struct DashboardServer: Sendable {
   }
 
   /// Serves until it is cancelled. It logs no request.
-  package func run(on descriptor: CInt, listening: () -> Void) async throws {
+  package func run(on descriptor: CInt, listening: @Sendable () -> Void) async throws {
     let logger = Logger(label: "dashboard") { _ in SwiftLogNoOpLogHandler() }
     var server = HTTPServer(connectionLimit: Self.connectionLimit, timeout: .seconds(10), logger: logger) {
       await routes.respond(to: $0.head)
