@@ -29,6 +29,17 @@ struct JournalTests {
     }
   }
 
+  @Test func emptyingTheWriteAheadLogKeepsItsReserve() async throws {
+    try await withFolder { folder in
+      let journal = try Journal(path: "\(folder)/worker.sqlite")
+      try await journal.renewReserve()
+      await journal.emptyWriteAheadLog()
+      var status = stat()
+      try #require(stat("\(folder)/worker.sqlite-wal", &status) == 0)
+      #expect(status.st_blocks * 512 >= 6 << 20)
+    }
+  }
+
   private var record: TaskRecord {
     var spec = TaskSpec(container: ContainerSpec(image: "web"))
     spec.container.env = ["A=b"]

@@ -59,7 +59,11 @@ package final class Journal: Sendable {
 
   /// Removes old rows from the write-ahead log. On a full disk they stay there until they are overwritten.
   func emptyWriteAheadLog() async {
-    _ = try? await database.writeWithoutTransaction { [reserve] in try $0.checkpoint(reserve.emptyingCheckpoint) }
+    try? await database.writeWithoutTransaction { [reserve] in
+      try $0.checkpoint(reserve.emptyingCheckpoint)
+      // Truncating the log has released its reserve, and the disk may be full before the next periodic renewal.
+      try reserve.renew($0)
+    }
   }
 
   private static var migrations: DatabaseMigrator {
