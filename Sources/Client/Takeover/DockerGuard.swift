@@ -35,7 +35,8 @@ package enum DockerGuard {
     }
     if projects.isEmpty { return }
     let own = try await volumesWithData(on: node, client, options)
-    let conflicts = projects.flatMap { $0.conflicts(with: own) }
+    let wasTakenOver = (try? TakeoverRecords(on: node).finished())?.contains { $0.stacks.contains(name) } ?? false
+    let conflicts = projects.flatMap { $0.conflicts(with: own, wasTakenOver: wasTakenOver) }
     if conflicts.isEmpty { return }
     throw WarrenError(
       .failedPrecondition,

@@ -29,8 +29,10 @@ struct DockerProject {
   }
 
   /// Returns the reasons why a deploy would lose data or run beside Docker's copy.
-  /// - Parameter own: Warren's volumes that have data.
-  func conflicts(with own: [Warren_V1_Volume]) -> [String] {
+  /// - Parameters:
+  ///   - own: Warren's volumes that have data.
+  ///   - wasTakenOver: Docker's volumes are then only the way back, and the owner may have deleted their copies.
+  func conflicts(with own: [Warren_V1_Volume], wasTakenOver: Bool = false) -> [String] {
     let paths = documents.services.flatMap(\.spec.task.writtenPaths).map(\.realPath)
     let directory = documents.sourceFiles.directory.realPath
     // A container under another project name may still be this project's, if the user forgot a -p.
@@ -53,7 +55,7 @@ struct DockerProject {
     }
     let running = rivals.filter(\.isRunning).map(\.name)
     let waiting = rivals.filter { !$0.isRunning }.map(\.name)
-    return [("runs", running), ("would start at the next boot", waiting), ("has data in", volumes)]
+    return [("runs", running), ("would start at the next boot", waiting), ("has data in", wasTakenOver ? [] : volumes)]
       .filter { !$0.1.isEmpty }.map { "Docker \($0) \($1.joined(separator: ", "))" }
   }
 

@@ -21,6 +21,7 @@ struct TakeoverPlanTests {
     #expect(Set(plan.volumes.map(\.record.name)) == ["shop_data", "shop_db.1-aaaaaaaaaaaa"])
     #expect(plan.containers.sorted(on: \.rank).map(\.name) == ["shop-db-1", "shop-app-1"])
     #expect(plan.projects[0].project.conflicts(with: []).count == 2)
+    #expect(plan.projects[0].project.conflicts(with: [], wasTakenOver: true).count == 1)
     var own = Warren_V1_Volume.with { $0.name = "shop_data" }
     #expect(try docker.plan(services, own: [own]).findings.obstacles[0].contains("Warren has volume shop_data"))
     own.services = ["blog_db"]
