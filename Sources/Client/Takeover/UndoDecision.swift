@@ -33,6 +33,16 @@ struct UndoDecision {
     loadedDigests = Set(images?.filter(\.hasRecordedAt).map(\.digest) ?? [])
     self.record = record
     self.site = site
+    if hasReplacements { self.record.volumes += addedVolumes }
+  }
+
+  /// The volumes that the stacks have got since the switch, and that Docker's new containers mount too.
+  private var addedVolumes: [String] {
+    let containers = server.containers.filter { container in record.containers.contains { $0.id == container.id } }
+    let mounted = Set(containers.flatMap(\.mounts).map(\.volume))
+    let own = Set(services.map(\.spec.name))
+    return volumes.filter { $0.hasData_p && $0.options.isEmpty && own.isSuperset(of: $0.services) }
+      .map(\.name).filter { mounted.contains($0) && !record.volumes.contains($0) }
   }
 
   /// - Parameters:
@@ -74,7 +84,8 @@ struct UndoDecision {
         .failedPrecondition,
         "\(doubts); \(place) has changed since the switch, and Docker has no older copy of it; nothing was changed; "
           + "to go on with today's data, give Docker's containers today's images and settings with "
-          + "'\(DockerClient.composeCommand) create' and run '\(command) --keep warren'; to go on with the old data, "
+          + "'\(DockerClient.composeCommand) pull' and '\(DockerClient.composeCommand) create' in each project's "
+          + "directory, and run '\(command) --keep warren'; to go on with the old data, "
           + "stop the services, restore \(place) from a backup and run '\(command) --keep docker'\(resume)")
     }
     let inPlace = changed.map { "\($0) has changed since the switch, and Docker's containers will use it as it is now" }
