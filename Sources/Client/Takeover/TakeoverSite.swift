@@ -60,7 +60,8 @@ package struct TakeoverSite: Sendable {
     else {
       throw WarrenError(
         .failedPrecondition,
-        "volume \(volume.name) is not on this machine; bring it here with 'warren volume move', or delete it")
+        "volume \(volume.name) is not on this machine; bring it here with "
+          + "'warren volume move \(volume.name) --to \(node.id)', or delete it")
     }
     return path
   }

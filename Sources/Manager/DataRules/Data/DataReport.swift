@@ -177,7 +177,8 @@ struct DataReport {
     }
     guard !record.isPath, survey.lacks(record) else { return nil }
     return survey.copy(of: record) == nil
-      ? "which does not have its data; is its disk mounted?" : "in the trash; run 'warren volume undelete'"
+      ? "which does not have its data; is its disk mounted?"
+      : "in the trash; run 'warren volume undelete \(record.name)'"
   }
 
   /// The newest directory with the record's name that no record refers to, such as a deleted or released one.

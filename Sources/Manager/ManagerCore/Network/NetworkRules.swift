@@ -69,7 +69,7 @@ extension StoreView {
     if let network = network(named: text) ?? (orID ? networks[Identifier(text)] : nil) { return network }
     throw WarrenError(
       .notFound,
-      "network \(text.quoted) does not exist; create it with 'warren network create', or see: warren network list")
+      "network \(text.quoted) does not exist; create it with 'warren network create NAME', or see: warren network list")
   }
 
   /// Maps each network's lower-case name to the sorted names of its services. A service counts through its template, a

@@ -84,7 +84,9 @@ struct DeclaredResources: Sendable {
     for secret in secrets { findings += try Self.store(secret, in: &transaction, context) }
     for secret in restoredSecrets { findings += try Self.restore(secret, in: &transaction) }
     for external in externals where !transaction.view.contains(external) {
-      let message = "the external \(external) does not exist; create it with 'warren \(external.kind) create'"
+      let arguments = external.secretKind == nil ? external.name : "\(external.name) FILE"
+      let command = "warren \(external.kind) create \(arguments)"
+      let message = "the external \(external) does not exist; create it with '\(command)'"
       guard context.isDryRun else { throw WarrenError(.notFound, message) }
       try Self.addPlaceholder(for: external, to: &transaction, context.sealer)
       findings.append(Finding(.missingExternal, external, text: message))
