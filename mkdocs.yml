@@ -108,6 +108,7 @@ nav:
       - testing/manual.md
       - testing/simulation.md
       - testing/faults.md
+      - testing/random-operator.md
       - testing/benchmarks.md
       - testing/raft-script.md
       - testing/lima-setup.md

@@ -1,4 +1,4 @@
-"""The machines of data.sh: runs commands there, and looks at their disks and processes without asking Warren."""
+"""The machines of fleet.sh: runs commands there, and looks at their disks and processes without asking Warren."""
 
 import json
 import os
@@ -39,31 +39,40 @@ def parse_mounts(text: str) -> list[tuple[str, str]]:
 
 
 class Hosts:
-    def __init__(self) -> None:
+    def __init__(self, library: str) -> None:
+        self.library = library
         self.fleet = Path(os.environ["FLEET"])
 
-    def _machine(self, host: str) -> Path:
+    def machine(self, host: str) -> Path:
         return self.fleet / f"{os.environ['FABRIC']}-{host}"
 
     def _pid(self, host: str) -> str:
-        return (self._machine(host) / "pid").read_text().strip()
+        return (self.machine(host) / "pid").read_text().strip()
 
     def disk(self, host: str) -> Path:
-        return self._machine(host) / "disk"
+        return self.machine(host) / "disk"
 
-    def shell(self, script: str) -> None:
-        """With the functions of data.sh."""
-        prelude = 'set -e; for library in machine lib data; do source "$E2E/$library.sh"; done; '
+    def path(self, host: str, path: str) -> Path:
+        """A file as that host sees it. The host has to be up."""
+        return Path(f"/proc/{self._pid(host)}/root{path}")
+
+    def shell(self, script: str) -> str:
+        """Runs the script with the functions of the library, and returns its output."""
+        prelude = f'set -e; for library in machine lib {self.library}; do source "$E2E/$library.sh"; done; '
         # Not a pipe, which the daemons that it starts would hold open.
         with tempfile.TemporaryFile("w+") as output:
             status = subprocess.call(["bash", "-c", prelude + script], stdout=output, stderr=output)
             output.seek(0)
             if status != 0:
                 raise Failure(f"{script}:\n{output.read()}")
+            return output.read()
+
+    def command(self, host: str, *arguments: str) -> list[str]:
+        return ["nsenter", "--target", self._pid(host), "--all", *arguments]
 
     def warren(self, *arguments: str, host: str = "h1") -> subprocess.CompletedProcess[str]:
         context = {} if host == "h1" else {"XDG_CONFIG_HOME": f"{self.fleet}/config", "WARREN_CONTEXT": "test"}
-        command = ["nsenter", "--target", self._pid(host), "--all", os.environ["WARREN"], *arguments]
+        command = self.command(host, os.environ["WARREN"], *arguments)
         return subprocess.run(
             command, env=os.environ | context, stdin=subprocess.DEVNULL, capture_output=True, text=True
         )
@@ -107,7 +116,7 @@ class Hosts:
     def containers(self, host: str) -> list[Container]:
         """Those that have marked their directories."""
         found = {}
-        for process in Path(f"/proc/{self._pid(host)}/root/proc").glob("[0-9]*"):
+        for process in self.path(host, "/proc").glob("[0-9]*"):
             try:
                 if not (process / "root/tmp/writes").exists():
                     continue

@@ -1,25 +1,42 @@
 # shellcheck shell=bash disable=SC2153,SC2154
 # suite: test-all
-# A seeded operator does random things to data, and a judge checks the three rules of docs/design/data.md on the disks.
-# There are OPERATOR_RUNS runs (1) of OPERATOR_STEPS steps (12), each on a new cluster, with the seeds from SEED up.
+# time limit: 2400
+# A seeded operator takes random steps, and a judge looks after each. docs/testing/random-operator.md has the profiles
+# and the variables. Each run has new machines, and the seeds count up from SEED.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
+# shellcheck source=test/e2e/owner.sh
+source "$E2E/owner.sh"
 export FLEET FABRIC PYTHONDONTWRITEBYTECODE=1
-check "the judge fails on broken data" python3 "$E2E/random-operator/test_judge.py"
+check "the judges fail on wrong results" python3 -m unittest discover -s "$E2E/random-operator"
 
 play() {
   local status=0
-  python3 -u "$E2E/random-operator/play.py" "$1" "$2" >"$log/operator.log" 2>&1 || status=$?
-  tail -40 "$log/operator.log"
+  nsenter "--net=/run/netns/$FABRIC" python3 -u "$E2E/random-operator/play.py" "$@" >"$log/operator.log" 2>&1 || status=$?
+  tail -80 "$log/operator.log"
   return $status
 }
-steps=${OPERATOR_STEPS:-12}
-for seed in $(seq "$SEED" $((SEED + ${OPERATOR_RUNS:-1} - 1))); do
-  check "a cluster with two workers" data_cluster_up
-  check "$steps steps with seed $seed" play "$seed" "$steps"
-  # The next run would remove the evidence.
-  [ "$failed" = 0 ] || break
+# run_once SETUP WHAT ARGUMENT...
+run_once() {
+  # Another run would remove the evidence of a failure.
+  [ "$failed" = 0 ] || return 0
+  check "the machines are up" "$1"
+  check "$2" play "${@:3}"
+  [ "$failed" = 0 ] || return 0
   echo "        $(tail -1 "$log/operator.log")"
   fleet_down
+}
+
+if [ -n "${OPERATOR_SCRIPT:-}" ]; then
+  run_once owner_fleet_up "the steps of $OPERATOR_SCRIPT" replay "$(realpath "$OPERATOR_SCRIPT")"
+  return
+fi
+for seed in $(seq "$SEED" $((SEED + ${DATA_RUNS:-1} - 1))); do
+  run_once data_cluster_up "${DATA_STEPS:=12} steps on data with seed $seed" data "$seed" "$DATA_STEPS"
+done
+for seed in $(seq "$SEED" $((SEED + ${OWNER_RUNS:-2} - 1))); do
+  run_once owner_fleet_up "${OWNER_STEPS:=25} steps of an owner with seed $seed" owner "$seed" "$OWNER_STEPS"
+done
+[ "${OPERATOR_REPLAYS:-1}" != 0 ] || return 0
+for script in "$E2E"/random-operator/scripts/*.txt; do
+  run_once owner_fleet_up "$(basename "$script" .txt)" replay "$script"
 done
