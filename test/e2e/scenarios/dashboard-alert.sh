@@ -50,7 +50,7 @@ confirms() { eventually 30 click "button[aria-label='$1']" && click 'dialog .pri
 fits() { equal "$(evaluate document.documentElement.scrollWidth)" "$1"; }
 # logs_in NAME OPTIONS...
 logs_in() { visit "$(api access invite "$@" -q)" && eventually 30 click '.login button' && sees '#connection' "$1"; }
-alert_link() { jq -ers '[.[] | select(.service == "json") | .. | objects | select(.state? == "firing") | .url][-1]' "$log/requests"; }
+alert_link() { jq -ers '[.[].body | fromjson | .conditions[] | select(.state == "firing")][-1].url' "$log/requests"; }
 
 for size in '390 844 dark phone' '1280 900 light desktop'; do
   read -r width height scheme user <<<"$size"
