@@ -3,10 +3,12 @@
 # services without and then with health checks. Prints each daemon's CPU, and each host's traffic in both directions
 # by port, Ethernet headers left out.
 # IDLE (60) is the length of each measurement in seconds, PROFILE (lan) the managers' --raft-profile.
+# With HISTORY=1 it instead prints what recording the usage of 20 services costs: two servers run side by side, one with
+# --no-usage-history. IDLE is then 900, which covers three lines of the record.
 # With MINUTES it instead makes and deletes many services, and then prints the daemons' memory for so long.
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
-WARREN=$(readlink -f "$1") IDLE=${IDLE:-60} PROFILE=${PROFILE:-lan} API=h1
+WARREN=$(readlink -f "$1") IDLE=${IDLE:-$((${HISTORY:-0} ? 900 : 60))} PROFILE=${PROFILE:-lan} API=h1
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE API
 for library in machine lib fleet probes; do
@@ -91,7 +93,35 @@ watch_memory() {
   done
 }
 
+# The bytes of the pages that the daemon has dirtied; see proc_pid_io(5).
+written() { on "$1" awk '/^write_bytes/ { print $2 }' "/proc/$(daemons "$1")/io"; }
+
+measure_history() {
+  local cpu bytes
+  fleet_up h1 h2
+  starts h1 cluster init --node-id h1
+  starts h2 cluster init --node-id h2 --no-usage-history
+  for API in h1 h2; do
+    load_image $API >/dev/null
+    deploy
+  done
+  # The daemons finish what follows a deploy.
+  sleep 60
+  cpu=$(($(cpu_time h1) - $(cpu_time h2)))
+  bytes=$(($(written h1) - $(written h2)))
+  sleep "$IDLE"
+  cpu=$(($(cpu_time h1) - $(cpu_time h2) - cpu))
+  bytes=$(($(written h1) - $(written h2) - bytes))
+  awk -v cpu="$cpu" -v bytes="$bytes" -v seconds="$IDLE" 'BEGIN {
+    printf "the history of 20 services: %.3f %% of a core, %.1f MB of writes a day\n",
+      cpu / seconds / 1e7, bytes / seconds * 86400 / 1e6 }'
+}
+
 "$E2E/../../scripts/web-image.sh" "$MACHINE/web.tar"
+if [ -n "${HISTORY:-}" ]; then
+  measure_history
+  exit
+fi
 fleet_up "${hosts[@]}"
 starts h1 cluster init --node-id h1 --raft-profile "$PROFILE"
 for host in h2 h3; do

@@ -52,6 +52,11 @@ extension StoreEvent {
     if case (.replicated(let before), .replicated(let after)) = (old.spec.mode, new.spec.mode), before != after {
       events += event("scaled", "replicas \(before) → \(after)")
     }
+    if new.control.isStopped != old.control.isStopped {
+      events += event(new.control.isStopped ? "stopped" : "started")
+    } else if new.control.generation != old.control.generation, !new.control.isStopped {
+      events += event("restarted")
+    }
     if new.revision != old.revision {
       let isRollback = new.rollout?.kind == .rollback
       return events

@@ -45,6 +45,7 @@ check "it stops the stack" acts "$admin" stop-stack shop
 check "which stops" eventually 30 runs_containers h1 0
 check "and starts it" acts "$admin" start-stack shop
 check "under its own name" says 'service start' api audit --by admin
+check "the timeline has both" feed_has "$admin" 'stack?name=shop' '"action":"started"'
 check "the overview has the disk" feed_has "$admin" overview '"freeBytes"'
 
 ann=$(log_in "$(api access invite ann --role viewer -q)")

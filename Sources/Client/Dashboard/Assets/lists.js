@@ -68,12 +68,19 @@ export function events() {
 
 const alarming = new Set(['crashed', 'memory-kill', 'unhealthy', 'failed', 'rejected', 'down', 'degraded', 'disk-low']);
 
-/** The last events of the view's feed, newest first. */
+/** The last events of the view's feed, newest first. A crash loop is one entry, so that it hides nothing else. */
 export function timeline(count) {
-  const latest = (state.view.events ?? []).slice(-count).reverse();
-  if (!latest.length) return empty(state.failures.events ?? 'Nothing has happened in the last week.');
+  const entries = [];
+  for (const event of (state.view.events ?? []).toReversed()) {
+    const same = alarming.has(event.action) && entries.slice(-3).find((other) => ['name', 'action', 'message'].every((key) => other[key] === event[key]));
+    if (same) Object.assign(same, { times: same.times + 1, since: event.at });
+    else if (entries.push({ ...event, times: 1 }) > count) break;
+  }
+  if (!entries.length) return empty(state.failures.events ?? 'Nothing has happened in the last week.');
   const subject = ({ kind, id, name = id, stack }) => (word(kind) === 'stack' || stack ? link('stack', stack ?? id, name) : name);
-  return h('ol.card.timeline', null, latest.map((event) => h('li', null, h('time', null, moment(event.at)),
-    h('div', null, subject(event), ' ', alarming.has(event.action) ? badge(['bad', event.action]) : event.action,
-      event.caller && ` by ${event.caller}`, event.message && h('small', null, ` ${event.message}`)))));
+  const verb = ({ kind, action }) => (word(kind) === 'operation' && action === 'running' ? 'started' : action);
+  return h('ol.card.timeline', null, entries.slice(0, count).map((entry) => h('li', null, h('time', null, moment(entry.at)),
+    h('div', null, subject(entry), ' ', alarming.has(entry.action) ? badge(['bad', entry.action]) : verb(entry),
+      entry.caller && ` by ${entry.caller}`, entry.times > 1 && ` ${entry.times} times since ${moment(entry.since)}`,
+      entry.message && h('small', null, ` · ${entry.message}`)))));
 }

@@ -61,7 +61,7 @@ export const serviceList = () => [
   serviceTable(state.services.filter(({ spec }) => matches(spec.name, spec.task.container.image))),
 ];
 
-export function rollout(service) {
+export function rollout(service, { showsLines = true } = {}) {
   const { rollout: change, tally, spec } = service;
   const phase = word(change?.state);
   if (!['running', 'paused', 'staged'].includes(phase)) return null;
@@ -71,7 +71,7 @@ export function rollout(service) {
       h('div.buttons', null, phase === 'staged' && button('promote', spec.name))),
     h('progress', { value: tally.updated ?? 0, max: tally.desired || 1, 'aria-label': 'Updated tasks' }),
     h('small', null, `${tally.updated ?? 0} of ${plural(tally.desired, 'task')} updated · ${phase} · began ${age(change.startedAt)}`),
-    change.message && h('p', null, change.message), change.lastLines && h('pre', null, change.lastLines.join('\n')));
+    change.message && h('p', null, change.message), showsLines && change.lastLines && h('pre', null, change.lastLines.join('\n')));
 }
 
 function taskTable(tasks) {

@@ -106,8 +106,7 @@ function operation({ kind, state: phase, meta, progress, doneBytes, totalBytes, 
 
 function crash({ service, exit }) {
   return h('div.card.rollout.crash', null,
-    h('div', null, h('strong', null, link('service', service)), ` failed ${age(exit.at)} with exit code ${exit.code ?? 0}`,
-      exit.reason !== 'exited' && ` (${exit.reason})`, '. Its last lines:'),
+    h('div', null, h('strong', null, link('service', service)), ` failed ${age(exit.at)}: ${exit.reason}. Its last lines:`),
     h('pre', null, exit.lastLines.join('\n')));
 }
 
@@ -140,7 +139,8 @@ export function stack(name) {
   return [
     heading(name, badge(stackStatus(services, tasks)), h('small', null, plural(services.length, 'service')), buttons(name, services)),
     h('div.cards', null, notice(!state.failures.managers && state.failures.stack), conditions.length > 0 && problems(conditions),
-      operations.map(operation), services.map(rollout), crashes.map(crash)),
+      operations.map(operation), crashes.map(crash),
+      services.map((service) => rollout(service, { showsLines: !crashes.some((found) => found.service === service.spec.name) }))),
     section('Services', serviceTable(services)), charts(services, 'stack', name),
     section('Timeline', timeline(mostEvents), h('small', null, 'For more: ', h('code', null, `warren events --stack ${name} --since 7d`))),
     section('Deploys', detail ? deployTable(detail.deploys) : empty('Loading…')),

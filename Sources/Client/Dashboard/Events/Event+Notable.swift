@@ -13,5 +13,8 @@ extension Warren_V1_Event {
   }
 
   /// Whether the overview shows the event. A deploy stands for the changes of its services.
-  var isHeadline: Bool { isNotable && kind != .volume && (kind != .service || stack.isEmpty) }
+  var isHeadline: Bool {
+    let isPartOfDeploy = kind == .service && !stack.isEmpty && !["stopped", "started", "restarted"].contains(action)
+    return isNotable && kind != .volume && !isPartOfDeploy
+  }
 }

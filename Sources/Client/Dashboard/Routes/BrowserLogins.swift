@@ -80,10 +80,11 @@ final class BrowserLogins: Sendable {
     let connect = try connection(with: token)
     do {
       try await connect { client in _ = try await client.call { try await $0.logOut(.init(), options: Self.call) } }
-    } catch let error as WarrenError where error.reason == .certificateRevoked {
-      // The revocation may cut the connection before the answer, and the repeated call is then refused.
+    } catch {
+      // The revocation may cut the connection before the answer, so only the next call shows whether it happened.
+      _ = try? await session(of: token)
+      guard refused.withLockedValue({ $0.contains(token) }) else { throw error }
     }
-    refused.withLockedValue { _ = $0.insert(token) }
   }
 
   private func connection(with token: String) throws -> LogSubscription.Connect {
