@@ -84,7 +84,7 @@ package struct CertificateRenewal: Service {
           do {
             if try await renewNow() {
               (failures, spread) = (0, random())
-              // If the key is unchanged, no manager was asked, so none has seen the certificate.
+              // An unchanged key means that the renewal contacted no manager, so no manager has seen the certificate.
               let wasShown = credentials.value?.key.publicKey.rawRepresentation != own.key.publicKey.rawRepresentation
               if wasShown, own.trust.hasSigned(own.certificate) { shown = own.trust.pins.first }
               if credentials.value.map({ mustShow($0, shown) }) ?? false { continue }

@@ -103,7 +103,7 @@ package final class ConnectionGate: Sendable {
       return nil
     }
     let judgement = connection.judgement
-    // A newer connection may have reused the addresses, so check that the certificate is the call's own.
+    // A newer connection may have reused the addresses, so check that the certificate is the one this call presented.
     guard let leaf = judgement.presented.first, leaf == shown() else { return nil }
     if judgement.isCurrent(for: verifier()?.roots ?? [], now: now()) { return try judgement.verdict.get() }
     return try await judge(judgement.presented, of: connection).get()
@@ -136,7 +136,7 @@ package final class ConnectionGate: Sendable {
     }
   }
 
-  /// Closes the connections whose certificate the current roots no longer accept. A node reconnects with its newest.
+  /// Closes the connections whose certificate is no longer trusted. A node reconnects with its newest certificate.
   package func cutUntrusted() async {
     for entry in state.withLockedValue({ Array($0.entries.values) }) {
       let judgement = entry.connection.judgement
@@ -177,7 +177,7 @@ extension ConnectionGate {
     oldest.connection.channel.close(promise: nil)
   }
 
-  /// Stops counting a connection as a stranger's if its handshake has identified the peer.
+  /// Stops counting a connection as unauthenticated if its handshake has identified the peer.
   /// - Returns: whether the peer is identified, and has not been removed or revoked.
   func introduced(_ connection: PeerConnection) -> Bool {
     // A node whose role has changed is accepted, so that it can renew its certificate.

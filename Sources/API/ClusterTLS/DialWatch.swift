@@ -57,7 +57,7 @@ final class DialWatch: ChannelDuplexHandler {
   }
 
   func channelInactive(context: ChannelHandlerContext) {
-    // Keep an earlier failure: an attempt that this side abandoned says less.
+    // Keep an earlier failure, which is more informative than an attempt that this side abandoned.
     if !isDone, failure == nil, failures?[address] == nil {
       failures?[address] = refusal.withLockedValue { $0 } ?? DialFailure.notWarren
     }

@@ -126,7 +126,7 @@ package final class ManagerReach: Sendable {
     return ordered.flatMap { [$0, fallback.second(of: $0)].compactMap(\.self) }
   }
 
-  /// Puts the first address to accept a connection first. gRPC tries them in order, and would wait at each dead one.
+  /// Moves the address that connects fastest to the front. gRPC tries them in order, and would wait at each dead one.
   private static func quickestFirst(_ targets: [NIOCore.SocketAddress]) async -> [NIOCore.SocketAddress] {
     let loop = NIOSingletons.posixEventLoopGroup.any()
     let race = ClientBootstrap(group: loop).resolver(Known(targets: targets, loop: loop)).connectTimeout(.seconds(2))

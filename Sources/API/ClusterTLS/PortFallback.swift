@@ -65,7 +65,7 @@ final class PortFallback: Sendable {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
       if case .handshakeCompleted? = event as? TLSUserEvent {
         isSecured = true
-        // The manager has answered, so an application's certificate on the first port is no refusal.
+        // The manager answered on the second port, so clear any failure that an application caused on the first.
         if var first = address, first.port == Int(fallback.ports.secondPort) {
           first.port = Int(fallback.ports.port)
           failures[first.dialText] = nil

@@ -19,7 +19,7 @@ extension GRPCClient {
       return result
     } catch {
       beginGracefulShutdown()
-      // Cancel too: the client keeps retrying an unresolvable name even after a graceful shutdown has begun.
+      // Also cancel the task: the client keeps retrying an unresolvable name even during a graceful shutdown.
       connections.cancel()
       await connections.value
       throw error

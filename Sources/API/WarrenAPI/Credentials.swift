@@ -14,7 +14,7 @@ enum Credentials {
     let text = value.replacing(/:\/\/\S*@/, with: "://\(mask)@").replacing(/[\w+=-]{20,}/) {
       isRandom($0.0) ? mask : String($0.0)
     }
-    // Where a credential ends depends on a syntax that is unknown here, so all that follows its name is hidden.
+    // The value's syntax is unknown, and so is the credential's end. Hide everything after the credential's name.
     guard let end = text.firstMatch(of: start)?.range.upperBound, end < text.endIndex else {
       return text.replacing(/(^|\s)[\w.-]+:[^\s\/]\S*@/) { "\($0.1)\(mask)@" }
     }

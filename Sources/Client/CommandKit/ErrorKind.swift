@@ -1,7 +1,7 @@
 import ClusterModel
 import GRPCCore
 
-/// The few kinds of failure commands react to, whichever layer reports them.
+/// The few kinds of failure that commands react to, regardless of the layer that reports them.
 package enum ErrorKind: Equatable {
   case notFound, conflict, unavailable, other
 

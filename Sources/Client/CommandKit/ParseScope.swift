@@ -3,6 +3,6 @@
 package enum ParseScope {
   /// The arguments being parsed. If nil, everything is built, as help, completion and an error's suggestions require.
   @TaskLocal package static var arguments: [String]?
-  /// Whether options are grouped under titles. Only help does so, as nested groups validate five times slower in debug.
+  /// Whether options are grouped under titles. Set only for help: nested groups validate five times slower in debug.
   @TaskLocal package static var showsTitles = false
 }

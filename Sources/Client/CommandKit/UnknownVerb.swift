@@ -2,7 +2,7 @@ package import ArgumentParser
 package import ClusterModel
 import Manifests
 
-/// Explains a word that stands where a subcommand should.
+/// Builds the error for an unknown subcommand.
 package enum UnknownVerb {
   /// - Returns: nil when the arguments name no unknown subcommand.
   package static func error(in arguments: [String], root: any ParsableCommand.Type) -> WarrenError? {

@@ -1,22 +1,22 @@
-/// What a button does. The raw value is its path below `actions/`.
+/// The action of a dashboard button. The raw value is its URL path below `actions/`.
 package enum DashboardAction: String, CaseIterable, Sendable {
-  /// The value is the number of replicas.
+  /// Scales a service. The action's value is the number of replicas.
   case scale
   /// Replaces a service's tasks by its update policy.
   case restart
-  /// Restarts a service's containers where they are.
+  /// Restarts a service's containers in place.
   case restartContainers = "restart-containers"
   case start, stop, promote
-  /// The value is the revision; 0 is the previous one.
+  /// Rolls a service back. The action's value is the revision; 0 means the previous one.
   case rollBack = "rollback"
   case startStack = "start-stack"
   case stopStack = "stop-stack"
   case restartStack = "restart-stack"
   case updateStack = "update-stack"
-  /// The value is the deploy that the page shows as current, so that an outdated page cannot undo a later one.
+  /// Rolls a stack back. The value is the deploy shown as current, so a stale page cannot undo a later deploy.
   case rollBackStack = "rollback-stack"
   case backUpStack = "backup-stack"
-  /// The value is a number of hours; 0 ends the silence.
+  /// Silences alerts. The action's value is a number of hours; 0 ends the silence.
   case silence
   case drain, activate
 

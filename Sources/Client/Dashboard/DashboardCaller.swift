@@ -1,8 +1,8 @@
 import GRPCCore
 package import WarrenProto
 
-/// The user of a page, and what the managers allow that user. It only chooses buttons and parts of feeds: the managers
-/// check every call themselves.
+/// The user of a page, and that user's permissions. They only select which buttons and feed parts are shown: the
+/// managers check every call themselves.
 package struct DashboardCaller: Encodable, Sendable {
   private var name = ""
   private var role = ""
@@ -11,7 +11,7 @@ package struct DashboardCaller: Encodable, Sendable {
   /// The raw values of the actions that get a button.
   private var actions: [String] = []
 
-  /// - Parameter caller: nil if the manager is too old to say, so every call is tried.
+  /// - Parameter caller: nil if the manager is too old to report the caller. All methods are then assumed allowed.
   package init(_ caller: Warren_V1_GetCallerResponse?, isReadOnly: Bool = false) {
     methods = caller?.methods ?? Warren_V1_WarrenAPI.Method.descriptors.map(\.method)
     if let caller {

@@ -33,7 +33,7 @@ package struct DashboardCluster: DashboardBackend {
 
   package func backUp(stack: String, send: @escaping Send) async {
     let (events, report) = AsyncStream.makeStream(of: BackupEvent.self, bufferingPolicy: .bufferingNewest(1))
-    // A manager ends the backup with its call, so the call must outlive the browser's request.
+    // A manager cancels the backup when the RPC ends, so the RPC must outlive the browser's request.
     Task {
       var event = BackupEvent()
       do {
@@ -104,8 +104,8 @@ package struct DashboardCluster: DashboardBackend {
     _ = try await client.call { try await $0.updateService(request, options: call) }
   }
 
-  /// Chooses the services as `compose` does. It starts none that only `compose run` has stored, such as a tool of a
-  /// profile, and it does not restart a scheduled job, whose run would end without being repeated.
+  /// Stops, starts or restarts a stack, as `compose` does. It starts no service that only `compose run` stored, such as
+  /// a profile's tool, and restarts no scheduled job, whose run would end and not be repeated.
   private func control(
     _ action: Warren_V1_ControlServicesRequest.Action, stack: String, with client: WarrenClient
   ) async throws {

@@ -1,9 +1,9 @@
-/// A feed that a page subscribes to: always `cluster`, at most one more for its view, and one for its charts.
+/// A feed that a page subscribes to. Every page follows `cluster`, and at most one feed each for its view and charts.
 package enum DashboardFeed: Sendable, Equatable {
   case cluster, overview, peers, volumes, events
   case service(String)
   case stack(String)
-  /// With a text to search for, it has the matches in the whole log, and no new lines.
+  /// A service's log. With `search`, the feed has the matching lines of the whole log, and no new lines.
   case logs(service: String, search: String?)
   case stackLogs(String, search: String?)
   case history(days: Int, service: String?, stack: String?)

@@ -35,7 +35,7 @@ struct DashboardFeeds: Sendable {
     }
   }
 
-  /// The feed ends with its main part. The browser then connects again, and starts afresh.
+  /// Runs the feed's parts until `main` ends. The browser then reconnects, and starts afresh.
   private func run(_ main: () async -> Void, beside others: [@Sendable () async -> Void]) async {
     await withDiscardingTaskGroup { group in
       for part in others { group.addTask { await part() } }
@@ -138,7 +138,7 @@ struct DashboardFeeds: Sendable {
     }
   }
 
-  /// The stack's latest update, restore or drill. Its progress has no event.
+  /// Sends the stack's latest update, restore or drill. It polls, because no event reports their progress.
   private func operation(ofStack name: String) async {
     await parts.follow("operations", every: .seconds(2)) {
       let kinds: [Warren_V1_OperationKind] = [.updateStack, .restoreBackup, .drill]

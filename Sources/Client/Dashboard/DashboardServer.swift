@@ -10,7 +10,7 @@ import X509
 
 /// Serves the dashboard with a login, over HTTPS.
 package struct DashboardServer: Sendable {
-  /// All that the server is given. It has no key of a node, and nothing that a manager accepts as an identity.
+  /// The server's whole input. It includes no node key, and nothing that a manager accepts as an identity.
   package struct Configuration: Codable, Equatable, Sendable {
     package var listen = ""
     /// The certificate chain and its key, in PEM.
@@ -21,13 +21,13 @@ package struct DashboardServer: Sendable {
     package var cluster = ""
     /// The root certificates of the cluster, in DER.
     package var roots: [[UInt8]] = []
-    /// The API of the manager on this machine.
+    /// The API address of the manager on this machine.
     package var manager = ""
 
     package init() {}
   }
 
-  /// A visible tab holds three connections. The others are room for strangers, whose idle connections time out.
+  /// A visible tab holds three connections. The rest allows for unauthenticated clients, which time out when idle.
   private static let connectionLimit = 2048
 
   private let routes: LoginRoutes

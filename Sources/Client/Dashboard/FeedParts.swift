@@ -13,10 +13,9 @@ struct FeedParts: Sendable {
   let caller: DashboardCaller
   let send: DashboardBackend.Send
 
-  /// Reads a part until it is cancelled: after each event of these kinds (empty means all), and at intervals for what
-  /// has no event.
-  /// - Parameter method: an RPC that not every role may call. The part is left out for the others, whose tries would
-  ///   fill the audit log.
+  /// Sends a part until cancelled, rereading it at intervals and after each event of these kinds (empty means all).
+  /// - Parameter method: an RPC that only some roles may call. The part is left out for other roles, whose denied calls
+  ///   would fill the audit log.
   func follow(
     _ name: String, needing method: String? = nil, watching kinds: [Warren_V1_ObjectKind]? = nil,
     every interval: Duration, _ read: () async throws -> String
@@ -37,7 +36,7 @@ struct FeedParts: Sendable {
           if json != sent { await send(name, json) }
           sent = json
         } catch let error as WarrenError where error.code == .permissionDenied {
-          // Each further try would be a record in the audit log.
+          // Do not retry: each denied call would add a record to the audit log.
           await fail(name, error)
           return group.cancelAll()
         } catch {
@@ -48,7 +47,7 @@ struct FeedParts: Sendable {
           wake.yield()
         }
         hasSent = true
-        // A busy cluster is read at most half of the time.
+        // Pause between reads, so that reading takes at most half of the time in a busy cluster.
         try? await Task.sleep(for: sent.isEmpty ? .seconds(1) : max(.milliseconds(200), min(.seconds(2), .now - start)))
       }
     }

@@ -12,7 +12,7 @@ struct LogFeed: Sendable {
   let parts: FeedParts
   let connect: LogSubscription.Connect
 
-  /// Without a text to search for, it sends the last lines of each task, and then the new ones.
+  /// Sends the last lines of each task and then follows the logs. With `search`, sends only the matching lines.
   func follow(search: String?, of services: () async throws -> [String]) async {
     do {
       let services = try await services()
@@ -39,7 +39,7 @@ struct LogFeed: Sendable {
     await read(request) { await parts.send("log", try $0.json()) }
   }
 
-  /// Sends the last lines of the service's whole log that contain the text, in any case.
+  /// Sends the last lines of the service's whole log that contain the text, ignoring case.
   private func sendMatches(for search: String, in service: String) async {
     let wanted = search.lowercased()
     let matches = NIOLockedValueBox<ArraySlice<Warren_V1_LogEntry>>([])

@@ -59,7 +59,7 @@ package enum NodeFirewalls {
   private static func blocked(
     _ targets: [Target], from source: PlannedNode, isListening: Bool
   ) async throws -> [Target] {
-    // A port that Warren has yielded to a service also accepts connections.
+    // Any accepted connection passes the check, even on a port that Warren has yielded to a service.
     let script = targets.enumerated().map { index, target in
       let connect = "timeout 5 bash -c 'exec 3<>/dev/tcp/$0/$1' \(target.host.shellQuoted) \(target.port) 2>&1"
       let onRefusal = isListening ? "echo \(index)" : ":"

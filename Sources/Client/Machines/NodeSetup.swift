@@ -117,7 +117,7 @@ package enum NodeSetup {
   }
 
   private static func identityFlags(of node: PlannedNode) -> String {
-    // A worker keeps its address for a promotion. Before 0.5.0 it had no such option.
+    // A worker stores its address for a later promotion. Before 0.5.0, only managers accepted the option.
     let version = node.package?.version ?? node.machine.version ?? ""
     let takesAddress = node.isManager || version.compare("0.5.0", options: .numeric) != .orderedAscending
     return "--node-id \(node.id.rawValue.shellQuoted)" + (takesAddress ? " --advertise-addr \(node.address)" : "")

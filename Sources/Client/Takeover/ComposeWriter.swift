@@ -148,7 +148,7 @@ struct ComposeWriter {
     let short = host["Binds"].texts.map { $0.fields(separator: ":").map(String.init) }
       .first { $0.dropFirst().first?.normalisedPath == mount["Destination"].text }
     let propagation = mount["Propagation"].text
-    // Docker adds `rslave` by itself if the source and its root directory are a prefix of one another.
+    // Docker adds `rslave` by itself if the source is above or below Docker's root directory.
     let source = mount["Source"].text
     let isStated = requested["Propagation"].text == "rslave" || short?.dropFirst(2).first?.contains("rslave") == true
     let isAdded =

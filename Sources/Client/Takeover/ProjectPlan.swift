@@ -78,7 +78,7 @@ struct ProjectPlan {
       if let replicas = spec.mode.replicas {
         spec.mode = .replicated(replicas: max(replicas, project.containers(of: service).count))
       }
-      // Drop dependencies that would block forever. On Docker the service ran, or could start, without them.
+      // Drop dependencies that would block forever. Under Docker the service ran, or could start, without them.
       let dropped =
         stoppedServices.contains(spec.name)
         ? spec.startsAfterCompletion.filter(hasEndedOnDocker) : spec.startsAfter.filter { !isAwaited($0) }

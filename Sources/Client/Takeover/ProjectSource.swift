@@ -11,7 +11,7 @@ package struct ProjectSource {
   package var request: DeployRequest
   /// The Compose file that the takeover writes if Docker's containers have none.
   var newFile: (path: String, text: String)?
-  /// Whether to start a project of which Docker runs nothing. `up` does, and `warren takeover` does not.
+  /// Whether to start a project that has nothing running in Docker. True for `up`, false for `warren takeover`.
   var startsIdleProject = false
   /// The home directory that the files were read with, if they use one and it is not the caller's.
   var foreignHome: String?
@@ -26,7 +26,7 @@ extension ProjectSource {
     let containers = server.containers(of: stack)
     var reader = DocumentReader.system
     reader.namedServices = containers.map(\.service)
-    // Compose keeps a container that an added -f does not change, so only the longest list of files is complete.
+    // Use the longest list of files: a container that an added -f did not change keeps its older, shorter list.
     let labelled = containers.filter { $0.project != nil && $0.composeFiles.allSatisfy(\.isExistingPath) }
       .max { ($0.composeFiles.count, $0.startedAt) < ($1.composeFiles.count, $1.startedAt) }
     if let labelled, !labelled.composeFiles.isEmpty {
@@ -41,7 +41,7 @@ extension ProjectSource {
       try self.init(describing: stack, in: server, as: "\(place)/compose.yaml", reader)
       return
     }
-    // A new file would replace the existing one or be merged with it, so the existing one must fit.
+    // A generated file would replace the existing file or be merged with it, so the existing file must match Docker.
     let refusal = WarrenError(
       .alreadyExists,
       "\(place)/\(other) exists, and does not describe Docker's \(stack); nothing was changed; "

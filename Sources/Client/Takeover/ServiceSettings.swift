@@ -6,7 +6,7 @@ import Manifests
 struct ServiceSettings {
   private var values: [String: [String]] = [:]
 
-  /// The keys that are compared only if Docker has them. Warren derives more from a file, and none grants access.
+  /// Keys compared only if Docker's container has them. Warren derives extra ones from a file; none grants access.
   private static let additiveKeys = ["label ", "alias ", "restart", "container_name", "no-new-privileges"]
 
   /// - Parameter image: the `Config` of `docker image inspect`.

@@ -27,7 +27,7 @@ struct TakeoverCopies {
       ["info", "--format", "{{json .DriverStatus}}"], to: "ask Docker about itself")
     var request = Warren_V1_FollowImagesRequest.with { $0.references = [image.name] }
     if String(decoding: driver, as: UTF8.self).contains("io.containerd.snapshotter") {
-      // The containerd store lists local builds in RepoDigests too, so let the registry confirm the id, a digest.
+      // The containerd store lists local builds in RepoDigests too, so have the registry confirm the image's id.
       request.ifDigest = image.source
     } else if !known.contains(where: { (try? ImageReference($0))?.name == repository }) {
       return
@@ -37,7 +37,7 @@ struct TakeoverCopies {
     } catch let error as WarrenError
       where [.notFound, .invalidArgument, .unimplemented].contains(error.code) || error.reason == .managersTooOld
     {
-      // The cluster has pulled the image itself, its name has no registry, or the managers are too old to note this.
+      // Ignore the error: the cluster pulled the image itself, its name has no registry, or the managers are too old.
     }
   }
 

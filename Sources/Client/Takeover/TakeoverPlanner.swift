@@ -85,7 +85,7 @@ struct TakeoverPlanner {
     plan.findings.add(found)
   }
 
-  /// Reads secrets and configs from the containers: Compose mounts some and copies others in, so only they have all.
+  /// Reads secrets and configs from the containers, the only complete source: Compose mounts some and copies others.
   private func readSecrets(of source: ProjectSource, into server: inout DockerServer) async throws {
     for spec in source.request.documents.services.map(\.spec) {
       for container in server.containers(of: source.stack) where container.serviceName == spec.name {

@@ -110,7 +110,7 @@ package struct TakeoverRun {
     return moves
   }
 
-  /// Reads Docker's state, with the containers that an unfinished takeover stopped as they were before that.
+  /// Reads Docker's state. Containers that an unfinished takeover stopped are reported in their earlier state.
   private func survey() async throws -> DockerServer {
     var server = try await site.docker.server()
     let recorded = try site.records.unfinished().flatMap(\.containers).indexed(by: \.id)

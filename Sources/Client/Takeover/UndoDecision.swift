@@ -123,7 +123,7 @@ struct UndoDecision {
     return nil
   }
 
-  /// Names data of Warren's services that Docker's containers would not get.
+  /// Describes data that Warren's services write and that Docker's containers would not get; nil if there is none.
   private var dataOutsideCopies: String? {
     for service in services where record.stage == .finished {
       let before = record.dataMounts[service.spec.name] ?? []
@@ -137,7 +137,7 @@ struct UndoDecision {
     return extra.map { "volume \($0.name) did not come from Docker, so its data would stay in Warren" }
   }
 
-  /// The reason why the copies' data might be worse for Docker's containers than their own, if any.
+  /// Why copying Warren's data back over Docker's volumes might be unsafe; nil if it is safe.
   private var doubtAboutCopies: String? {
     if !restarted.isEmpty {
       return "Docker's \(restarted.joined(separator: ", ")) has run since the switch, so both sides may have new data"
@@ -145,7 +145,7 @@ struct UndoDecision {
     return doubtAboutWriters
   }
 
-  /// The reason why Docker's containers might be unable to read what Warren's have written, if any.
+  /// Why Docker's containers might be unable to read the data that Warren's containers wrote; nil if they can.
   private var doubtAboutWriters: String? {
     // The user has already chosen Warren's data if copying it back has begun.
     if record.isPartlyCopiedBack { return nil }
@@ -165,7 +165,7 @@ struct UndoDecision {
   private func hasRunAnotherImage(_ service: Warren_V1_Service) -> Bool {
     if let name = record.imageNames?[service.spec.name], name != service.spec.task.container.image { return true }
     let pins = Set(service.imageDigests.values)
-    // The record has no digest if the service had not started, or if it is from a release that pinned no loaded image.
+    // The record has no digest if the service had not started, or if an older release did not pin its loaded image.
     guard let digest = record.imageDigests[service.spec.name] else {
       return pins.count > 1 || !pins.isSubset(of: loadedDigests)
     }

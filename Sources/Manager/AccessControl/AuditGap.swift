@@ -10,7 +10,7 @@ package actor AuditGap {
   private let store: ClusterStore
   private let clock: any Clock<Duration>
   private var missing: Set<AuditRecord.ID> = []
-  /// The number of missing records beyond `AuditRecord.mostKept`, whose ids are not kept.
+  /// The number of missing records that exceed `AuditRecord.mostKept`. Their ids are not kept.
   private var further = 0
   private var isRetrying = false
 

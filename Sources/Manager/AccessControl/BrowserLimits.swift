@@ -1,10 +1,10 @@
 package import ClusterModel
 import WarrenProto
 
-/// The limits of a browser's context within the calls that `RPCPolicy` opens to it. They hold for every role, because a
-/// login is easier to steal than a context's file.
+/// Limits what a browser's context may do in the calls that `RPCPolicy` allows it. The limits apply to every role,
+/// because a login is easier to steal than a context file.
 package enum BrowserLimits {
-  /// A browser gets the answers of a viewer, which have no value of a variable and no command.
+  /// A browser gets the same answers as a viewer, without variable values or commands.
   package static let answerRole = IssuedContext.Role.viewer
 
   /// Refuses a request that carries a spec, or sets a field that is for administrators.

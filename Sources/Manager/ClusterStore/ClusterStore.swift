@@ -166,7 +166,7 @@ package final class ClusterStore: Sendable {
   package func watch(_ filter: StoreFilter = .matching { _ in true }) -> (view: StoreView, changes: StoreWatch) {
     let watch = StoreWatch(limit: watchLimit, filter: filter)
     let view = state.withLockedValue { state in
-      // Prune released watches here too: `publish` does that, but never runs in an idle store.
+      // Prune released watches here too, because `publish`, which also prunes them, never runs in an idle store.
       state.watches.removeAll { $0.watch == nil }
       state.watches.append(WeakWatch(watch: watch))
       return state.view

@@ -5,7 +5,7 @@ import ClusterModel
 struct StoreCensus: Sendable, Equatable {
   private(set) var services = 0
   private(set) var tasks: [TaskState: Int] = [:]
-  /// The number of running tasks whose checks say that they are not ready.
+  /// The number of running tasks whose checks report them as not ready.
   private(set) var unready = 0
   private(set) var nodes: [ClusterNode.State: Int] = [:]
 

@@ -8,8 +8,8 @@ package import HashTreeCollections
 /// The trees' types do not mention `Object`. Other modules call the table without specializing it, and a generic tree
 /// would then look up its types' metadata at every step.
 package struct StoreTable<Object: StoreObject>: Sendable {
-  /// Boxes an object. A change copies up to 32 siblings on each level of the tree, and this makes each a reference and
-  /// not a whole object.
+  /// Boxes an object. A change copies up to 32 siblings on each level of the tree, and boxing makes each copy a
+  /// reference instead of a whole object.
   private final class Row: Sendable {
     let object: Object
 

@@ -6,7 +6,7 @@ package struct StoreTransaction {
   /// The base view with this transaction's changes.
   package private(set) var view: StoreView
   package let base: StoreView
-  /// The objects put, removed or checked, each once, in the order of first touch.
+  /// The objects that were put, removed or checked, without duplicates, in order of first use.
   private(set) var touched: [StoreObjectKey] = []
   private var known: Set<StoreObjectKey> = []
   /// The API caller, in the form of `AuditRecord.caller`; empty for the cluster's own work.

@@ -55,7 +55,7 @@ extension StoreView {
     guard (1...Self.format(at: .current)).contains(message.format) else {
       throw Self.tooNew(index, "has format \(message.format)")
     }
-    // The view's index may be lower than the snapshot's, because no-ops and membership changes never reach the store.
+    // The view's index may be lower than the snapshot index, since no-ops and membership changes never reach the store.
     guard message.index <= index else {
       throw WarrenError(
         .dataLoss,

@@ -1,6 +1,5 @@
 package import ClusterModel
 
-/// Gets certificates from an ACME server.
 package protocol ACMEClient: Sendable {
   var isInstalled: Bool { get }
 

@@ -28,7 +28,7 @@ package struct Lego: ACMEClient {
   }
 
   private func perform(_ order: LegoOrder) async throws -> OrderResult {
-    // Version 5 moved the options after the command. The help tells which it is, since Debian's version is just "dev".
+    // lego 5 takes the options after the command. Detect that from the help, since Debian's version is just "dev".
     let help = try await run(["run", "--help"], in: "/", environment: [:])
     let command = LegoCommand(order: order, isVersion5: help.output.contains("--domains"))
     do {

@@ -1,6 +1,5 @@
 import ClusterModel
 
-/// Why an order failed.
 package struct OrderError: Error, Equatable {
   package enum Cause: String, Sendable, CaseIterable {
     case dns
@@ -40,7 +39,7 @@ package struct OrderError: Error, Equatable {
     let start = lines.lastIndex { $0.prefixMatch(of: time) != nil } ?? 0
     var text = String(lines[start...].joined(separator: " ").trimmingPrefix(time))
     let cause = Self.cause(of: text.lowercased(), usesDNS: order.dns != nil)
-    // Providers quote their requests, so redact the variables. URLs encode them, so logins and queries are cut whole.
+    // Providers quote their requests, so redact the variables. URLs encode values, so drop URL logins and queries too.
     for (name, value) in order.variables.sorted(by: { $0.value.count > $1.value.count }) where value.count > 3 {
       text.replace(value, with: "$\(name)")
     }

@@ -42,7 +42,7 @@ extension ManagerAPI {
         try ContextRules.add(record, issuedWith: call?.serial, now: store.now(), in: &transaction)
       }
     } catch  where role == .admin && call?.caller == .local && request.stacks.isEmpty {
-      // Root on a manager needs a context most when the store cannot be written. Its first use records it.
+      // Root on a manager must get a context even if the store is unwritable. It is then recorded on first use.
     }
     return try .with {
       $0.issued = try issued.wire

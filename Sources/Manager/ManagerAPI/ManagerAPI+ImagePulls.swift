@@ -68,7 +68,7 @@ extension ManagerAPI {
   {
     let users = users(of: image, among: services)
     if users.isEmpty { return }
-    // An archive gives an image another digest than its registry does, which is no reason to replace a container.
+    // An image's digest differs between an archive and its registry, which is no reason to replace a container.
     var query = TagQuery(reference: ContainerSpec(image: image).image(pinnedTo: digest))
     query.skipsTags = true
     query.includesLoaded = true

@@ -47,7 +47,7 @@ extension ManagerAPI {
     }
   }
 
-  /// Makes concurrent departures of managers conflict. Otherwise each would count on the other for the quorum.
+  /// Makes concurrent departures of managers conflict. Otherwise each would rely on the other for the quorum.
   private static func countOnOthers(than node: ClusterNode, _ transaction: inout StoreTransaction) throws {
     guard node.memberID != 0 else { return }
     for other in transaction.view.nodes where other.memberID != 0 && other.id != node.id {
@@ -96,7 +96,7 @@ extension ManagerAPI {
       } else {
         notes = try rules.demotion(of: node, force: request.force)
         try Self.countOnOthers(than: node, &transaction)
-        // A manager drains itself as a local administrator. Clearing that flag lets it activate itself as a worker.
+        // A manager's own drain is recorded as an administrator's drain. Clear that, so the worker can activate itself.
         if node.isManager {
           node.roles = [.worker]
           node.forced = request.force

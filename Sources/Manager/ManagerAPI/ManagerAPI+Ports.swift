@@ -10,7 +10,7 @@ package import WarrenProto
 
 /// The checks before a node yields one of Warren's ports.
 extension ManagerAPI {
-  /// The means to probe second ports. A manager without a worker has no session, so it is asked over the API.
+  /// What is needed to probe second ports. A manager without a worker has no session, so it is asked over the API.
   package struct PortProbing: Sendable {
     let tls: ManagerTLS
     let local: @Sendable ([PortProbe]) async -> [PortProbe]
@@ -45,7 +45,7 @@ extension ManagerAPI {
     try await portProbing?.local([PortProbe](wire: request)).wire ?? request
   }
 
-  /// Asks the nodes what placing these services depends on: the platforms of their images, and Warren's own ports.
+  /// Checks two things on the nodes before these services are placed: image platforms, and Warren's own ports.
   /// - Returns: findings about the ports that Warren yields to these services.
   /// - Throws: `failedPrecondition` if a probe of a second port fails.
   func checkNodes(for specs: [ServiceSpec]) async throws -> [Finding] {

@@ -9,7 +9,7 @@ import Stacks
 import WarrenAPI
 package import WarrenProto
 
-/// Deploys, and the stacks that they make.
+/// The calls for deploys and stacks.
 extension ManagerAPI {
   package func applyServices(
     request: Warren_V1_ApplyServicesRequest, context: ServerContext

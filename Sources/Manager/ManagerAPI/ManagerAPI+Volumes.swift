@@ -122,7 +122,7 @@ extension ManagerAPI {
     return try .with { $0.volume = try answer(VolumeID(id)) }
   }
 
-  /// A record that waits for the operator's choice after a restore, or whose directory the restore has adopted already.
+  /// Finds a record that awaits the operator's choice after a restore, or whose directory the restore already adopted.
   private func restoredVolume(_ text: String) async throws -> ClusterVolume? {
     let view = try await currentView()
     guard view.cluster?.restoration != nil else { return nil }
@@ -215,7 +215,7 @@ extension ClusterTask {
       guard sharesNetwork(among: view.services) else { return nil }
       return DataGraph(view).dataInNetwork(of: self).map { VolumeBinding($0, at: "", pins: true) }
     }
-    // Clients of every release wait for all unpinned tasks to leave a draining node, so show one with data as pinned.
+    // Clients of every release wait for unpinned tasks to leave a draining node, so show a task with data as pinned.
     if nodeID.flatMap(view.node)?.availability == .drain, !isPinned, var data = unpinnedData.first ?? sharedData() {
       data.pins = true
       let list = data.path.isEmpty ? \ClusterTask.volumes : \.paths

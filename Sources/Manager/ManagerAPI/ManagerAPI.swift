@@ -14,7 +14,6 @@ import WarrenProto
 
 /// `warren.v1.WarrenAPI` as a manager serves it. One file per noun holds the calls.
 package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
-  /// The identity of the serving manager.
   package struct Identity: Sendable {
     package var node: NodeID
     /// The `host:port` that other managers dial.

@@ -7,7 +7,7 @@ import WarrenProto
 /// Keeps the report on a deploy for a client that has lost the answer, as when the leader changes. The report cannot be
 /// worked out again, because it compares the deploy with the state before it.
 ///
-/// The report has a request record of its own, because a manager of 0.4.0 would misread more text in the deploy's.
+/// The report has its own request record, because a 0.4.0 manager would misread extra text in the deploy's record.
 extension StoreTransaction {
   private static let reportMethod = "DeployReport"
   /// The report's size is limited because every manager holds thousands of request records in memory.

@@ -38,7 +38,7 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var verifiesData = false
   /// Nil unless this version has restored or recovered the cluster.
   package var dataRecovery: DataRecovery?
-  /// When each recently deleted or released volume was given up, by lower-case name. A directory of that name that has
+  /// When each recently deleted or released volume was removed, by lower-case name. A directory of that name that has
   /// not been used since then is not mistaken for the volume's data.
   package var discardedVolumes: [String: Timestamp] = [:]
   package var silences: [AlertSilence] = []
@@ -64,7 +64,7 @@ package struct Cluster: Hashable, Sendable, Identifiable {
     removedKeys = (removedKeys + keys).suffix(Self.mostRemovedKeys)
   }
 
-  /// A manager of a Raft group that a recovery or a restore has replaced. It is told so if it comes back.
+  /// A manager of a Raft group that a recovery or a restore has replaced. If it returns, it is told of that.
   package struct FormerManager: Hashable, Sendable {
     package var node: NodeID
     package var memberID: UInt64

@@ -89,7 +89,7 @@ package enum Detachment {
     }
   }
 
-  /// A daemon counts as started without a manager in reach, but a new node must have reached one.
+  /// Waits until a new node has reached a manager. systemd counts the daemon as started even before that.
   private static func awaitContact() async throws {
     let deadline = ContinuousClock.now + contactTimeout
     while case let status = try await SystemdUnit.property("StatusText"), status != SystemdNotifier.inContact {

@@ -109,8 +109,8 @@ extension RaftMember {
   private func releaseReads(_ state: inout State) {
     let applied = state.applied
     if state.isDiskFull, state.isAlone {
-      // With a full disk, a single member cannot start a term to confirm reads in. It need not: no other member can
-      // have acknowledged a write.
+      // With a full disk, a single member cannot start a term to confirm reads. No confirmation is needed: no other
+      // member can have acknowledged a write.
       let committed = state.node.log.committed
       state.confirmedReads += state.reads.values.map { (committed, $0) }
       state.reads = [:]

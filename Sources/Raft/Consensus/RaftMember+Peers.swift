@@ -103,8 +103,8 @@ extension RaftMember: RaftTransportUser {
           .invalidArgument,
           "Snapshots come in chunks of \(LogSnapshotInfo.chunkSize) bytes here, not of \(offer.chunkSize).")
       }
-      // This member is further than the leader thinks. Ask for no chunks; its response to the snapshot message then
-      // corrects the leader.
+      // This member is further ahead than the leader thinks. Request no chunks; the response to the snapshot message
+      // then corrects the leader.
       if offer.metadata.index <= state.node.log.committed { return nil }
       // Refuse while a snapshot is being taken or installed, because both would write chunks.
       if state.snapshots.running || state.isDiskFull || state.incoming?.isTaken == true {

@@ -106,7 +106,7 @@ extension RaftMember {
     var isTicking = false
     /// When the next tick is due.
     var tickDue = ContinuousClock.now
-    /// How many ticks the tick thread sleeps through. Any input first performs those of them that are due.
+    /// The number of ticks that the tick thread sleeps through. Those that are due run before any input is handled.
     var deferredTicks = 0
     /// Ticks since the start.
     var now: UInt64 = 0
@@ -124,8 +124,8 @@ extension RaftMember {
 
     /// Whether the last write failed for lack of space. The member ignores messages until a write succeeds.
     var isDiskFull = false
-    /// Whether this member has been the only one since its disk was last full. It then counts as the leader of one
-    /// unbroken term, although it has to win a new one: no other member can have led in between.
+    /// Whether this member has been alone since its disk was last full. It then counts as having led without a break,
+    /// although it must win a new term, because no other member can have led in between.
     var keepsLeadership = false
     /// Whether the member is shutting down: it refuses new proposals and transfers leadership.
     var isLeaving = false

@@ -56,7 +56,7 @@ extension RaftMember {
     }
   }
 
-  /// Wakes the tick thread if an input has given the ticks that it sleeps through something to do.
+  /// Wakes the tick thread if an input has created work for one of the deferred ticks.
   func resumeTicksIfBusy(_ state: inout State) {
     guard state.deferredTicks > 0, state.deferredTicks > state.deferrableTicks(timing) else { return }
     state.deferredTicks = 0

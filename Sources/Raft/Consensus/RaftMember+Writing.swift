@@ -60,8 +60,8 @@ extension RaftMember {
   /// Handles a write that failed on a full disk. It rebuilds the `RawNode` from the durable state, as a restart would,
   /// and the member takes no part until there is space. A single member remains the leader for reads and sessions.
   ///
-  /// A single member fails the proposals that were not stored, because no other member has them. One of several resends
-  /// them to the next leader. Stored proposals get their outcome when they are applied.
+  /// A single member fails the proposals that were not stored, because no other member has them. A member of a larger
+  /// group resends them to the next leader. Stored proposals get their outcome when they are applied.
   private func fallBack(_ error: WarrenError) {
     change { state in
       // Log once when the disk fills up, not at every retry.

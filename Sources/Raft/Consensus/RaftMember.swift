@@ -34,9 +34,9 @@ package final class RaftMember: ReplicatedLog, Sendable {
     /// has, clamped to `bytesPerSnapshot`. These bound memory too, because uncompacted entries stay in it.
     package var entriesPerSnapshot = 10_000
     package var bytesPerSnapshot = (2 << 20)...(16 << 20)
-    /// The bytes of entries before a snapshot that stay in memory for followers that are slightly behind: the
-    /// snapshot's size, clamped to this range, because beyond that it is cheaper to send the snapshot. More stay while
-    /// a snapshot is being sent, so that its receiver can continue from the log.
+    /// How many bytes of entries before a snapshot stay in memory for followers that are slightly behind. The amount is
+    /// the snapshot's size, clamped to this range, because beyond that it is cheaper to send the snapshot. More entries
+    /// stay while a snapshot is being sent, so that its receiver can continue from the log.
     package var trailingBytes = (1 << 20)...(4 << 20)
     package var trailingBytesWhileSending = 24 << 20
 

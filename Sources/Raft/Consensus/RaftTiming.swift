@@ -10,8 +10,8 @@ package struct RaftTiming: Sendable, Hashable {
   package var candidateRetryTicks: ClosedRange<Int>
   /// The time that one write may take before a leader treats its disk as stalled and transfers leadership.
   package var stalledDiskTicks: Int
-  /// The timeout of proposals and reads: a second less than the five that a user should wait at most. It is measured by
-  /// the clock, because a busy machine misses ticks.
+  /// The timeout of proposals and reads: one second below the five-second limit on a user's wait. It is measured by the
+  /// clock, because a busy machine misses ticks.
   package var requestTime: Duration
   /// The time after which an unanswered proposal or read is sent again, in case its message was lost.
   package var requestRetryTicks: Int

@@ -1,7 +1,7 @@
 import ClusterModel
 import Glibc
 
-/// A sleep that another thread can end early. `DispatchSemaphore` would time out by the date, so setting the machine's
+/// A sleep that another thread can end early. `DispatchSemaphore` times out by the wall clock, so setting the machine's
 /// clock back would stop Raft's ticks.
 ///
 /// `@unchecked Sendable`: `mutex` guards `isSignalled`.

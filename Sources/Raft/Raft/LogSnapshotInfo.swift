@@ -6,7 +6,6 @@ package struct LogSnapshotInfo: Hashable, Sendable {
   package var term: Term
   /// The membership as of `index`.
   package var configuration: ConfigurationState
-  /// The size of the data in bytes.
   package var size: Int
   package var chunks: Int
 

@@ -5,7 +5,7 @@ import Glibc
 ///
 /// The mark is overwritten in place after each transaction, without a sync. It can therefore be too low, and then
 /// detects less, but never too high. It is valid only for the database file that it was written beside, so a copy or a
-/// restored backup has no mark: a single manager accepts such a log, and one of several refuses it.
+/// restored backup has no mark: a single manager accepts such a log, and a manager with peers refuses it.
 final class AcknowledgedMark: Sendable {
   private let file: Int32
   private let database: FileIdentity

@@ -144,8 +144,8 @@ package final class LogDatabase: MemberStorage {
     if let acknowledged, acknowledged > lastIndex {
       throw location.damage("it ends at entry \(lastIndex), but entry \(acknowledged) was acknowledged once.")
     }
-    // A log without a valid mark is a copy. For a single manager, a copy is better than nothing. One of several must
-    // refuse it, because it may have acknowledged entries or voted after the copy was made.
+    // A log without a valid mark is a copy. For a single manager, a copy is better than nothing. A manager with peers
+    // must refuse it, because it may have acknowledged entries or voted after the copy was made.
     if acknowledged == nil, location.isAmongOthers, lastIndex > 0 || !hardState.isEmpty {
       throw location.damage("its files are not those that this manager wrote, but a copy of unknown age.")
     }

@@ -41,8 +41,8 @@ package struct LogLocation: Sendable {
     !FileSystem.exists(directory) && FileSystem.exists(unfinished) && lastSetAside > 0
   }
 
-  /// Removes the `AcknowledgedMark` of a log that has lost acknowledged entries. One of several managers then takes its
-  /// files for a copy, and refuses them at every later start.
+  /// Removes the `AcknowledgedMark` of a log that has lost acknowledged entries. A manager with peers then treats its
+  /// files as a copy, and refuses them at every later start.
   package func disown() throws {
     guard unlink(mark) == 0 || errno == ENOENT else { throw FileSystem.failure("remove", mark) }
     try FileSystem.sync(directory)

@@ -13,7 +13,7 @@ package struct LogRecovery: Sendable {
     package var lastIntactIndex: UInt64
     /// The highest index known to have been acknowledged.
     package var lastKnownIndex: UInt64
-    /// Whether the log belongs to one of several managers. The others rely on all of it, so `recover` refuses it.
+    /// Whether the log's manager has peers. They rely on the whole log, so `recover` refuses to truncate it.
     package var isAmongOthers: Bool
     /// A description of the damage for the user; nil if the log is intact.
     package var damage: String?

@@ -58,7 +58,6 @@ package protocol RaftTransportUser: AnyObject, Sendable {
 /// The metadata and size of a snapshot, which are sent ahead of its chunks.
 package struct SnapshotOffer: Sendable, Hashable {
   package var metadata: SnapshotMetadata
-  /// The total size in bytes.
   package var size: Int
   /// The size in bytes of every chunk but the last.
   package var chunkSize: Int

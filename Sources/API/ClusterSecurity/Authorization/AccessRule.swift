@@ -5,7 +5,7 @@ package struct AccessRule: Sendable, Equatable {
   /// The objects that a role may reach.
   package enum Scope: Sendable, Equatable {
     case everything
-    /// Only the calling node, its tasks and what those need, which the handler enforces; or a deployer's stacks.
+    /// A node reaches only itself, its tasks and their dependencies (the handler checks); a deployer, its own stacks.
     case own
   }
 

@@ -31,8 +31,8 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
   package let cluster: ClusterID
   package let node: NodeID
   package let role: Role
-  /// Whether this is a login of the dashboard, whose URI ends with `/browser`. The mark is in the certificate, so that
-  /// the limits hold even if a restore has lost the context's record. A version that does not know it refuses the URI.
+  /// Whether this is a dashboard login, whose URI ends with `/browser`. The certificate carries the mark, so the limits
+  /// hold even if a restore has lost the context's record. Older versions refuse such a URI.
   package let isBrowser: Bool
 
   static let longestName = 63
@@ -71,7 +71,7 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
   /// Whether the holder may call only while the cluster has a record of its context.
   package var isLimited: Bool { role.isLimitedContext || isBrowser }
 
-  /// The certificate's DNS names, for TLS clients that check one: the node's own, and its role's (`ROLE.warren`).
+  /// The DNS names for TLS clients that check one: the node's own name, and the role's name (`ROLE.warren`).
   package var serverNames: [String] { [Self.serverName(of: node), Self.serverName(of: role)] }
 
   /// The node's unique DNS name: `NAME.node.warren`, or `HASH.hash.warren` if its name is not a lower-case DNS name.

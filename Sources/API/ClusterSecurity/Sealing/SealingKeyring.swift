@@ -54,7 +54,7 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
     SealingKeyring(other.keys + keys.filter { !other.keys.contains($0) })
   }
 
-  /// The same keys, reordered so that the one that sealed `box` seals.
+  /// The same keys, reordered so that the key which sealed `box` becomes the sealing key.
   package func sealing(like box: [UInt8]) -> SealingKeyring {
     let identifier = Array(box.dropFirst().prefix(SealingKey.identifierLength))
     return SealingKeyring(keys.filter { $0.identifier == identifier } + keys.filter { $0.identifier != identifier })

@@ -42,18 +42,18 @@ package struct Standing: Sendable {
     guard peer.identity.role.isNode else { return }
     let node = node(peer.identity.node)
     let isItsKey = node?.keys.contains(peer.keyFingerprint) == true
-    // A removed key is still accepted if this node has it: a failed join may have left it under another, removed name.
+    // Accept a removed key if this node's record has it: a failed join may have used the key under a removed name.
     if !isItsKey, removedKeys.contains(peer.keyFingerprint) { throw .removed(peer.identity) }
     guard let node else { throw .unknownNode(peer.identity) }
     guard isItsKey || isFromTheGap(peer, of: node) else { throw .replaced(peer.identity) }
-    // A node with both roles has a manager's certificate. Only pure workers have a worker's.
+    // A node with both roles has a manager certificate. Only a node that is just a worker has a worker certificate.
     let isManager = node.roles.contains(.manager)
     guard mayChangeRole || isManager == (peer.identity.role == .manager) else { throw .roleChanged(peer.identity) }
   }
 
-  /// Whether a worker's certificate was issued after the backup from which the cluster was restored, so that the store
-  /// has lost its key. Such a certificate stops counting once a key is stored for the node again: that of the first
-  /// such certificate presented, or of another machine that joined under the name.
+  /// Whether a worker's certificate was issued between the backup and the restore, so that the store has lost its key.
+  /// The exception ends once a key is stored for the node again: the key of the first such certificate that is
+  /// presented, or the key of another machine that joined under the name.
   private func isFromTheGap(_ peer: VerifiedCertificate, of node: Node) -> Bool {
     guard let restoration, peer.identity.role == .worker else { return false }
     let issued = Timestamp(peer.certificate.notValidBefore) + CertificateAuthority.clockTolerance

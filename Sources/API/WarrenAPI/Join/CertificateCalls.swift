@@ -24,7 +24,7 @@ package struct CertificateCalls: Sendable {
     self.managers = managers
   }
 
-  /// The pin of the current authority; nil if no manager tells it. If a manager refuses the node's certificate, the
+  /// The pin of the current authority; nil if no manager reports it. If a manager refuses the node's certificate, the
   /// result is empty, which matches no pin and so triggers a renewal.
   package func authority() async -> String? {
     do {

@@ -15,7 +15,7 @@ extension WarrenClient {
     try await call(needing: .operability) { try await $0.invite(request, options: options) }
   }
 
-  /// Works without a quorum.
+  /// Returns the caller's identity and permissions. Works without a quorum.
   package func caller(_ options: CallOptions) async throws -> Warren_V1_GetCallerResponse {
     try await StaleReads.allowed { try await call { try await $0.getCaller(.init(), options: options) } }
   }

@@ -115,7 +115,7 @@ package struct WarrenClient: Sendable {
     }
   }
 
-  /// Finds out whether the certificate was refused. A manager cuts such a connection silently, but tells the next call.
+  /// Checks whether the certificate was refused. A manager disconnects silently, but tells the next call why.
   private func refusal(behind error: RPCError) async -> WarrenError? {
     guard case .network = way, error.code == .unavailable, error.detail == nil else { return nil }
     var brief = self

@@ -36,7 +36,7 @@ struct BackupResults: Sendable {
   /// A description of each change that a repair makes to the repository.
   var changes: [String] { results.map(\.change).filter { !$0.isEmpty } }
 
-  /// Shows the call's progress until it ends, and collects the results.
+  /// Shows the call's progress until the call ends, and collects the results.
   init(following response: StreamingClientResponse<Warren_V1_BackupProgress>) async throws {
     var printer = ProgressPrinter.standardError()
     defer { printer.finish() }

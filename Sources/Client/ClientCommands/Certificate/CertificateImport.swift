@@ -38,7 +38,7 @@ struct CertificateImport: AsyncParsableCommand {
     try format.print(answer.certificate, id: answer.certificate.id, text: answer.certificate.confirmation("imported"))
   }
 
-  /// Reads up to a limit above the manager's, so that an oversized file is refused rather than truncated.
+  /// Reads past the manager's size limit, so that an oversized file is refused rather than truncated.
   private func read(_ path: String, option: String) throws -> Data {
     do { return Data(try InputFile.read(path == "-" ? nil : path, upTo: 128 << 10)) } catch {
       // The error omits the path, in case the user passed the key itself as the path.

@@ -123,8 +123,8 @@ struct ClusterUpgrade: AsyncParsableCommand {
     return after
   }
 
-  /// The cluster must look healthy for some seconds: a restarted node counts as ready until it is missed, and the
-  /// leases of standbys need a renewal before the next node restarts.
+  /// Waits until the cluster has looked healthy for some seconds: a restarted node counts as ready until it misses its
+  /// heartbeats, and standby leases must be renewed before the next node restarts.
   private func awaitHealth(
     of id: NodeID, version: String, skipping skipped: Set<NodeID>, _ client: WarrenClient
   ) async throws -> UpgradeProgress {

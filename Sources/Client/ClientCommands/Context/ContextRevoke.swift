@@ -59,7 +59,7 @@ struct ContextRevoke: AsyncParsableCommand {
   }
 
   /// Throws if the context belongs to another cluster. The connected cluster would accept the revocation, but the
-  /// certificate would stay valid in its own.
+  /// certificate would stay valid in the cluster that issued it.
   private func check(_ context: AdminContext, _ client: WarrenClient) async throws {
     let asked = try await client.call { try await $0.getClusterInfo(.init(), options: options.callOptions) }.clusterID
     if asked == context.cluster.rawValue { return }

@@ -31,7 +31,7 @@ struct DashboardCommand: AsyncParsableCommand {
     if case .managers(_, let credentials) = found.0, credentials.identity.role == .viewer { isReadOnly = true }
     // The default of 10 s is for calls, and too short to type a passphrase for SSH.
     try await self.options.withClient { [options, isReadOnly] client in
-      // Fails now if the cluster cannot be reached. A lost quorum is for the page to show.
+      // Fail now if the cluster is unreachable. A lost quorum is not an error here: the page shows it.
       _ = try await StaleReads.allowed { try await client.allNodes(options.callOptions) }
       let cluster = DashboardCluster(call: options.callOptions) {
         try await $0(client)

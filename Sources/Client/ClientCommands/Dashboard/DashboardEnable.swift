@@ -22,7 +22,7 @@ struct DashboardEnable: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
   @ParentCommand var parent: DashboardCommand
 
-  /// The parser accepts the options of `warren dashboard` here too.
+  /// Refuses the options of `warren dashboard`, which the parser would also accept after `enable`.
   func validate() throws {
     if parent.port != nil { throw ValidationError("--port is not an option of 'enable'; use --listen") }
     if parent.readOnly {

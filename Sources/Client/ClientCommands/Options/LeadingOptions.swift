@@ -2,8 +2,8 @@ package import ArgumentParser
 import ClusterModel
 import CommandKit
 
-/// Moves the global options that precede the subcommand, as in `warren --context prod service list`, behind it. A
-/// command that lacks such an option, as `leave` does, then refuses it.
+/// Moves global options from before the subcommand, as in `warren --context prod service list`, to after it. A command
+/// that lacks the option, such as `leave`, then refuses it.
 package struct LeadingOptions {
   /// The command line to parse.
   package let arguments: [String]

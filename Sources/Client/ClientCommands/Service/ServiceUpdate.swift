@@ -67,7 +67,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     return spec
   }
 
-  /// Whether `--image` repeats the service's tag, which is pinned to a digest. Only a new revision resolves it again.
+  /// Whether `--image` repeats the service's pinned tag. Only a new revision resolves that tag to a digest again.
   private func resolvesAgain(_ old: ClusterService) throws -> Bool {
     var given = old.spec
     given.task.container.image = ""

@@ -57,7 +57,7 @@ struct StackRollback: AsyncParsableCommand {
     }
   }
 
-  /// Notes that deployed local files are not rolled back: the earlier image may run newer code from `.:/code`.
+  /// Notes that local files are not rolled back: with a mount such as `.:/code`, the old image may run newer code.
   static func notes(
     onCopiesAmong volumes: [Warren_V1_Volume], mountedBy specs: [Warren_V1_ServiceSpec]
   ) throws -> [String] {

@@ -50,7 +50,7 @@ package enum ClusterTarget: Sendable {
     let directory = try? ContextDirectory()
     if named == nil, let sockets = try? DaemonSocket.find(addresses) { return .sockets(sockets) }
     guard let directory, let name = named ?? directory.current, name != ContextDirectory.none else {
-      // The error of `find` lists the daemons on this machine.
+      // With no context, only a local daemon can match. The error of `find` lists the local daemons.
       do { return .sockets(try DaemonSocket.find(addresses)) } catch let error as WarrenError {
         throw WarrenError(error.code, "\(error.message); or name a context for managers elsewhere with --context")
       }

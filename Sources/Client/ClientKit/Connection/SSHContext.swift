@@ -15,7 +15,7 @@ package struct SSHContext: Codable, Equatable, Sendable {
   package var machines: [String: String] = [:]
   /// True once `--open-firewall` was given, after which promotions and removals change ufw's rules too.
   package var opensFirewall: Bool?
-  /// The workers that reach the managers at other addresses than the managers' own, as they do through a NAT.
+  /// The workers that dial the managers at addresses that the managers do not advertise, as through a NAT.
   package var outsideWorkers: [String]?
 
   package init(ssh: [String]) {

@@ -6,7 +6,7 @@ import SystemPackage
 
 /// Runs programs on the user's machine. All that they print goes to standard error, which keeps `-o json` clean.
 package enum LocalProgram {
-  /// Set for the programs that Warren runs, so that `warren docker` notices when it is one of them.
+  /// The environment variable that Warren sets for its child programs, so that `warren docker` can detect recursion.
   package static let callerVariable = "WARREN_IS_CALLER"
 
   /// The first program of this name in `PATH` that is not a link to Warren.

@@ -1,7 +1,7 @@
 import Foundation
 
 package enum ShellVariables {
-  /// Completes the values of `--env`: a name alone takes its value from this process, or is left out.
+  /// Expands `--env` values: a bare name takes its value from this process's environment, or is dropped if unset.
   package static func assignments(_ texts: [String]) -> [String] {
     texts.compactMap { text in
       text.contains("=") ? text : ProcessInfo.processInfo.environment[text].map { "\(text)=\($0)" }

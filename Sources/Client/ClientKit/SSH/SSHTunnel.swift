@@ -6,8 +6,8 @@ import Subprocess
 import Synchronization
 import SystemPackage
 
-/// A socket on this machine that leads to a manager's socket. Each connection is the standard input and output of one
-/// `ssh`, so no port is opened or forwarded.
+/// A socket on this machine that forwards to a manager's socket. Each connection is the standard input and output of
+/// one `ssh`, so no port is opened or forwarded.
 package final class SSHTunnel: Sendable {
   /// The lines with which the manager's end reports that it is connected. A login script's output before them is
   /// dropped. Both greetings must have the same length.
@@ -18,7 +18,7 @@ package final class SSHTunnel: Sendable {
   /// O_PATH, which Swift does not import.
   private static let openPathOnly: Int32 = 0o10000000
 
-  /// A Perl relay for releases before 0.4.0, where `dial-stdio` is a usage error. Debian and Ubuntu always have Perl.
+  /// A Perl relay for releases before 0.4.0, which lack `dial-stdio`. Debian and Ubuntu always have Perl.
   private static let olderManagerRelay = [
     #"use IO::Socket::UNIX; $s = IO::Socket::UNIX->new(Peer => shift) or die "no manager answers: $!\n";"#,
     #"$| = 1; print "warren: connected\n"; $child = fork; ($in, $out) = $child ? ($s, *STDOUT) : (*STDIN, $s);"#,
@@ -75,7 +75,7 @@ package final class SSHTunnel: Sendable {
   private let cluster: String
   private let loginTimeout: Duration
 
-  /// - Parameter timeout: limits each login. It is capped, so that a long one does not delay trying the next manager.
+  /// - Parameter timeout: the time limit of each login. It is capped, so that the next manager is tried soon enough.
   init(_ context: SSHContext, timeout: Duration?) {
     loginTimeout = min(timeout ?? Self.longestLogin, Self.longestLogin)
     state = Mutex(State(destinations: context.managers))
@@ -166,7 +166,7 @@ package final class SSHTunnel: Sendable {
     let password = SudoPassword.line(for: destination)
     let script = Self.dial(sudo: password == nil ? "$S" : SudoPassword.command)
     let remote = ["sh", "-c", script, socket, Self.olderManagerRelay, cluster]
-    // Ignore SIGINT, as a command may need the connection after Ctrl-C. ssh inherits that, and ends with its input.
+    // Ignore SIGINT, as the connection may be needed after Ctrl-C. ssh inherits this, and exits when stdin closes.
     let arguments =
       ["-c", #"trap '' INT; exec "$@""#, "ssh", try SSHDestination.program()] + destination.arguments(running: remote)
     var pair: [Int32] = [0, 0]

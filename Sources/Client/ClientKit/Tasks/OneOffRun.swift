@@ -112,7 +112,7 @@ package struct OneOffRun {
   private func attach(_ watch: RunWatch) async throws -> Int32 {
     let attachment = RunAttachment(watch: watch, tty: tty, passesInput: passesInput)
     let code = try await attachment.run()
-    // Wait for the task to end, which frees its ports and data. If no manager answers, the exit code still holds.
+    // Wait for the task to end, which frees its ports and data. If no manager answers, return the known exit code.
     guard let task = try? await withDeadline(.seconds(30), { try await watch.wait(until: .complete) }) else {
       return code
     }

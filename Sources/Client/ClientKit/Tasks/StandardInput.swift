@@ -47,7 +47,7 @@ package final class StandardInput: Sendable {
     guard type == S_IFIFO else { return false }
     var state = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
     if poll(&state, 1, 0) > 0 { return state.revents & Int16(POLLIN) != 0 }
-    // The writer of a pipeline may be slow. An idle pipe that was only inherited, as under ssh or in CI, is no input.
+    // An empty pipe counts, as its writer may be slow, unless it was only inherited, as under ssh or in CI.
     var parent = stat()
     return stat("/proc/\(getppid())/fd/0", &parent) != 0 || parent.st_ino != own.st_ino
   }
@@ -65,7 +65,7 @@ package final class StandardInput: Sendable {
               poll(&readable, 1, -1)
               result = read(descriptor, buffer.baseAddress, buffer.count)
             }
-            // nohup leaves a descriptor that cannot be read, and means no input.
+            // nohup leaves an unreadable descriptor (EBADF), which is treated as empty input.
             if result < 0, errno != EBADF { failure.store(errno, ordering: .relaxed) }
             count = max(0, result)
           }

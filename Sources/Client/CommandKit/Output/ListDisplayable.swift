@@ -1,4 +1,4 @@
-/// One row of a list a command prints.
+/// One row of a list that a command prints.
 package protocol ListDisplayable: Sendable {
   static var header: [String] { get }
   /// The text for an empty list, such as `No services found`.

@@ -2,7 +2,7 @@ package import SwiftProtobuf
 import WarrenAPI
 import Yams
 
-/// The one place that turns API messages into what is printed.
+/// Formats API messages for printing. All commands use it.
 package enum Output {
   /// Renders a list. JSON and YAML are arrays of the API's messages; `quiet` prints one identifier per line.
   package static func render<Row: ListDisplayable>(
@@ -92,8 +92,8 @@ package enum Output {
   }
 
   private static func isReadAsString(_ text: String) -> Bool {
-    // Skip the resolver's seven regular expressions where possible. Among texts that begin with a letter, they match
-    // only short words such as "yes", "null" and "false", with or without a final line break.
+    // Skip the resolver's seven regular expressions where possible. If a text begins with a letter, they match it only
+    // if it is a short word such as "yes", "null" or "false", with or without a final line break.
     if let first = text.first, first.isLetter, text.count > 6 || !"fnotyFNOTY".contains(first) { return true }
     return Resolver.default.resolveTag(of: .scalar(.init(text, .implicit, .plain))) == .str
   }

@@ -1,4 +1,4 @@
-/// Lays compact JSON out over lines, two spaces a level, keeping the order of keys. The input must be valid JSON.
+/// Pretty-prints compact JSON with a two-space indent, keeping the order of keys. The input must be valid JSON.
 package enum PrettyJSON {
   package static func format(_ compact: String) -> String {
     // The output is a String, because a UnicodeScalarView copies itself whenever a sequence is appended.

@@ -12,7 +12,7 @@ extension Warren_V1_Event {
     }
   }
 
-  /// Whether the overview shows the event. A deploy stands for the changes of its services.
+  /// Whether the overview shows the event. For a stack it shows each deploy, and not the changes of single services.
   var isHeadline: Bool {
     let isPartOfDeploy = kind == .service && !stack.isEmpty && !["stopped", "started", "restarted"].contains(action)
     return isNotable && kind != .volume && !isPartOfDeploy

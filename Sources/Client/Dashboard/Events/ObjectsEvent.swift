@@ -15,7 +15,7 @@ struct ObjectsEvent: Encodable {
 }
 
 extension Warren_V1_Service {
-  /// Without what no page shows.
+  /// The service without the fields that no page shows.
   fileprivate var summary: Self {
     var service = self
     let container = spec.task.container
@@ -27,7 +27,7 @@ extension Warren_V1_Service {
 }
 
 extension Warren_V1_Task {
-  /// What a tile needs.
+  /// The task with only the fields that its tile shows.
   fileprivate var summary: Self {
     .with {
       ($0.id, $0.serviceName, $0.slot, $0.nodeID) = (id, serviceName, slot, nodeID)

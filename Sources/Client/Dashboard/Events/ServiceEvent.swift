@@ -3,12 +3,12 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// What the page of one service adds to `ObjectsEvent`.
+/// The data that a service's page needs in addition to `ObjectsEvent`.
 struct ServiceEvent: Encodable {
   struct Revision: Encodable {
     let number: UInt64
     let madeAt: EncodableMessage
-    /// The differences from the revision before it.
+    /// The differences from the previous revision.
     let changes: [String]
   }
 

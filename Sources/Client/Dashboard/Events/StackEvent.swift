@@ -3,7 +3,7 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// What the page of one stack adds to `ObjectsEvent`.
+/// The data that a stack's page needs in addition to `ObjectsEvent`.
 struct StackEvent: Encodable {
   struct Crash: Encodable {
     let service: String
@@ -12,8 +12,8 @@ struct StackEvent: Encodable {
 
   /// Newest first.
   let deploys: [EncodableMessage]
-  /// The last failed exit of each service that left lines in its log, newest first. A rollout may have replaced its
-  /// task since.
+  /// For each service, the last failed exit that left log lines; newest first. A rollout may have replaced the task
+  /// since then.
   let crashes: [Crash]
 
   init(deploys: [Warren_V1_StackDeploy], tasks: [Warren_V1_Task]) {

@@ -9,13 +9,13 @@ import WarrenAPI
 import WarrenProto
 import X509
 
-/// Turns an invitation's code into a token, and a token into a connection with its user's certificate.
+/// Exchanges an invitation code for a token, and opens connections with the certificate of a token's user.
 ///
-/// A token is the browser's context, sealed: its private key and its certificate. Nothing is stored here, and no call
-/// is made with another identity than the user's.
+/// A token is the browser's sealed context: its private key and certificate. Nothing is stored here, and every call is
+/// made with the user's own identity.
 ///
-/// All calls reach the manager from one address, whose strangers the manager limits. So what the manager would refuse
-/// must not reach it: a made-up code or token does not open, and a real one that it has refused is remembered.
+/// All calls reach the manager from one address, and the manager limits unauthenticated callers by address. So invalid
+/// credentials are rejected here: forged ones fail to unseal, and those that the manager refused are remembered.
 final class BrowserLogins: Sendable {
   private static let keyBytes = 32
   private static let call = CallOptions.limited(to: .seconds(25))
@@ -26,7 +26,7 @@ final class BrowserLogins: Sendable {
   private let verifier: CertificateVerifier
   private let manager: HostPort
   private let now: @Sendable () -> Timestamp
-  /// The codes and tokens that are no longer valid. Only the cluster can make one, which bounds their number.
+  /// The codes and tokens that are no longer valid. Only the cluster can issue them, so the set is bounded.
   private let refused = NIOLockedValueBox<Set<String>>([])
 
   init(keys: SealingKeyring, verifier: CertificateVerifier, manager: HostPort, now: @escaping @Sendable () -> Timestamp)

@@ -2,7 +2,7 @@ import ClusterModel
 package import HTTPTypes
 package import HummingbirdCore
 
-/// The routes of `warren dashboard`, on loopback. Every path begins with the token: unlike a cookie, that is not sent
+/// The routes of `warren dashboard`, on loopback. Every path begins with the token, because a cookie would also be sent
 /// to other ports of the same host.
 package struct LocalRoutes: Sendable {
   /// 128 random bits.
@@ -18,7 +18,7 @@ package struct LocalRoutes: Sendable {
   package func respond(to request: HTTPRequest) async -> Response { await route(request).hardened }
 
   private func route(_ request: HTTPRequest) async -> Response {
-    // Another name means DNS rebinding. Any port will do: it differs behind `ssh -L`.
+    // A non-loopback host name indicates DNS rebinding. Any port is accepted, since `ssh -L` may change it.
     guard let host = request.authority, Self.isLoopback(host) else {
       return .text(.forbidden, "Open the dashboard at 127.0.0.1 or localhost.")
     }

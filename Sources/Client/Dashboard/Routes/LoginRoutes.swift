@@ -8,7 +8,7 @@ import HummingbirdCore
 /// the host's other ports, and with requests that other sites make. So `Host` and `Origin` need no check, and a proxy
 /// may rewrite them.
 struct LoginRoutes: Sendable {
-  /// Not `Authorization`, which an owner's proxy may need for a password of its own.
+  /// The header with the credential. It is not `Authorization`, which a reverse proxy may need for its own password.
   private static let credentialHeader = HTTPField.Name("Warren-Login")
   /// https://www.w3.org/TR/fetch-metadata/#sec-fetch-site-header
   private static let siteHeader = HTTPField.Name("Sec-Fetch-Site")

@@ -90,7 +90,7 @@ package struct DeployReport {
     }
   }
 
-  /// Whether all rollouts are over. The prune waits for them, and one that is staged or keeps old tasks may take days.
+  /// Whether all rollouts are over. The prune waits for them; a staged rollout, or one with idle tasks, may take days.
   private func haveEndedRollouts(_ results: [ApplyResult]) async throws -> Bool {
     let ids = Set(results.map(\.service.id))
     return try await client.allServices(options.callOptions).allSatisfy {

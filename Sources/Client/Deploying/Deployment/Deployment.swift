@@ -5,8 +5,8 @@ import Manifests
 package import WarrenAPI
 package import WarrenProto
 
-/// Sends a `DeployRequest` as one write. If it mounts paths of this machine, a dry run first says where their files go,
-/// and those are sent before the write.
+/// Sends a `DeployRequest` as one write. If the request mounts local paths, a dry run first finds the volumes for their
+/// files, and the files are sent before the write.
 package struct Deployment {
   private let client: WarrenClient
   private let options: ClientSettings
@@ -66,7 +66,7 @@ package struct Deployment {
   private func submit(_ request: DeployRequest, _ paths: LocalPaths, isDryRun: Bool) async throws -> ApplyPlan {
     var wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
     if paths.set.stack != nil { wire.intent.commit = await GitCommit.of(directory: paths.set.sourceFiles.directory) }
-    // An older leader would store what it does not know, and never act on it.
+    // An older leader would store the fields that it does not know, but never act on them.
     if paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= .resilience }) {
       try FeatureLevel.resilience.require(ofManagersAmong: nodes)
     }
@@ -94,7 +94,7 @@ package struct Deployment {
       let volumes = try await client.allVolumes(paths: true, options.callOptions).volumes
       records.origins = volumes.filter(\.hasOrigin).map { ClusterVolume.Origin(wire: $0.origin) }
       records.relative = try volumes.filter(\.hasOrigin).map(ClusterVolume.init(wire:))
-      // A record from 0.2.0, or from `volume import`, has only its name to tell which path it stands for.
+      // A record from 0.2.0 or from `volume import` has no origin, so only its name identifies its path.
       records.names = Set(volumes.map(\.name) + records.origins.map(\.name))
       for spec in try await client.allServices(options.callOptions).map(\.spec) {
         records.configTargets[spec.name.lowercased()] = spec.task.container.configs.map(\.target)
@@ -138,7 +138,7 @@ package struct Deployment {
     return try finish(plan, with: await client.apply(plan.commit, isDryRun: false, options.callOptions))
   }
 
-  /// Returns once the deploy has succeeded. From the commit on, the managers roll it back without this client.
+  /// Returns once the deploy has succeeded. After the commit, the managers roll back a failure without this client.
   private func rehearseAndCommit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
     let copies = Set(plan.preview.resolvedPaths.filter(\.volume.path.isEmpty).map(\.volume.origin.path)).sorted()
     Terminal.notes(copies.map { "local changes in \($0) are sent only after the rehearsal, and are not rolled back" })

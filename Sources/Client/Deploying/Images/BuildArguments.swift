@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// How build arguments reach a builder. Docker and buildah 1.28 take them only from the command line, which every user
-/// of the machine can read, or from their own environment, which also configures them.
+/// Passes build arguments to a builder. Docker and buildah 1.28 accept them only on the command line, which every user
+/// of the machine can read, or in the environment, which also configures the builder itself.
 ///
-/// So a value goes through the environment, unless a builder or a program that it starts reads that variable.
+/// So a value goes through the environment, unless the builder or one of its child programs reads that variable.
 struct BuildArguments {
   private(set) var flags: [String] = []
   private(set) var environment: [String: String] = [:]

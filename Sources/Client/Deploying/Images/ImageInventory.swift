@@ -18,7 +18,7 @@ package struct ImageInventory {
   /// The image that the last build of a service has loaded.
   package func lastBuild(of repository: String, deployed: Warren_V1_Service? = nil) -> String? {
     var builds = images.filter { $0.reference.hasPrefix(repository + ":") && !$0.reference.contains("@") }
-    // Prefer the times in the cluster's records, since a worker can report any name and time. Older builds have none.
+    // Prefer the cluster's recorded times, since a worker can report any name and time. Older builds have no record.
     if builds.contains(where: \.hasRecordedAt) {
       builds = builds.filter(\.hasRecordedAt)
       for index in builds.indices { builds[index].createdAt = builds[index].recordedAt }
@@ -34,7 +34,7 @@ package struct ImageInventory {
       .max { Timestamp(wire: $0.createdAt) < Timestamp(wire: $1.createdAt) }?.reference
   }
 
-  /// Names a build. A name keeps the time of its first load, so an earlier image needs a new name to become the latest.
+  /// Returns a build's image name. A name keeps its first load time, so a repeated earlier build gets a new name.
   package func reference(forBuild id: String, of repository: String) -> String {
     let plain = "\(repository):\(id)"
     if let last = lastBuild(of: repository), last.hasPrefix(plain) { return last }

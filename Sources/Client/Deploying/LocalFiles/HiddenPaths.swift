@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The paths of a volume that no container sees, because each mount of them has another mount on top. Pure.
+/// The paths of a volume that no container sees, because other mounts cover them in every container. Pure.
 struct HiddenPaths {
   /// One mount of the volume. Paths are relative to the volume's root, with a leading slash; the root itself is empty.
   private struct View {

@@ -108,8 +108,8 @@ struct LocalCopy {
     return "tar \(arguments) | warren volume import \(volume.name) -"
   }
 
-  /// Returns the hidden paths below `root` that exist on this machine, and whether each is a directory. A directory is
-  /// still sent, empty, as a mount point. A file below a read-only mount is needed as one too, so it is not listed.
+  /// Returns the hidden paths below `root` that exist locally, and whether each is a directory. A hidden directory is
+  /// sent empty, as a mount point. A file below a read-only mount is needed as a mount point, so it is not listed.
   private func leftOut(of root: Part) -> [String: Bool] {
     let top = root.subpath.isEmpty ? "" : "/\(root.subpath)"
     var paths: [String: Bool] = [:]

@@ -58,7 +58,7 @@ package struct LocalFileSender {
     return copies.filter { !$0.forcedParts.isEmpty } + copies.filter(\.forcedParts.isEmpty)
   }
 
-  /// Whether `--use-local` makes the copy replace a directory on a node, whose record holds the name until the commit.
+  /// Whether `--use-local` replaces a node's directory with this copy. The old record keeps the name until the commit.
   private func replacesDirectory(_ copy: LocalCopy) async throws -> Bool {
     guard !copy.volume.hasData_p, copy.parts.contains(where: \.useLocal) else { return false }
     let records = try await client.allVolumes(paths: true, options.callOptions).volumes
@@ -73,7 +73,7 @@ package struct LocalFileSender {
         "\(part.path.origin.path) is missing or empty here, so --use-local leaves the cluster's files alone")
     }
     if copy.roots.isEmpty { return [] }
-    // After a failover the local files are the outdated data, not changes to it.
+    // After a failover the local files are a stale version of the data, so do not send them as changes.
     if copy.volume.labels["io.warren.path.promoted"] != nil, copy.forcedParts.isEmpty { return [] }
     do {
       let snapshot = try LocalSnapshot(copy)

@@ -3,7 +3,7 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-/// What a deploy says about the local changes that it sent, or would send. Pure.
+/// Builds a deploy's messages about the local changes that it sent, or would send. Pure.
 struct SyncMessages {
   private(set) var notes: [String] = []
   private(set) var warnings: [String] = []

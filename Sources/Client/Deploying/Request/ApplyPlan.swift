@@ -4,7 +4,7 @@ import Manifests
 import WarrenAPI
 package import WarrenProto
 
-/// A request with the leader's report on it: the answer to its dry run or, if it needs none, to its commit. Pure.
+/// A deploy request and the leader's answer: to the dry run, or to the commit if no dry run is needed. Pure.
 package struct ApplyPlan {
   let request: Warren_V1_ApplyServicesRequest
   /// The relative paths that the leader decides on.

@@ -38,7 +38,7 @@ package struct DeployRequest {
 
   private func sources(named text: String) throws(WarrenError) -> [String] {
     if let source = documents.source(named: text) { return [source] }
-    // The managers' advice names the recorded directory, but the Compose file may now mount only parts of it.
+    // The managers' advice names the recorded directory, but the Compose file may now mount only paths below it.
     let parts = documents.relativePaths.filter { text.contains("/") && $0.origin.path.hasPrefix("\(text)/") }
     if !parts.isEmpty { return parts.map(\.mount.source) }
     let paths = Set(documents.relativePaths.map(\.origin.path)).sorted()

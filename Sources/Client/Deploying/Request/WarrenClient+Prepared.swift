@@ -22,7 +22,7 @@ extension WarrenClient {
   ) async throws -> PreparedSpec {
     var nodes = knownNodes ?? []
     let hasPaths = spec.task.container.mounts.contains { $0.kind == .bind }
-    // Managers without records do not notice that a new volume hides data that a node has under its name.
+    // Managers without data records do not notice when a new volume hides a node's data of the same name.
     let level = max(spec.requiredFeatureLevel, spec.task.namedVolumes.isEmpty ? .base : .dataRecords)
     if knownNodes == nil, level > .secrets || hasPaths { nodes = try await clusterNodes(options) }
     try level.require(ofManagersAmong: nodes)

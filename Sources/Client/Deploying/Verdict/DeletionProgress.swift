@@ -6,7 +6,7 @@ import WarrenProto
 /// Tracks the remaining tasks of a deleted service, from the events of the task watch.
 struct DeletionProgress {
   private var tasks: [String: Warren_V1_Task] = [:]
-  /// Whether the watch has sent all tasks that there were at its start.
+  /// Whether the watch has sent its initial list of tasks.
   private(set) var isSynced = false
 
   var count: Int { tasks.count }

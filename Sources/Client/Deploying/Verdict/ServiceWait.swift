@@ -77,7 +77,7 @@ package struct ServiceWait {
     }
   }
 
-  /// Runs `wait`, and throws one error for a deleted service, which the leader reports as failed, then as unknown.
+  /// Runs `wait`, and throws `notFound` if the service was deleted, whether the leader reports it as failed or unknown.
   private func noticingDeletion<Value>(
     of service: Warren_V1_Service, _ wait: () async throws -> Value
   ) async throws -> Value {

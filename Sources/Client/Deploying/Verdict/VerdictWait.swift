@@ -72,7 +72,7 @@ package struct VerdictWait {
     var printedLogLines: Set<String> = []
   }
 
-  /// Prints the problems' logs. A deploy repeats a log that it has shown, since other services' lines came in between.
+  /// Prints the problems' logs. A deploy reprints lines already shown, since other services' output came in between.
   private func printLogs(of problems: [Warren_V1_DeployProblem], after seen: Seen) {
     for line in problems.flatMap(\.logLines) where subject.service == nil || !seen.printedLogLines.contains(line) {
       Terminal.note(line)

@@ -63,7 +63,7 @@ struct Pruning {
     among containers: [ProjectContainer], of services: [Warren_V1_Service], _ filter: PruneFilter
   ) -> [ProjectContainer] {
     func isRemovable(_ container: ProjectContainer) -> Bool {
-      // A drill, or the client of `run --rm`, has yet to read the result, and then removes the run itself.
+      // A drill or a `run --rm` client still has to read this run's result, and then removes the run itself.
       if container.labels[Drill.label] != nil || container.task.run?.isRemovedAfterwards == true { return false }
       // An orphaned task may still run on its lost node.
       return container.state == .exited && container.task.status.state != .orphaned
@@ -72,7 +72,7 @@ struct Pruning {
     let byService = Dictionary(grouping: containers, by: \.task.serviceID.rawValue)
     return services.filter { !$0.deleting }.flatMap { service in
       let own = byService[service.id, default: []]
-      // Outside a stack, only services of `docker run` have `keepFiles` set.
+      // Outside a stack, only services created by `docker run` have `keepFiles` set.
       let isOfDockerRun = service.stack == nil && service.spec.task.container.options.keepFiles
       let willRestart = !service.control.stopped && own.contains { $0.task.spec.restart.condition == .any }
       if isOfDockerRun { return !willRestart && own.allSatisfy(isRemovable) ? own : [] }
@@ -110,7 +110,7 @@ struct Pruning {
     func prune(_ request: Warren_V1_PruneImagesRequest) async throws -> Warren_V1_PruneImagesResponse {
       try await index.client.call { try await $0.pruneImages(request, options: index.options.streamOptions) }
     }
-    // An older manager would remove what a rollback needs, also in a dry run.
+    // An older manager would remove images that a rollback needs, even in a dry run.
     try await index.client.require(.verification, index.options.callOptions)
     let unused = try await prune(
       .with {

@@ -53,7 +53,7 @@ struct DockerNetworkDisconnect: AsyncParsableCommand {
       throw WarrenError(.notFound, "\(container) is not in network \(network); see 'warren docker inspect'")
     }
     spec.task.networks.removeAll { $0.name.lowercased() == network.lowercased() }
-    // A service that names no network would join the network default.
+    // Refuse to leave the last network: a service that names no network would join `default`.
     if spec.task.networks.isEmpty {
       throw WarrenError(
         .failedPrecondition,

@@ -26,7 +26,7 @@ struct CopyRefresh {
     let changed = plan.services.filter { $0.revision != revisions[$0.spec.name] }
     request.changes.removeAll { change in !changed.contains { $0.spec.name == change.spec.name } }
     if request.changes.isEmpty { return [] }
-    // All users of a file share one config, and a new version of it reaches them all.
+    // Services that mount the same file share one config, so its new version replaces the containers of all of them.
     let others = try updated(.service, in: plan).filter { name in !changed.contains { $0.spec.name == name } }
     Terminal.notes(changed.map { "read-only files of \($0.spec.name) have changed, so its containers are replaced" })
     Terminal.notes(others.map { "\($0) mounts the same files, so its containers are replaced too" })
@@ -69,7 +69,7 @@ struct CopyRefresh {
         })
     }
     request.stack = project.name
-    // Listing all services as inactive keeps them from becoming orphans, and leaves their images and stops alone.
+    // List all services as inactive, so that none becomes an orphan, gets another image, or is started.
     request.inactiveServices = try await project.deployed(withOrphans: true, client).map(\.spec.name)
     addConfigs(unsent, of: paths.set, to: &request)
     return request
@@ -90,7 +90,7 @@ struct CopyRefresh {
     try [Finding](wire: plan.findings).filter { $0.kind == .updated && $0.object.kind == kind }.map(\.object.name)
   }
 
-  /// Notes the files whose edits a restart picks up under Compose, but which only a deploy sends in Warren.
+  /// Prints a note about edited files that a Compose restart would pick up, but that Warren sends only in a deploy.
   private func noteUnsentFiles(of services: [Warren_V1_Service]) async throws {
     let users = try services.filter { !$0.deleting }.map(ClusterService.init(wire:)).filter { service in
       let container = service.spec.task.container
@@ -145,7 +145,7 @@ struct CopyRefresh {
     return !tasks.isEmpty && tasks.allSatisfy { $0.isPinned && $0.nodeID == home.rawValue }
   }
 
-  /// A restart needs less of the files than a deploy, so it goes on if they cannot be read whole.
+  /// Reads the project's files. Returns nil on an error, because a restart can proceed without them.
   private func readFiles() -> DocumentSet? {
     do { return try files.declared() } catch {
       Terminal.warn("changes of read-only paths are not sent: \(WarrenError.message(of: error))")

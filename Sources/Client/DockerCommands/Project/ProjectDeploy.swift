@@ -55,7 +55,7 @@ struct ProjectDeploy {
     request.reportsOrphans = try !files.isOn("COMPOSE_IGNORE_ORPHANS")
     request.intent.builds = !preparing.noBuild
     request.intent.startExited = true
-    // Only a pull moves a tag, so that `down` and `up` do not upgrade a database.
+    // Pull only missing images, so that `down` and `up` do not upgrade a database. Only an explicit pull moves a tag.
     request.intent.pullMissing = true
     request.ignoresDocker = preparing.ignoreDocker
     try request.check()

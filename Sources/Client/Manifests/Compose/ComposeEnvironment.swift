@@ -9,7 +9,7 @@ struct ComposeEnvironment {
     let stated = try service.field("environment")
     let pairs = try stated?.pairs() ?? []
     let own = try Self.variables(pairs, stated?.scope)
-    // Under `warren apply`, a `$VAR` in an env file refers to that file's variable, not to `environment`.
+    // Under `warren apply`, `$VAR` in an env file expands to that file's own variable, and ignores `environment`.
     let values: [String: String] = reading.isStack ? Dictionary(own.map(\.keyAndValue)) { $1 } : [:]
     let fromFiles = try service.field("env_file").map { try Self.variables(inFiles: $0, stated: values) } ?? []
     let names = pairs.map(\.key).filter { !$0.isEmpty && $0.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7f } }

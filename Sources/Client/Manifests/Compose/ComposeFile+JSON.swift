@@ -20,7 +20,7 @@ extension ComposeFile {
         + "}"
     }
     let text = try value.text()
-    // A mode from a variable is octal, and would be decimal as a number.
+    // Quote a file mode that came from a variable: it is octal, and a JSON number would be read as decimal.
     let isNumber = Int32(text)?.description == text && (value.isLiteral || !value.name.hasSuffix(".mode"))
     let isLiteral = text == "true" || text == "false" || isNumber
     return isLiteral && value.node.scalar?.style == .plain ? text : try quoted(text.replacing("$", with: "$$"))

@@ -100,7 +100,7 @@ extension ComposeService {
   /// Returns the names by which other services reach this one, besides its own name.
   func aliases(among siblings: ComposeSiblings) -> [String] {
     guard spec.task.network == .bridge else { return [] }
-    // Outside a stack all services share one network, where a host name such as localhost must not shadow another.
+    // Outside a stack all services share one network, so a host name such as localhost must not become an alias.
     let hostname = spec.task.container.hostname
     let hostnames = reading.isStack && siblings.namesByKey[hostname] == nil ? [hostname] : []
     let names = [key, containerName] + hostnames + siblings.linkAliases[key, default: []].sorted()

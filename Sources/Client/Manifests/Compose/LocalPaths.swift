@@ -61,8 +61,8 @@ package struct LocalPaths {
     }
   }
 
-  /// Returns the `~/x` form that identifies a path from any checkout. 0.2.0 named such a path relative to the project's
-  /// directory, and a record with that name keeps it.
+  /// Returns the `~/x` form, which identifies a path from any checkout. Returns nil if the path's record has a 0.2.0
+  /// name, which is relative to the project's directory.
   private static func homePath(of path: RelativePath, in set: DocumentSet, _ records: Records) -> String? {
     var named = path
     named.homePath = set.services[path.service].homePaths[path.mount.target]
@@ -114,7 +114,7 @@ package struct LocalPaths {
       let mode = file.status.st_mode
       var reference = SecretReference(
         name: name(file), target: use.mount.target + file.path, mode: mode & 0o100 == 0 ? 0o444 : 0o555)
-      // Keep a checkout's owner and mode only if they make the file private; otherwise they are incidental.
+      // Keep the file's owner and mode only if others cannot read it. Otherwise they are accidents of the checkout.
       if mode & 0o004 == 0 {
         (reference.uid, reference.gid, reference.mode) = (file.status.st_uid, file.status.st_gid, mode & 0o550)
       }

@@ -67,7 +67,7 @@ extension DocumentSet {
     return paths.first { reader.absolute(text) == $0.mount.source }?.mount.source
   }
 
-  /// Notes absolute mounts inside the project, for a client that is not a node: `${PWD}/conf` is a path on the node.
+  /// Adds a note for each absolute mount inside the project: for a remote client, `${PWD}/conf` is a node's path.
   package mutating func noteAbsolutePathsOfProject() {
     for (index, service) in services.enumerated() {
       guard let directory = service.project?.directory, directory != "/" else { continue }

@@ -2,7 +2,7 @@ import Glibc
 
 package enum InputFile {
   package struct Failure: Error {
-    /// An `errno`.
+    /// The value of `errno`.
     let code: Int32
 
     package var reason: String { String(cString: strerror(code)) }

@@ -1,7 +1,6 @@
 import ClusterModel
 
 extension ServiceField {
-  /// The fields for a service's health checks.
   static let health: [ServiceField] =
     check(
       "readiness", \.task.readiness,

@@ -1,7 +1,6 @@
 import ClusterModel
 
 extension ServiceField {
-  /// The fields that control how an update or a rollback replaces tasks.
   static let rollouts: [ServiceField] =
     strategy.map { field in field.with { $0.key = "update.\(field.name)" } }
     + policy("update", \.update, actions: "pause, rollback or continue")

@@ -2,7 +2,6 @@ package import ClusterModel
 import OCI
 
 package enum ImageText {
-  /// Checks the syntax of an image reference.
   package static func check(image: String) throws(WarrenError) {
     do { _ = try ImageReference(image) } catch {
       throw WarrenError(.invalidArgument, "\(error.message); use for example nginx or registry.local:5000/team/app:1.2")

@@ -14,8 +14,8 @@ package struct VolumesFrom: Sendable {
     isReadOnly = match.2 == "ro"
   }
 
-  /// The other container's mount as this container gets it. As in Docker, `rw` does not make a read-only mount
-  /// writable, and only the other container's image fills an empty volume.
+  /// Converts a mount of the source container for the new one. As in Docker, `rw` does not make a read-only mount
+  /// writable, and only the source container's image fills an empty volume.
   package func shared(_ mount: Mount) -> Mount {
     var mount = mount
     mount.readOnly = mount.readOnly || isReadOnly

@@ -9,7 +9,7 @@ extension Deployer {
   /// - Returns: nil if nothing of the message is left.
   package func narrow<Answer: Sendable>(_ answer: Answer, in view: StoreView) -> Answer? {
     let ownership = StackOwnership(stacks: stacks, view: view)
-    // The last changes of a service arrive after it is gone.
+    // A service's last changes arrive after it is deleted, so its name then decides who owns it.
     func isOwn(_ service: String) -> Bool {
       view.service(named: service).map { ownership.owns($0.spec.labels) } ?? ownership.mayCreate(service)
     }

@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 
 extension Deployer {
-  /// Refuses a transaction that changes another stack's objects, or what any stack can reach.
+  /// Refuses a transaction that changes another stack's objects or access, or gives the deployer's stacks new access.
   package func review(_ transaction: StoreTransaction) throws {
     let before = StackOwnership(stacks: stacks, view: transaction.base)
     var services: [(old: ClusterService?, new: ClusterService?)] = []
@@ -40,7 +40,7 @@ extension Deployer {
   private func reviewReach(
     of transaction: StoreTransaction, changed: [(old: ClusterService?, new: ClusterService?)], runs: [ClusterTask]
   ) throws {
-    // Ownership is judged with the objects that the transaction created, but with the services as they were before.
+    // Judge ownership on a view that has the transaction's new objects, but the services from before it.
     var view = transaction.view
     for case .service(let old, let new) in transaction.changes {
       if let old { view.set(old) } else if let new { view.remove(new) }
@@ -69,7 +69,7 @@ extension Deployer {
     if !others.isEmpty { throw refusal("change \(others.abridgedList), which another stack has") }
   }
 
-  /// Whether only a service's bookkeeping changed, as it does in every deploy that leaves the service alone.
+  /// Whether only a service's bookkeeping changed, which happens to an unchanged service in every deploy.
   private static func isBookkeeping(_ old: ClusterService?, _ new: ClusterService?) -> Bool {
     let isSame = old?.spec == new?.spec && old?.revision == new?.revision && old?.pulledDigest == new?.pulledDigest
     let isInSameState = old?.deleting == new?.deleting && old?.control.isStopped == new?.control.isStopped

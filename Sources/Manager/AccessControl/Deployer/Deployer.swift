@@ -8,10 +8,10 @@ import WarrenProto
 
 /// The limits of a deployer's context (docs/design/security.md).
 ///
-/// `admit` refuses a request before its handler can reveal anything. `review` judges what each transaction has done, so
-/// no way of changing a service gets around it: its stacks' reach must not grow, and other stacks' must not change.
+/// `admit` refuses a request before its handler can reveal anything. `review` checks every transaction, so no service
+/// change can bypass it: the deployer's stacks must gain no access, and other stacks' access must not change.
 package struct Deployer: Sendable {
-  /// A task id prefix must be long enough that it cannot come to mean another task between the check and the handler.
+  /// A task id prefix must be so long that it cannot match a different task between the check and the handler.
   private static let shortestTaskPrefix = 8
 
   let name: String
@@ -141,7 +141,7 @@ package struct Deployer: Sendable {
     return paths.filter { own.contains(where: $0.normalisedPath.isWithin) }
   }
 
-  /// Fails a deploy that would leave files of the checkout out. A warning is not enough: nobody reads a CI job's.
+  /// Fails a deploy that would omit files of the checkout. A warning is not enough, because nobody reads CI logs.
   package func requireShipped(_ paths: [ResolvedPath]) throws {
     let unused = Set(paths.compactMap(\.unusedPath)).map { $0.isEmpty ? "a relative path" : $0 }
     if unused.isEmpty { return }

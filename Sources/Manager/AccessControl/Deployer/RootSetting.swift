@@ -20,7 +20,7 @@ enum RootSetting {
     "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/snap", "/sys", "/usr", "/var/run",
     "/var/spool", "/var/lib/containerd", "/var/lib/docker", "/var/lib/dpkg", "/var/lib/warren",
   ]
-  /// Directories of settings and programs. A read-only mount from them gives no root, unless it has `credentials`.
+  /// Directories of settings and programs. Mounting them read-only gives no root access, except for `credentials`.
   private static let readableDirectories = ["/bin", "/etc", "/lib", "/lib64", "/sbin", "/usr"]
   private static let credentials = [
     "/etc/shadow", "/etc/shadow-", "/etc/gshadow", "/etc/gshadow-", "/etc/security", "/etc/ssh", "/etc/warren",

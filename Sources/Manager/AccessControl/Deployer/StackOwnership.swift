@@ -3,24 +3,24 @@ import ClusterStore
 import ManagerCore
 import OCI
 
-/// Says which objects a deployer may use freely: those of its stacks. Any other stays as an administrator left it.
+/// Decides which objects a deployer may use freely: its stacks' objects. It may not change any other object.
 struct StackOwnership {
   let stacks: Set<String>
   let view: StoreView
 
   func owns(_ labels: [String: String]) -> Bool { labels[ServiceSpec.stackLabel].map(stacks.contains) ?? false }
 
-  /// Whether the name has the prefix of one of the deployer's stacks, so that it takes no name of another stack.
+  /// Whether the name starts with the prefix of one of the deployer's stacks, and so is not reserved for another stack.
   func mayCreate(_ name: String) -> Bool { ownsLongestPrefix(of: name.lowercased()) { "\($0.lowercased())_" } }
 
-  /// Whether the name's longest stack prefix is the deployer's. The prefix of `shop` also matches `shop_eu`'s.
+  /// Whether the longest matching stack prefix belongs to the deployer. Names in `shop_eu` also start with `shop_`.
   private func ownsLongestPrefix(of name: String, _ prefix: (_ stack: String) -> String) -> Bool {
     let owners = stacks.union(view.stacks.map(\.name)).filter { name.hasPrefix(prefix($0)) }
     guard let longest = owners.map({ prefix($0).count }).max() else { return false }
     return stacks.isSuperset(of: owners.filter { prefix($0).count == longest })
   }
 
-  /// Whether the service is the deployer's, and gives its programs neither root nor other stacks' logs.
+  /// Whether the deployer owns the service, and the service has neither root access nor access to other stacks' logs.
   func mayChange(_ spec: ServiceSpec) -> Bool { owns(spec.labels) && obstacle(toEntering: spec.task) == nil }
 
   /// - Returns: why a deployer may run no code with this template; nil if it may.
@@ -69,7 +69,7 @@ struct StackOwnership {
     return users.allSatisfy(mayChange)
   }
 
-  /// Whether the deployer may run the image: any but another stack's loaded image, or one that it pulls with a login.
+  /// Whether the deployer may run the image. It may not run another stack's image that is loaded or needs a login.
   func mayRun(_ text: String) -> Bool {
     guard let image = try? ImageReference(text) else { return false }
     let users = users(of: image)
@@ -86,7 +86,7 @@ struct StackOwnership {
     }
   }
 
-  /// The prefix that the client gives the names of a stack's builds.
+  /// The prefix that the client adds to the names of a stack's built images.
   private static func buildPrefix(of stack: String) -> String {
     "localhost/\(stack.lowercased().split { !$0.isLetter && !$0.isNumber }.joined(separator: "-"))-"
   }

@@ -5,8 +5,8 @@ import Ingress
 
 /// Compares what a deployer's stacks, and all others, can reach before and after a transaction. Pure.
 ///
-/// The comparison is by stack: a service may get what another one of the stacks has, since the deployer can run any
-/// code in that one too. That does not hold for a service which it may not change.
+/// The comparison is by stack: a service may gain any access that another of the deployer's services has, since the
+/// deployer can already run code there. Services that the deployer may not change are excluded.
 struct ReachChange {
   private let ownership: StackOwnership
   private let before: StackReach
@@ -35,7 +35,7 @@ struct ReachChange {
   /// The grants that a changed service may gain later, through the scheduler or an automatic rollback.
   func eventualGains(of service: ClusterService) -> [Grant] {
     var gains = after.grants(of: service).filter(reachesForeignData)
-    // A failing rollout may return to a template from before an administrator's change. A paused one keeps its tasks.
+    // A failed rollout may restore a template that an administrator has replaced. A paused rollout keeps its old tasks.
     guard service.isRolling, let rollout = service.rollout, rollout.kind == .update,
       service.spec.update.failureAction == .rollback || rollout.state == .paused && !rollout.isPausedByFailure,
       let template = service.template(of: rollout.from)
@@ -55,7 +55,7 @@ struct ReachChange {
     after.grants(of: service, slots: slots).filter { !isHeld($0) || reachesForeignData($0) }
   }
 
-  /// The other stacks' sites that appear or disappear, and their data that is replaced or moved.
+  /// The changes to other stacks: sites that appear or disappear, and data that is replaced or moved.
   var changesToOthers: [String] {
     func sites(in view: StoreView) -> Set<String> {
       let foreign = view.declaredHosts.filter { view.service(named: $0.service).map(isForeign) == true }
@@ -79,8 +79,8 @@ struct ReachChange {
     }
   }
 
-  /// Whether the grant reaches a node where another stack has data in the path, and the deployer's stacks never had it.
-  /// A path without data counts as granted on every node, so a deployer could otherwise steer a task there.
+  /// Whether the grant newly gives access to a path on a node where another stack has data in that path. A path without
+  /// data counts as granted on every node, so a deployer could otherwise steer a task to that node.
   private func reachesForeignData(_ grant: Grant) -> Bool {
     guard case .path(let path, _) = grant.resource, case .node(let node) = grant.place else { return false }
     let view = before.view

@@ -66,7 +66,7 @@ struct SharedNames {
     return all.map { ($0, $1.lowercased()) }
   }
 
-  /// The names that other stacks' services in this network resolve to their own services, in any of their networks.
+  /// The names of other stacks' services that this network's members can resolve, through any of their networks.
   private func namesOfOthers(seenFrom name: String) -> Set<String> {
     let visible = Set(members[name, default: []].flatMap { networks(of: $0).map(\.name) })
     let names = visible.flatMap { name in
@@ -77,8 +77,8 @@ struct SharedNames {
     return Set(names.map(Self.withHyphens))
   }
 
-  /// Whether a name needs no grant. Every Compose service needs its name and its key, so those and other names with its
-  /// stack's prefix are allowed, unless they could be a domain name or another stack has or may claim them.
+  /// Whether a name needs no grant. A service's name, its Compose key and other names with its stack's prefix are
+  /// allowed, unless they could be a domain name, or another stack uses or may claim them.
   private func isHarmless(_ name: String, of spec: ServiceSpec, beside taken: Set<String>) -> Bool {
     let name = Self.withHyphens(name)
     let prefix = Self.withHyphens("\(spec.stack ?? "")_")
@@ -95,6 +95,6 @@ struct SharedNames {
     return !isTaken && !isReserved
   }
 
-  /// Normalizes a name as the resolver does, to which `shop_db_1` and `shop-db-1` are the same container.
+  /// Normalizes a name like the resolver, which treats `shop_db_1` and `shop-db-1` as the same container.
   private static func withHyphens(_ name: String) -> String { name.lowercased().replacing("_", with: "-") }
 }

@@ -13,7 +13,7 @@ struct StackReach {
   private static let proxyLabels = ["traefik.", "caddy"]
   /// Prefixes of the labels that tell Warren and such proxies who owns a container.
   private static let identityLabels = ["com.docker.", ServiceSpec.ownLabelPrefix]
-  /// Paths that need no grant when mounted read-only, since they hold nothing that an image could not.
+  /// Paths that need no grant when mounted read-only, since any image could contain the same files.
   private static let harmlessPaths = ["/etc/localtime", "/etc/timezone"]
 
   let view: StoreView
@@ -66,7 +66,7 @@ struct StackReach {
       "volumes: the Docker socket": !options.dockerAPIPaths.isEmpty,
       "x-warren.docker_logs": options.readsDockerLogs,
       "oom_score_adj: \(options.oomScoreAdjust)": options.oomScoreAdjust < 0,
-      // With a tag of its choice, a container's log lines could pass for those of a system program.
+      // With an arbitrary tag, a container could pose as a system program in the log.
       "logging.options.tag: \(options.logTag)": !options.logTag.isEmpty,
     ]
     let lists = [
@@ -183,7 +183,7 @@ struct StackReach {
     }
   }
 
-  /// The nodes on which both the service and one of another stack may publish this port. The first to start gets it.
+  /// The nodes on which this service competes for the port with another stack's service. The first to start wins.
   private func contestedPlaces(of port: PublishedPort, _ spec: ServiceSpec) -> Set<Grant.Place> {
     let rivals = foreignPublishers.filter { $0.task.ports.contains(where: port.conflicts) }
     return rivals.isEmpty ? [] : allowedPlaces(of: spec).intersection(rivals.flatMap(allowedPlaces))

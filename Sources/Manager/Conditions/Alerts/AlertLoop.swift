@@ -4,8 +4,8 @@ import Logging
 package import ManagerCore
 import NIOConcurrencyHelpers
 
-/// The leader's loop that follows the conditions and sends what each `AlertOutbox` has due. Every request has its own
-/// task, so a slow receiver delays nothing else.
+/// The leader's loop that tracks the conditions and sends the due notices of each `AlertOutbox`. Every request has its
+/// own task, so a slow receiver delays nothing else.
 package actor AlertLoop {
   private let loops: LoopContext
   private let reader: ConditionReader
@@ -88,7 +88,7 @@ package actor AlertLoop {
     await save(id)
   }
 
-  /// Stores the outbox's state. The next pass retries a failure, and sending goes on: a full disk is worth an alert.
+  /// Stores the outbox's state. If that fails, the next pass retries, and sending continues so a full disk is reported.
   private func save(_ id: AlertReceiver.ID) async {
     guard let wanted = outboxes[id]?.receiver, let stored = store.view.alertReceiver(id),
       wanted.notices != stored.notices || wanted.failure != stored.failure

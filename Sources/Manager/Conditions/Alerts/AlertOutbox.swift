@@ -12,7 +12,7 @@ struct AlertOutbox {
   /// After this long a critical condition is sent again.
   private static let reminderInterval = Duration.seconds(86_400)
 
-  /// The receiver, with newer notices and failure than the store has, so that a full disk causes no repeated messages.
+  /// The receiver. Its notices and failure may be newer than the stored ones, so a full disk causes no repeat messages.
   private(set) var receiver: AlertReceiver
   /// How long each notice's condition has been absent, by its id. A new leader starts from zero.
   private var absences: [String: Duration] = [:]
@@ -55,7 +55,7 @@ struct AlertOutbox {
     // A time before `lastAt` means that the clock was set back, which ends the back-off.
     if let failure = receiver.failure, now >= failure.lastAt, now < failure.retryAt { return nil }
     if receiver.format == .heartbeat { return untilHeartbeat <= .zero ? [] : nil }
-    // A notice whose condition is absent by now is sent when the condition returns, or as its recovery.
+    // A notice whose condition has cleared is held until the condition returns, or is sent as a recovery message.
     let waiting = receiver.notices.filter { !$0.isDelivered && absences[$0.condition.id] == nil }
     return waiting.isEmpty ? nil : waiting
   }
@@ -109,7 +109,7 @@ struct AlertOutbox {
 
   /// Adds a notice if there is room. Old notices are dropped only here, so that an idle cluster writes nothing.
   private mutating func add(_ notice: AlertNotice, now: Timestamp) {
-    // A backup server that fails every volume must leave room for the conditions of nodes and services.
+    // Limit similar notices, so that a failing backup server cannot crowd out the conditions of nodes and services.
     let similar = receiver.notices.count { $0.endedAt == nil && $0.condition.subject == notice.condition.subject }
     if similar >= Self.mostNotices / 4 { return }
     if notice.condition.isNews, receiver.notices.count(where: \.condition.isNews) >= Self.mostNotices / 2 { return }
@@ -123,12 +123,12 @@ struct AlertOutbox {
 }
 
 extension StoreView {
-  /// A suffix for a recovery whose subject was deleted or stopped, so that it does not claim that the subject works.
+  /// A suffix for the recovery message of a deleted or stopped subject, which must not claim that the subject works.
   fileprivate func withdrawalNote(for condition: Condition) -> String {
     let subject = condition.subject
     if subject.kind == "backup" {
       guard let destination = backupDestinations.named(subject.name) else { return "; the destination was deleted" }
-      // The id of a volume's or a drill's condition ends with the subject of its record.
+      // For a volume or a drill, the condition id ends with the subject of the backup record.
       let record = BackupRecord(String(condition.id.dropFirst("backup/\(subject.name)/".count)), at: destination.id)
       let hasRecord = condition.nodes.isEmpty && condition.stacks.isEmpty || backupRecords[record.id] != nil
       return hasRecord ? "" : "; that is no longer backed up"

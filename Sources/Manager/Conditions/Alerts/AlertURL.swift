@@ -3,7 +3,7 @@ import FoundationEssentials
 
 /// A receiver's URL. The URL is a credential, so its description and its errors leave out most of it.
 package struct AlertURL: Sendable, CustomStringConvertible {
-  /// What an `smtp` or `smtps` URL says besides its server.
+  /// The parts of an `smtp` or `smtps` URL other than the server.
   package struct Mail: Sendable {
     package let sender: String
     package let recipients: [String]

@@ -22,7 +22,7 @@ struct ConditionHistory {
     var next: [String: Entry] = [:]
     for condition in conditions {
       guard var entry = entries[condition.id] else {
-        // The time under earlier leaders counts, or frequent elections would hold an alert back for ever.
+        // Count the time under earlier leaders too, or frequent elections would delay an alert for ever.
         next[condition.id] = Entry(since: condition.since, lasted: isFirst ? now - condition.since : .zero)
         continue
       }

@@ -5,7 +5,7 @@ import ManagerCore
 
 /// A floating address with no holder or with several, and nodes that cannot take it.
 package enum AddressConditions {
-  /// How long a conflict is tolerated: a holder that lost power is listed beside its successor until it counts as down.
+  /// How long a conflict is tolerated: a holder that lost power is listed with its successor until it is marked down.
   static let settlingTime = Duration.seconds(30)
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {
@@ -44,10 +44,10 @@ package enum AddressConditions {
         + "see: warren service ps \(IngressProxy.service)")
     condition.services = [IngressProxy.service]
     if backups.isEmpty { return condition }
-    // keepalived outlives the daemon, so the backups may be hearing a node that counts as down.
+    // keepalived outlives the daemon, so a node that is marked down may still advertise to the VRRP backups.
     let silent = view.nodes.filter { $0.state == .down }
       .filter { [.holding, .backup].contains(AddressProjection.addressState(of: $0, in: view)) }
-    // Consider all workers, since the latest change may be the former holder's report.
+    // Consider all workers, since the latest change may be a report from the former holder.
     let members = view.nodes.filter(\.isWorker)
     condition.since = members.map(\.meta.updatedAt).max() ?? inputs.now
     if !silent.isEmpty { return settled(stale(address, on: silent.map(\.id), since: condition.since), inputs) }

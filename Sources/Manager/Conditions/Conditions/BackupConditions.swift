@@ -31,7 +31,7 @@ enum BackupConditions {
 
   private static func backup(_ entry: BackupStatus.Entry, at name: String) -> Condition? {
     guard [.failed, .incomplete, .overdue].contains(entry.state) else { return nil }
-    // An entry without an error of its own has failed for the repository's damage, which is a condition already.
+    // An entry without its own error failed because the repository is damaged, which is already a condition.
     if entry.state == .failed, entry.record.error.isEmpty { return nil }
     let state = entry.state.rawValue
     let incident = entry.item?.volume.id.rawValue ?? (entry.name == BackupRecord.state ? "state" : entry.name)

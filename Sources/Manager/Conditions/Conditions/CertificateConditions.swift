@@ -6,7 +6,7 @@ package import X509
 
 /// The certificates of nodes, contexts and the authority that expire soon.
 package enum CertificateConditions {
-  /// A node renews its certificate at half of its lifetime, so one this close to expiry has failed to for weeks.
+  /// A node renews its certificate at half its lifetime, so this close to expiry, renewal has been failing for weeks.
   private static let warningTime = Duration.seconds(14 * 86_400)
 
   /// The certificate's expiry if it is within `warningTime`; otherwise nil.

@@ -10,7 +10,7 @@ extension ClusterTask {
     return status.state != .stopping || now - crashes.lastAt < RestartDecider.longestDelay + proof
   }
 
-  /// Whether the container has crashed three times in a day, and has not yet run for twice the longest gap since.
+  /// Whether the container crashed three times in a day, and has since run for less than twice the longest crash gap.
   func isInSlowCrashLoop(at now: Timestamp) -> Bool {
     guard let crashes, crashes.earlier.count == 2, !status.state.isTerminal else { return false }
     return now - crashes.lastAt < max(crashes.earlier[1] - crashes.earlier[0], crashes.since - crashes.earlier[1]) * 2

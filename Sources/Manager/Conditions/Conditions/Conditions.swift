@@ -34,7 +34,7 @@ enum Conditions {
     return conditions.sorted { ($0.rank, $0.since, $0.id) < ($1.rank, $1.since, $1.id) }
   }
 
-  /// Whether a reboot explains the condition, which is then silenced but listed, so a quorum at risk stays visible.
+  /// Whether a reboot explains the condition. It is then silenced but still listed, so a quorum at risk stays visible.
   private static func isDueToReboot(_ condition: Condition, in view: StoreView) -> Bool {
     guard condition.subject.kind != "service", condition.kind != "no-quorum" else { return false }
     return !condition.nodes.isEmpty && condition.nodes.allSatisfy { view.node($0)?.isRebooting == true }
@@ -102,7 +102,7 @@ extension Condition {
   fileprivate func isCovered(by silenced: Set<ConditionSubject>) -> Bool {
     func coversAll(_ subjects: [ConditionSubject]) -> Bool { !subjects.isEmpty && silenced.isSuperset(of: subjects) }
     if silenced.contains(.cluster) || silenced.contains(subject) { return true }
-    // A service's silence does not cover a fault of its node, but the silences of a node's peers cover a broken link.
+    // Silencing a service does not silence its node's faults, but silencing all peers does silence a broken link.
     if subject.isNode { return coversAll(nodes.map(ConditionSubject.node).filter { $0 != subject }) }
     return coversAll(nodes.map(ConditionSubject.node)) || coversAll(services.map(ConditionSubject.service))
       || coversAll(stacks.map(ConditionSubject.stack))

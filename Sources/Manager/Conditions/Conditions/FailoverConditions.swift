@@ -4,7 +4,7 @@ import DataRules
 import ManagerCore
 import Protection
 
-/// Failovers that have lost writes, and those that are needed and do not happen.
+/// Reports failovers that have lost writes, and needed failovers that have not started.
 enum FailoverConditions {
   /// This kind reports an event, so alerts do not wait for it to last.
   static let failedOver = "failed-over"

@@ -74,7 +74,7 @@ enum IngressConditions {
     return inputs.onsets[condition.id] != nil || condition.since + settlingTime <= inputs.now ? condition : nil
   }
 
-  /// An entry node that reaches none of the service's tasks: the floating address's holder, or else any with a proxy.
+  /// An entry node that cannot reach the service. The entry node holds the floating address, or else runs a proxy.
   private static func entranceThatMisses(_ service: ClusterService, in view: StoreView) -> ClusterNode? {
     func places(of service: ClusterService?) -> Set<NodeID> {
       Set(service.map { view.tasks(ofService: $0.id) }?.filter(\.status.isServing).compactMap(\.nodeID) ?? [])

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// Nodes that are down, and the faults that the others report.
+/// Reports nodes that are down, and the faults of nodes that are up.
 enum NodeConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     let view = inputs.view
@@ -84,7 +84,7 @@ enum NodeConditions {
   }
 
   private static func brokenPaths(of node: ClusterNode, in view: StoreView) -> Condition? {
-    // A single worker needs no mesh, and managers without containers do not open theirs for it.
+    // A single worker needs no mesh, and managers without containers open no WireGuard device for a single worker.
     guard view.nodes.contains(where: { $0.id != node.id && $0.isWorker }) else { return nil }
     if node.reportedFaults.isMeshDown { return node.warning("mesh-broken", "cannot use its WireGuard device") }
     // A broken link that both ends report is attributed to the node with the lower id.
@@ -100,7 +100,7 @@ enum NodeConditions {
 }
 
 extension ClusterNode {
-  /// The node's faults, or none for an old release, since a downgraded node never withdraws its last report.
+  /// The node's faults. Empty if it runs an old release, since a downgraded node never clears its last report.
   var reportedFaults: NodeFaults { description.featureLevel >= .safeguards ? faults ?? NodeFaults() : NodeFaults() }
 
   func warning(

@@ -14,7 +14,7 @@ struct ServiceConditions {
   private let now: Timestamp
   /// The tasks that should run, on nodes that are not down, except for `candidates`.
   private var tasks: [ClusterTask] = []
-  /// The new tasks of a rollout whose slots an old task still serves. Their faults are reported as the rollout's.
+  /// A rollout's new tasks in slots that an old task still serves. Their faults are reported as faults of the rollout.
   private var candidates: [ClusterTask] = []
 
   private var name: String { service.spec.name }
@@ -47,7 +47,7 @@ struct ServiceConditions {
       ? job() : crashLoop() ?? gap() ?? memoryKill() ?? survivedMemoryKill() ?? slowCrashLoop()
   }
 
-  /// Reports a wait for a stopped dependency, which, unlike a failing one, has no condition of its own.
+  /// Reports a wait for a stopped dependency. Unlike a failing dependency, a stopped one has no condition of its own.
   private func blocked() -> Condition? {
     let stopped = StartGate.blockers(of: service, in: view).filter { view.service(named: $0)?.isMeantToRun != true }
     guard let first = stopped.first else { return nil }
@@ -130,7 +130,7 @@ struct ServiceConditions {
     return condition("replicas-missing", severity, text, missing, next: hasCrashed ? logs : listTasks)
   }
 
-  /// Reports a service that a reboot interrupts. A down node's condition names its services; a rebooting one has none.
+  /// Reports a service that a reboot interrupts. Unlike a down node, a rebooting node has no condition to list it.
   private func rebootOutage(_ slots: ServiceSlots) -> Condition? {
     let nodes = slots.downNodes.compactMap(view.node)
     guard slots.ready == 0, !nodes.isEmpty, nodes.allSatisfy(\.isRebooting) else { return nil }
@@ -243,7 +243,7 @@ struct ServiceConditions {
       incident: nil)
   }
 
-  /// The default `incident` makes a container that is missing, crashing and unhealthy in turn one incident.
+  /// With the default `incident`, a container that alternates between missing, crashing and unhealthy is one incident.
   private func condition(
     _ kind: String, _ severity: Condition.Severity, _ predicate: String, _ affected: [ClusterTask],
     since: Timestamp? = nil, next: String, incident: String? = "health"

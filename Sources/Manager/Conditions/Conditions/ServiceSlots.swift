@@ -4,7 +4,7 @@ import Ingress
 import ManagerCore
 import Orchestration
 
-/// Sorts the slots of a service that have no ready task by their cause: a node, planned work, or the service itself.
+/// Groups a service's slots that have no ready task by cause: a node outage, planned work, or the service itself.
 struct ServiceSlots {
   private(set) var desired = 0
   private(set) var ready = 0
@@ -36,7 +36,7 @@ struct ServiceSlots {
       return
     }
     let data = Self.awaitedData(of: task, in: view)
-    // The node that the slot had to leave explains the gap only until the replacement fails by itself.
+    // The slot's former node is blamed for the missing task only until the replacement task fails.
     let hasFailed = task.status.lastExit != nil || task.status.health?.state == .unhealthy
     let isStillStarting = !hasFailed && task.provenAt == nil
     let former = isStillStarting ? history.last { $0.id != task.id && $0.isPlaced } : nil

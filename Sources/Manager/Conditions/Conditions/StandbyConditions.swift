@@ -105,7 +105,7 @@ enum StandbyConditions {
       nextStep: "warren volume verify \(name)")
   }
 
-  /// Warns if no backup knows the standby, whose node needs one to identify its copy once the only manager is lost.
+  /// Warns if no state backup includes the standby. Without one, the standby is unusable once the only manager is lost.
   private static func recovery(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
     let view = inputs.view
     let group = status.group

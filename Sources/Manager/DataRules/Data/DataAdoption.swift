@@ -37,7 +37,7 @@ package enum DataAdoption {
     }
   }
 
-  /// Drops pins that only kept a slot with its paths, since the paths' entries now do that.
+  /// Drops pins that only kept a slot on the node of its paths, since the paths' entries now do that.
   static func dropImplicitPins(of id: ServiceID, in transaction: inout StoreTransaction) throws {
     guard var service = transaction.view.service(id), !service.pins.isEmpty, service.spec.task.pinsSlots,
       !service.spec.task.needsPins
@@ -46,8 +46,8 @@ package enum DataAdoption {
     try transaction.put(service)
   }
 
-  /// Converts an earlier release's claims on a path into keys. If the path used to be a relative path's directory, the
-  /// templates that a rollback could restore are pointed at the directory that replaced it.
+  /// Converts an earlier release's claims on a path into keys. If the path was once a relative path's directory,
+  /// rewrites the rollback templates to use the directory that replaced it.
   static func adoptPath(_ id: VolumeID, in transaction: inout StoreTransaction) throws {
     let bindings = DataBindings(transaction.view)
     guard var record = bindings.record(id) else { return }
@@ -140,7 +140,7 @@ package enum DataAdoption {
 }
 
 extension ClusterTask {
-  /// Whether the task writes to a path and has no binding with a note, as when an earlier release's leader placed it.
+  /// Whether the task writes to a path but has no binding with a note, as for a task placed by an earlier release.
   var hasUnnotedPaths: Bool { !spec.writtenPaths.isEmpty && paths.allSatisfy { $0.note == nil } }
 }
 

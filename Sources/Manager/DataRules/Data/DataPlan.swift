@@ -26,7 +26,7 @@ package struct DataPlan: Sendable {
   }
 
   /// - Parameter orphans: the services of the stack that the file no longer has, whether they are pruned or not.
-  /// - Throws: `failedPrecondition` when a slot's data is on two nodes, or would get a writer that nothing asked for.
+  /// - Throws: `failedPrecondition` when a slot's data is on two nodes, or would get an unintended second writer.
   package func apply(
     to ids: [ServiceID], orphans: [ClusterService] = [], in transaction: inout StoreTransaction
   ) throws -> [Finding] {
@@ -80,7 +80,7 @@ package struct DataPlan: Sendable {
           service.spec.task.container.mount(at: data.target)?.createsSource == true,
           survey.state(of: record.path, on: record.nodeID) == .missing, record.hasData || survey.copy(of: record) != nil
         else { continue }
-        // Neither a reader nor a new writer may let another service's writer start empty.
+        // Deploying a reader or a new writer must not let an existing writer start with an empty directory.
         let users = record.lastUsers.compactMap { transaction.view.service(named: $0.service) }
         let writers = users.filter { $0.spec.task.writtenPaths.contains(record.path) }
         let isNew = transaction.base.volume(record.id)?.hasUser(data.service) != true
@@ -112,7 +112,7 @@ package struct DataPlan: Sendable {
 }
 
 extension DataPlan {
-  /// Applies the plan to one changed service. With `releasingPins`, the service first leaves its paths on lost nodes.
+  /// Applies the plan to one changed service. With `releasingPins`, first releases the service's paths on lost nodes.
   package func apply(
     to id: ServiceID, releasingPins: Bool, in transaction: inout StoreTransaction
   ) throws -> [Finding] {

@@ -34,7 +34,7 @@ struct DataReport {
     others = undeclared.sorted(on: \.spec.name).flatMap(resolver.data)
   }
 
-  /// - Throws: `failedPrecondition` when two tasks would write to one directory, and nothing asked for both.
+  /// - Throws: `failedPrecondition` when two tasks would unintentionally write to the same directory.
   func requireOneWriter() throws(WarrenError) {
     for (own, other) in newSharing() {
       guard let orphan = orphans.first(where: { $0.spec.name == other.service }) else { continue }
@@ -90,7 +90,7 @@ struct DataReport {
     }
   }
 
-  /// Warns of services that got a copy of a directory in an earlier deploy, before these services wrote to it.
+  /// Warns of services that got a copy of a directory in an earlier deploy, and will not see these services' writes.
   private func frozenCopies() -> [Finding] {
     let readers = view.services.filter { !$0.deleting && !$0.spec.task.container.options.livePaths.isEmpty }
     return after.filter { $0.isWritten && $0.record.kind == .relativePath }.map(\.record).flatMap { record in
@@ -194,7 +194,7 @@ struct DataReport {
   private func leftBehind(isAnyNew: Bool) -> [Finding] {
     let orphanNames = Set(orphans.map(\.spec.name))
     let isAnyCreated = services.contains { base.service($0.id) == nil }
-    // An orphan that still runs has its data, but a service that replaces it does not.
+    // A running orphan still uses its data, but the service that replaces the orphan does not get that data.
     let used = (after + others.filter { !orphanNames.contains($0.service) }).map(\.record)
     let stillRunning = others.filter { orphanNames.contains($0.service) }.map(\.record.id)
     let created = services.filter { base.service($0.id) == nil }.map(\.spec.name)
@@ -221,8 +221,8 @@ struct DataReport {
     }
   }
 
-  /// The anonymous volumes that a running task or a replaced template may mount. They can be left behind although
-  /// `before` lacks them, as it does while the other data of their slot is on another node.
+  /// The anonymous volumes that a running task or a replaced template may mount. They can be left behind even if
+  /// `before` omits them, which happens while their slot's other data is on another node.
   private func replacedAnonymousVolumes() -> [ClusterVolume] {
     let replaced = orphans + services.filter { $0.revision != base.service($0.id)?.revision }
     let tasks = replaced.flatMap { service in
@@ -264,8 +264,8 @@ struct DataReport {
     }
   }
 
-  /// The writes that existed before the change. An entry that no task has used does not count, because nothing has
-  /// warned of it yet: it may come from `volume adopt`, or have followed a machine in another service's deploy.
+  /// The writes that existed before the change. Entries that no task has used are excluded, because no warning has
+  /// covered them yet: they may come from `volume adopt`, or from a rejoined machine found by another deploy.
   private func earlierWrites() -> [MountedData] {
     let bound = before.filter { data in
       let tasks = base.service(named: data.service).map { base.tasks(ofService: $0.id) } ?? []

@@ -12,7 +12,7 @@ struct HomeCheck {
     let reason: String
     /// The records on both sides of the split.
     let records: [ClusterVolume]
-    /// The slot could run, but without a path that is expected on every node.
+    /// The slot could run, but would lose access to a path that is expected to exist on every node.
     var leavesPath = false
   }
 
@@ -22,7 +22,7 @@ struct HomeCheck {
   /// For each volume without a node, by lower-case name: the data that ties the volume's users to a node.
   private var claims: [String: [ClusterVolume]] = [:]
 
-  /// - Parameter movesVolumes: whether the operator is moving volumes, which an expected path must not prevent.
+  /// - Parameter movesVolumes: whether the operator is moving volumes. A path expected on every node never blocks that.
   init(_ view: StoreView, movesVolumes: Bool = false) {
     self.view = view
     self.movesVolumes = movesVolumes
@@ -38,10 +38,10 @@ struct HomeCheck {
 
   /// - Parameters:
   ///   - base: the store before the command.
-  ///   - repaired: the store once the command has followed renamed machines. A split that this has revealed is not the
-  ///     command's fault.
+  ///   - repaired: the store after records were reassigned to renamed machines. A split revealed by that step is not
+  ///     blamed on the command.
   ///   - declared: the services that the command is about.
-  /// - Throws: `failedPrecondition` if a slot is split that had a home, or whose service gets a new spec.
+  /// - Throws: `failedPrecondition` if a slot's data is split, and the slot had a home or its service gets a new spec.
   func requireHomes(since base: StoreView, repaired: StoreView? = nil, declared: [ServiceID] = []) throws(WarrenError) {
     let services = Self.services(in: view)
     for service in services.filter({ declared.contains($0.id) }) + services.filter({ !declared.contains($0.id) }) {
@@ -120,7 +120,7 @@ extension SlotData {
 }
 
 extension ServiceSpec {
-  /// Whether `new` differs at most by lacking mounts and constraints. Removing those is a way out of a wait.
+  /// Whether `new` only removes mounts and constraints, if anything. Removing them is how a user unblocks a task.
   fileprivate func isRelaxed(to new: ServiceSpec) -> Bool {
     var relaxed = self
     relaxed.task.container.mounts.removeAll { !new.task.container.mounts.contains($0) }

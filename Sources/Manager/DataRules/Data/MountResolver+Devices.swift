@@ -30,7 +30,7 @@ extension MountResolver {
         "service \(service.spec.name) was not changed; the data at \(mounted.target) is on node \(node.id), "
           + "which has no device \(device); add the device there, or \(move)")
     }
-    // A global service leaves out the nodes without its device.
+    // A global service skips the nodes that lack its device.
     if let refusal, service.spec.mode != .global || !isAnyEquipped { throw refusal }
   }
 }

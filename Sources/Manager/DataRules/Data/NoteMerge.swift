@@ -38,8 +38,8 @@ struct NoteMerge {
     return (isOver ? filling(all, in: view) : all).sorted { $0.counter > $1.counter }
   }
 
-  /// The notes that a note of an outer path implies for inner ones. If the backup knows `./data/db` but not `./data`,
-  /// and a later task mounted the first as a part of the second, that note also supersedes the backup's entry.
+  /// Returns the notes for inner paths that an outer path's note implies. For example, if the backup has `./data/db`
+  /// and a later task mounted it as part of `./data`, the note for `./data` also supersedes the entry for `./data/db`.
   private func innerNotes(impliedBy note: KeyNote, in bindings: DataBindings) -> [KeyNote] {
     guard var origin = note.key.origin, bindings[note.key] == nil, note.counter > recovery.since else { return [] }
     var below = note.subpath.split(separator: "/")
@@ -53,7 +53,7 @@ struct NoteMerge {
     return notes
   }
 
-  /// Drops candidates that would replace data in use: an unawaited node may come years later, or from another cluster.
+  /// Drops candidates that would replace data in use: an unexpected node may be years stale or from another cluster.
   private func filling(_ candidates: [Candidate], in view: StoreView) -> [Candidate] {
     let bindings = DataBindings(view)
     return candidates.filter { candidate in
@@ -115,7 +115,7 @@ struct NoteMerge {
     let wasUnboundByOperator = counter == nil && recovery.chosen.contains(key)
     guard var user = candidate.note?.user, !wasUnboundByOperator else { return [] }
     var findings: [Finding] = []
-    // The slot has used a wider key since, so it had given up its own keys.
+    // The slot has since used a wider key, so unbind its older, narrower keys.
     for own in ownKeys(of: user, narrowerThan: key) {
       guard DataBindings(transaction.view).counter(of: own).map({ $0 < candidate.counter }) == true else { continue }
       findings += try rebinding.rebind([own], to: nil, in: &transaction)
@@ -140,7 +140,7 @@ struct NoteMerge {
     }
   }
 
-  /// Records that the path has data, or a later deploy would take it for new while its node or disk is away.
+  /// Records that the path has data, or a later deploy would treat it as new while its node or disk is unavailable.
   @discardableResult
   private func recordPath(of candidate: Candidate, in transaction: inout StoreTransaction) throws -> ClusterVolume {
     let record = record(of: candidate.found.copy.path, notedBy: candidate, in: transaction.view)
@@ -151,14 +151,14 @@ struct NoteMerge {
   private func record(of path: String, notedBy candidate: Candidate, in view: StoreView) -> ClusterVolume {
     let found = candidate.found
     var record = view.pathRecord(path, on: found.node)
-    // The node finds its note by this id, and tells by the note whether the path's disk is mounted.
+    // The node looks up its note by this id, and uses the note to tell whether the path's disk is mounted.
     if view.volume(record.id) == nil, path == found.copy.path { record.dataID = found.copy.dataID }
     record.hasData = true
     return record
   }
 
   /// Merges the note of a volume with `o=bind`. A note lacks the volume's options. If the store lacks them too, the
-  /// directory is recorded as its user's path, which the next deploy gives to the volume.
+  /// directory is recorded as a path of its service, and the next deploy assigns it to the volume.
   private func mergeDevice(_ candidate: Candidate, in transaction: inout StoreTransaction) throws -> [Finding] {
     let found = candidate.found
     guard let user = candidate.note?.user, user.slot > 0, !isDiscarded(candidate, in: transaction.view) else {
@@ -226,7 +226,7 @@ struct NoteMerge {
     let path = String(candidate.found.copy.path.dropLast(below.isEmpty ? 0 : below.count + 1))
     var root = record(of: path, notedBy: candidate, in: view)
     if root.place == entry?.place { return entry }
-    // Another project has the same directory as a relative path.
+    // Another project already uses this directory as a relative path, so create a separate record.
     if root.ownKey != nil { root = ClusterVolume(id: .random(), path: path, on: candidate.found.node) }
     root.name = name
     // The operator's settings belong to the relative path, so they carry over from its former directory.
@@ -238,7 +238,7 @@ struct NoteMerge {
   private func outranks(_ candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView) -> Bool {
     let copy = candidate.found.copy
     guard let entry, entry.owner?.isCurrent != false else {
-      // An anonymous volume's counter is the time of its task, which may be older than the backup but started later.
+      // An anonymous volume's counter is its task's time. The task may predate the backup, yet have started later.
       guard candidate.key.kind == .anonymous else { return candidate.counter > recovery.since }
       return isNewestAnonymousVolume(candidate, in: view)
     }

@@ -24,7 +24,7 @@ extension PathPlacement {
   }
 
   /// The path's record that already decides the volume's node. After a restore it may be a path of the stack
-  /// (`NoteMerge`), and counts even if a constraint excludes its node, because a volume keeps its directory then.
+  /// (`NoteMerge`), which counts even if a constraint excludes its node, because constraints never move a volume.
   private func entry(
     ofDevice path: String, of volume: ClusterVolume, for service: ClusterService, in view: StoreView
   ) -> ClusterVolume? {
@@ -46,7 +46,7 @@ extension PathPlacement {
     if let home = own ?? VolumeUsage.homes(ofUsersOf: volume.name, in: view).first, isAllowed(home),
       survey.state(of: path, on: home) != .missing
     {
-      // Bind a directory with files now, or the volume would follow a move of the other data and get other files.
+      // Bind a non-empty directory now, or the volume would move with the slot's other data and get different files.
       return survey.state(of: path, on: home) == .hasContent ? home : nil
     }
     let filled = survey.nodes(where: path, is: .hasContent)

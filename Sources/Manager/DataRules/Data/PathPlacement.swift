@@ -28,7 +28,7 @@ struct PathPlacement {
       if resolver.slotData(slot).home != .anywhere { return 0 }
       return slot.task.writtenPaths.contains { !knownNodes(of: $0, for: slot, in: view).isEmpty } ? 1 : 2
     }
-    // Replicas that spread come last within a priority, so that the first of them joins the stack's other writers.
+    // Within a priority, replicas with separate directories go last, so the first one joins the stack's other writers.
     let order = slots.enumerated().map { (priority($1), isAlone($1, in: view) ? 0 : 1, $0) }.sorted { $0 < $1 }
     for (_, _, index) in order { findings += try place(slots[index], among: services, in: &transaction) }
     for service in users { try Self.dropFormerUses(of: service, in: &transaction) }
@@ -41,7 +41,7 @@ struct PathPlacement {
     return findings.distinct(by: \.self)
   }
 
-  /// Keeps a relative path's node, as an absolute path's, when `service update` removes the constraint that marks it.
+  /// Keeps a relative path on its node, as an absolute path, when `service update` removes its node constraint.
   private func keepRelativePaths(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     guard let old = transaction.base.service(service.id)?.spec.task, old.placement != service.spec.task.placement else {
       return
@@ -57,7 +57,7 @@ struct PathPlacement {
     }
   }
 
-  /// Removes a writer from the users of directories that it only used to read, or had under a wider key.
+  /// Removes a writer from the users of directories that it formerly only read, or used under a wider key.
   static func dropFormerUses(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     let bindings = DataBindings(transaction.view)
     for path in Set(service.spec.task.writtenPaths) {
@@ -121,7 +121,7 @@ struct PathPlacement {
     let isEntryWithData = { (record: ClusterVolume) in
       record.hasData && resolver.bindings.entry(of: record.path, for: slot)?.record.id == record.id
     }
-    // `tree` and `ofStack` override the node of the slot's other data, so that `HomeCheck` reports a conflict.
+    // `tree` and `ofStack` are preferred to the node of the slot's other data, so `HomeCheck` reports a conflict.
     let overlapping = creates ? resolver.bindings.paths.overlapping(path) : []
     let tree = overlapping.filter(isEntryWithData).compactMap(\.nodeID).filter(isUsable)
     let isOfThisDeploy = { (user: ClusterVolume.User) in
@@ -137,7 +137,7 @@ struct PathPlacement {
       deployed.flatMap { resolver.bindings.entry(of: path, for: $0)?.record.nodeID }
     }.first(where: isUsable)
     if slot.number > 1 {
-      // Further slots are meant to spread, so they only take a directory that already exists.
+      // Later slots should spread across nodes, so they are placed here only if a directory already exists.
       if let first = tree.first, !tree.contains(home ?? "") { return first }
       return try home ?? earlier ?? ofStack.first ?? evidentNode(of: path, for: slot, in: view)
     }
@@ -158,7 +158,7 @@ struct PathPlacement {
     return try evidentNode(of: path, for: slot, in: view) ?? freeNode(for: path, of: service, resolver, in: view)
   }
 
-  /// The node for a path that no node has: that of the services tied to this one, or else any node that fits.
+  /// The node for a path that exists nowhere yet: the node of the services tied to this one, or else any suitable node.
   private func freeNode(for path: String, of service: ClusterService, _ resolver: MountResolver, in view: StoreView)
     -> NodeID?
   {
@@ -194,7 +194,7 @@ struct PathPlacement {
   /// The node that already has the path, or nil if none does. Throws if the operator has to choose among several.
   private func evidentNode(of path: String, for slot: DataSlot, in view: StoreView) throws -> NodeID? {
     let known = knownNodes(of: path, for: slot, in: view)
-    // Replicas that spread take one node each. Otherwise a directory with a record takes precedence over the rest.
+    // Replicas with separate directories take one node each. Otherwise a directory that has a record is preferred.
     guard isAlone(slot, in: view) else { return known.first }
     let filled = known.filter { ![.missing, .empty].contains(survey.state(of: path, on: $0)) }
     let recorded = PathRecords(view.volumes).overlapping(path).compactMap(\.nodeID).filter(filled.contains)
@@ -202,7 +202,7 @@ struct PathPlacement {
     return known.first
   }
 
-  /// Throws if there are several nodes. Any will do for a mount that does not create its source: all must have it.
+  /// Throws if there are several nodes, unless the mount does not create its source, which every node must then have.
   private func requireOne(of nodes: [NodeID], _ path: String, for slot: DataSlot) throws {
     guard slot.task.createdPaths.contains(path), Set(nodes).count > 1 else { return }
     throw PathChoice(path: path, service: slot.service, slot: slot.user.slot, candidates: Set(nodes)).refusal(survey)
@@ -211,7 +211,7 @@ struct PathPlacement {
   /// The nodes on which any service has had the path, or that have files in it, the most likely first.
   private func knownNodes(of path: String, for slot: DataSlot, in view: StoreView) -> [NodeID] {
     let recorded = recordedNodes(of: path, for: slot, in: view) {
-      // A record without users was released. That excludes it only while its node is lost.
+      // A record without users has been released, but is ignored only while its node is lost.
       let isReleased = $0.lastUsers.isEmpty && $0.nodeID.map(view.isLost) == true
       return $0.hasData && path.isWithin($0.path) && $0.nodeID.flatMap(view.node) != nil && !isReleased
     }

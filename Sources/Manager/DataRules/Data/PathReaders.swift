@@ -18,7 +18,7 @@ struct PathReaders {
     for path in read.sorted() {
       let sources = sources(of: path, for: spec, in: transaction.view)
       let nodes = sources.filter { possible?.contains($0) ?? true && !plan.abandoned.contains($0) }
-      // A slot whose other data is on another node cannot follow the path, and would never start if it had to.
+      // Do not tie a slot to the path's node if its other data is elsewhere, because the slot would never start.
       let isFollowed = possible.map { $0.count <= 1 || Set(nodes) == $0 } ?? true
       let readable = isFollowed ? nodes : []
       for var record in PathRecords(transaction.view.volumes)[path] where !readable.contains(record.nodeID ?? "") {
@@ -77,7 +77,7 @@ struct PathReaders {
     return nodes.isEmpty ? nil : Set(nodes)
   }
 
-  /// The nodes on which to read the path: those of its writers, or else those with files in it, unless all have files.
+  /// The nodes to read the path on: its writers' nodes, or else the nodes with files there (none if all have files).
   private func sources(of path: String, for spec: ServiceSpec, in view: StoreView) -> [NodeID] {
     let isUsable = { (node: NodeID) in spec.allows(node, in: view) && !plan.abandoned.contains(node) }
     let allowed = writes(around: path, in: view).filter { spec.allows($0.node, in: view) }

@@ -9,7 +9,7 @@ struct PathRelease {
   let now: Timestamp
 
   /// Ends the entries on nodes that the constraints exclude, since a path is moved by copying its files and changing
-  /// the constraint. Without a copy, deployed entries stay and tasks wait, so a mistyped constraint loses no data.
+  /// the constraint. If no copy exists, the entries stay and tasks wait, so a mistyped constraint loses no data.
   func leaveExcludedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     if service.spec.task.placement.constraints.isEmpty { return [] }
@@ -35,7 +35,7 @@ struct PathRelease {
     }
   }
 
-  /// Performs `volume release` of a path. Its writers also leave their other paths on that node, to be free to move.
+  /// Performs `volume release` of a path. Its writers' other paths on that node are released too, so they can move.
   func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     let bindings = DataBindings(view)
@@ -50,7 +50,7 @@ struct PathRelease {
     let others = view.liveSlots.filter { slot in !writers.contains { $0.serviceID == slot.serviceID } }
     return try findings
       + leave(writers, because: .release, in: &transaction) { key, path in
-        // Keep a path that others in the stack write to, unless it has data outside the released tree to report.
+        // Keep a path that other services in the stack write to, unless it has data outside the released directory.
         let isShared = others.contains {
           $0.task.writtenPaths.contains(key.name) && $0.keys(of: key.name).contains(key)
         }
@@ -58,7 +58,7 @@ struct PathRelease {
       }
   }
 
-  /// `--release-pins`: the service leaves its paths on nodes that are down, draining or removed.
+  /// `--release-pins`: releases the service's paths on nodes that are down, draining or removed.
   func leaveLostNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     for path in service.spec.task.container.mounts.compactMap(\.dataPath) {

@@ -3,12 +3,12 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// The one way in which a command changes the directory of a key. See docs/design/data.md. Pure.
+/// The only means by which a command changes the directory of a key. See docs/design/data.md. Pure.
 package struct Rebinding {
   package enum Cause: Equatable {
-    /// The key's first entry, or the end of one that never had data.
+    /// The key gets its first entry, or loses an entry that never had data.
     case placement
-    /// A changed file: a constraint excludes the directory, or another checkout replaces it.
+    /// The Compose file changed: a constraint excludes the directory, or another checkout replaces it.
     case deploy
     /// The machine has rejoined under another name.
     case rejoin
@@ -67,7 +67,7 @@ package struct Rebinding {
     if keys.contains(where: { $0.kind == .relativePath }) || left.contains(where: { $0.id == new?.id }) {
       try RelativeTemplates(from: left.first, to: new, in: before)?.rewrite(in: &transaction)
     }
-    // A deploy changes several keys, so `DataPlan` checks at its end. A move is checked with its last volume.
+    // A deploy changes several keys, so `DataPlan` checks it afterwards. A move is checked after its last volume.
     if cause == .choice || cause == .copy && transaction.view.volumes.allSatisfy({ $0.transfer == nil }) {
       try HomeCheck(transaction.view, movesVolumes: cause == .copy).requireHomes(since: before)
     }
@@ -113,7 +113,7 @@ package struct Rebinding {
   private var isOperatorsChoice: Bool { [.deploy, .choice, .release, .copy, .returningData].contains(cause) }
 
   /// After a restore, lets tasks start on the record without waiting for the remaining nodes. The counters do not
-  /// change, so a node with newer data still wins until a task gets the record.
+  /// change, so a node with newer data still wins until a task is bound to the record.
   package static func keep(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
     try noteChoice(of: DataBindings(transaction.view).record(record.id)?.allKeys ?? [], in: &transaction)
   }
@@ -140,7 +140,7 @@ package struct Rebinding {
     return unused.sorted(on: \.value).prefix(keys.count - Self.mostKeys).map(\.key)
   }
 
-  /// The placed tasks that have, or would make, another directory for one of the keys.
+  /// The placed tasks that use, or would create, a different directory for one of the keys.
   private func outdatedTasks(
     of keys: [DataKey], leaving left: [ClusterVolume], for new: ClusterVolume?, in view: StoreView
   ) -> [ClusterTask] {
@@ -154,7 +154,7 @@ package struct Rebinding {
       }
       let service = view.service(task.serviceID)
       let slot = DataSlot(task, of: service)
-      // The rollout replaces such a task, once its successor's image is there.
+      // The rollout replaces such a task once the new task's image is on the node.
       let isRolledOut = cause == .deploy && task.status.state == .running && task.revision != service?.revision
       return task.spec.container.mounts.contains { mount in
         guard let path = mount.dataPath, let key = bindings.entry(of: path, for: slot)?.key else { return false }

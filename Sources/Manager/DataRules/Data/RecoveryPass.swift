@@ -64,8 +64,8 @@ struct RecoveryPass {
     if record != stored { try transaction.put(record) }
   }
 
-  /// Whether a node that was taken for lost has come back with this data. A node has no note of a path that no task has
-  /// mounted, so older directories must then show that it is not a new machine of the same name.
+  /// Whether a node that was presumed lost has returned with this data. Nodes keep no note of a path that was never
+  /// mounted, so in that case older directories must prove that the node is not a new machine with the same name.
   private func hasReturned(_ record: ClusterVolume, in view: StoreView) -> Bool {
     guard let data = record.nodeID.flatMap({ survey.nodes[$0] }) else { return false }
     if !survey.lacks(record) || !record.hasData { return true }
@@ -99,7 +99,7 @@ struct RecoveryPass {
   }
 
   /// The directories on the nodes that the restored store does not use. A node notes a key only when a task mounts it,
-  /// so the restore undoes any later change, even one by which the operator had brought data back.
+  /// so the restore undoes any later change, even the operator's recovery of data.
   private func unusedData(in view: StoreView) -> [ClusterVolume] {
     let volumes = survey.copies { $0.path.isEmpty }.map(\.record)
     let paths = Self.pathsToSurvey(in: view).sorted().flatMap { path in

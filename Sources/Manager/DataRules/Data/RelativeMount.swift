@@ -29,6 +29,6 @@ package struct ResolvedPath: Sendable {
   package let record: VolumeID
   /// The mounted part of the record's directory, or empty for all of it.
   package let subpath: String
-  /// The relative path, if the client's files in it go unused because the record names another directory on a node.
+  /// The relative path, if the client's files there are ignored because the record points to a different directory.
   package let unusedPath: String?
 }

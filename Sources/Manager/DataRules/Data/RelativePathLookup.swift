@@ -36,14 +36,14 @@ struct RelativePathLookup {
     guard let nearest, nearest.record.isPath else {
       return (lookalike(of: use, in: view) ?? named).map { ($0, "") } ?? nearest
     }
-    // A copy that 0.2.0 made is known only by its name. The copy wins until the path is mounted from the directory.
+    // Release 0.2.0 identified a copy only by name. Prefer that copy until the path is mounted from the directory.
     let inner = view.pathRecord("\(nearest.record.path)/\(nearest.subpath)", on: nearest.record.nodeID ?? "")
     if let named, !named.isPath, named.hasData, !inner.hasData { return (named, "") }
     // 0.2.0 made a record for each mounted directory, but a relative path's record covers everything inside it.
     return nearest
   }
 
-  /// Matches a record by heuristics: 0.2.0 stored no relative paths, and those outside the project vary by checkout.
+  /// Matches a record heuristically: 0.2.0 stored no relative paths, and paths outside the project vary by checkout.
   private func lookalike(of use: Use, in view: StoreView) -> ClusterVolume? {
     let deployed = view.service(named: use.spec.name)?.spec.task
     let mounted = deployed?.container.mount(at: use.mount.target)?.source
@@ -52,7 +52,7 @@ struct RelativePathLookup {
     let candidates = view.volumes.filter { record in
       let isMounted = mounted == (record.isPath ? record.path : record.name) && record.hasUser(use.spec.name)
       guard let origin = record.origin, origin.project == use.origin.project else {
-        // `apply` of 0.2.0 stored no project.
+        // In release 0.2.0, `apply` stored no project.
         return isMounted && record.kind == .absolutePath && isHeld && record.path.ends(with: tail)
       }
       let isOutside = [origin.path, use.origin.path].contains { $0.hasPrefix("..") || $0.hasPrefix("~") }
@@ -71,7 +71,7 @@ struct RelativePathLookup {
     return candidates.min { rank($0) < rank($1) }
   }
 
-  /// A record for the deployed template's directory, if that has none: 0.2.0 made none for a path that is only read.
+  /// Creates a missing record for the deployed template's directory. Release 0.2.0 made none for read-only paths.
   func unrecordedSource(of use: Use, in view: StoreView) -> ClusterVolume? {
     guard use.origin.path.hasPrefix("./"), let deployed = view.service(named: use.spec.name)?.spec.task,
       let mount = deployed.container.mount(at: use.mount.target), mount.readOnly, let path = mount.dataPath,
@@ -91,7 +91,7 @@ struct RelativePathLookup {
     }
   }
 
-  /// The other project's data that a path stands for, if this project only reads it and has no data of its own there.
+  /// The other project's data at this path, if this project only reads the path and has no data of its own there.
   func borrowedRecord(for use: Use, in view: StoreView) -> (record: ClusterVolume, subpath: String)? {
     let isWritten = uses.contains { other in
       other.source.overlaps(path: use.source)

@@ -112,7 +112,7 @@ package struct RelativePaths {
       // A record of 0.2.0 lacks its origin.
       record.origin = use.origin
       try transaction.put(record)
-      // The client may have sent its files to a volume of another name, since the directory's record had this name.
+      // The directory's record had taken this name, so the client may have sent its files to another volume.
       let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
       if let copy { return (try bind(use, to: copy, in: &transaction), "") }
       return (try create(for: use, of: spec, in: &transaction, isFresh: record.isPath || use.mount.usesLocal), "")
@@ -130,7 +130,7 @@ package struct RelativePaths {
     return (transaction.view.volume(record.id) ?? record, subpath)
   }
 
-  /// Whether a copy is mounted as one file. It changes its form only if it is empty, or the user asks for that.
+  /// Whether a copy is mounted as a single file. That changes only while the copy is empty, or on the user's request.
   private mutating func holdsFile(_ record: ClusterVolume, for use: Use, in view: StoreView) -> Bool {
     let deployed = view.service(named: use.spec.name)?.spec.task.container.mount(at: use.mount.target)
     // 0.2.0 set no label.

@@ -4,13 +4,13 @@ import Orchestration
 
 /// Keeps the stored templates in step with the entry of a relative path. Pure.
 ///
-/// A template spells the entry out, because that is what a worker of any version mounts: a directory is a bind mount
+/// A template contains the resolved entry, so that a worker of any version can mount it: a directory is a bind mount
 /// with a constraint for its node, and a copy is a volume. Earlier revisions and deploys change too, so no rollback can
 /// return to a directory that the path no longer has.
 struct RelativeTemplates {
   private let old: ClusterVolume
   private let new: ClusterVolume
-  /// The services that follow the data although they mount it by its absolute path.
+  /// The services that mount the data by its absolute path, but must move with it all the same.
   private var followers: Set<String> = []
 
   /// A path without an entry is written as a volume that does not exist, so that a rollback to it is refused.
@@ -22,12 +22,12 @@ struct RelativeTemplates {
     self.new = new ?? absent
     guard self.old.isPath || self.new.isPath else { return nil }
     guard let old, old.id == new?.id, new?.isPath == false else { return }
-    // A global service goes on reading what each node has.
+    // A global service keeps reading each node's own directory.
     let users = view.volumes.filter { $0.isInside(old) }.flatMap(\.lastUsers).map(\.service)
     followers = Set(users).filter { view.service(named: $0)?.spec.mode != .global }
   }
 
-  /// - Parameter keepsCurrent: changes only what a rollback would return to.
+  /// - Parameter keepsCurrent: rewrites only the earlier revisions and deploys.
   func rewrite(keepsCurrent: Bool = false, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let staying = view.volumes.filter { $0.kind == .relativePath && $0.nodeID == old.nodeID }
@@ -73,8 +73,8 @@ struct RelativeTemplates {
     if new.isPath, !task.placement.names(new.nodeID) { task.placement.constraints.append(new.nodeConstraint) }
   }
 
-  /// Whether the record is another relative path inside the old directory. 0.2.0 has a record without a key for each
-  /// mounted subdirectory, which is only a part of its project's outer path.
+  /// Whether the record is another relative path inside the old directory. Release 0.2.0 made a keyless record for each
+  /// mounted subdirectory; such a record is only part of its project's outer path.
   private func isSeparate(_ root: ClusterVolume) -> Bool {
     root.isInside(old) && (root.ownKey != nil || root.origin?.project != old.origin?.project)
   }

@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 
 /// While a restore awaits a node, the store may be wrong about any data. So no command moves or deletes data then,
-/// except those with which the operator chooses it, such as an adoption, a release or a failover.
+/// except commands by which the operator selects the data to use, such as an adoption, a release or a failover.
 package enum RestoreWait {
   /// - Parameter action: what is refused, such as `delete volume data`.
   /// - Throws: `failedPrecondition` while a node is awaited.

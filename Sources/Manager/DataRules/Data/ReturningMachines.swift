@@ -26,7 +26,7 @@ struct ReturningMachines {
     return findings
   }
 
-  /// Moves a removed node's path to the node that its machine has become, or forgets the path if it never had data.
+  /// Moves a removed node's path to the node under which its machine rejoined, or forgets a path that never had data.
   func follow(path id: VolumeID, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     guard let record = view.volume(id), let old = record.nodeID, view.node(old) == nil else { return [] }
@@ -59,7 +59,7 @@ struct ReturningMachines {
     return possible.count == 1 && survey.silent.isEmpty ? possible.first : nil
   }
 
-  /// Gives a volume its directory back from a renamed machine, or gives an empty volume the unknown data of its name.
+  /// Rebinds a volume to its directory on a renamed machine, or an empty volume to unrecorded data with the same name.
   private func follow(volume name: String, of spec: ServiceSpec, in transaction: inout StoreTransaction) throws
     -> [Finding]
   {
@@ -103,7 +103,7 @@ struct ReturningMachines {
     return findings
   }
 
-  /// The names of a global service's `NAME@NODE` volumes, which it has on all nodes but its first.
+  /// The names of a global service's `NAME@NODE` volumes, which exist on every node except the service's first.
   private func volumesOfFurtherNodes(of service: ClusterService) -> [String] {
     guard service.spec.mode == .global else { return [] }
     return service.volumeNames(ofSlot: 0).flatMap { name in

@@ -4,7 +4,7 @@ import ManagerCore
 
 package enum StandbyGroups {
 
-  /// Stops the tasks that have to follow this data to `node`, including those that only share a user's network.
+  /// Stops the tasks that must move to `node` with this data, including tasks that only share such a task's network.
   package static func stopFollowers(
     of records: [ClusterVolume], to node: NodeID, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -22,7 +22,7 @@ package enum StandbyGroups {
     let view = transaction.view
     guard var group = view.standbyGroups[id], group.primary != node else { return }
     let volumes = view.volumes(of: group)
-    // The planner divides a group of which only a part has moved.
+    // If only part of the group has moved, the planner splits the group.
     guard volumes.allSatisfy({ $0.nodeID == node }) else { return }
     let old = group
     group.primary = node

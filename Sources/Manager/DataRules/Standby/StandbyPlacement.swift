@@ -21,7 +21,7 @@ package struct StandbyPlacement {
     let node = start.lazy.compactMap(\.nodeID).first
     let movable = start.filter { $0.obstacleToStandby == nil }
     let group = graph.sameNode(as: movable, slot: user.map { ($0.service.id, $0.slot) })
-    // A global service that is tied to the data by a directory keeps its own volumes on each node.
+    // A global service that shares a directory with the group still keeps its own volumes on each node.
     let ofGlobal = group.users.filter { $0.slot == 0 }.flatMap(\.uses).filter { $0.record.isOfGlobalService }
     let ofOthers = group.users.filter { $0.slot > 0 }.flatMap(\.uses).map(\.record) + start
     let staying = Set(ofGlobal.map(\.record.id)).subtracting(ofOthers.map(\.id))
@@ -156,7 +156,7 @@ package struct StandbyPlacement {
       + "run three managers, or keep the data on a node that is not a manager"
   }
 
-  /// Describes a task that no fence would stop, such as one of an earlier revision or a one-off command.
+  /// Describes a task that no fence would stop, such as a task of an earlier revision or a one-off command.
   package var unfencedTask: String? {
     view.tasks(using: records).first { usesHostNetwork($0.spec) || canRemoveFence($0.spec) }
       .map { "\($0.displayName) still runs with the host's network or NET_ADMIN" }
@@ -186,7 +186,7 @@ extension StandbyPolicy {
       merged.node = merged.node ?? policy.node
       merged.interval = min(merged.interval, policy.interval)
       merged.bandwidth = [merged.bandwidth, policy.bandwidth].compactMap(\.self).min()
-      // The copy of the group needs the time of its slowest member.
+      // Copying the group takes as long as copying its slowest member.
       merged.maxFreeze = max(merged.maxFreeze, policy.maxFreeze)
       if policy.failover == merged.failover { merged.maxLoss = min(merged.maxLoss, policy.maxLoss) }
     }

@@ -52,7 +52,7 @@ package struct StandbyPlanner {
       group.members = Dictionary(uniqueKeysWithValues: members.map { ($0.id, $0.dataID) })
       group.policy = policy
       group.standbyNode = standbyNode(of: group, placement, in: view)
-      // Without a possible failover, a fence would only stop the writer whenever the managers are away.
+      // If failover is impossible, a fence would only stop the writer whenever the managers are unreachable.
       let isFit = group.standbyNode.map { placement.lastingObstacle(on: $0) == nil } == true
       if !isFit || placement.obstacleToAuto != nil || placement.unfencedTask != nil { group.policy.failover = .manual }
       if view.node(primary)?.obstacleToStandbys != nil { group.policy.failover = .manual }
@@ -88,7 +88,7 @@ package struct StandbyPlanner {
     {
       return better
     }
-    // If one node had both the standby and the quorum, the writer would lose its lease whenever that node is away.
+    // If the quorum depended on the standby's node, the writer would lose its lease whenever that node is down.
     if let current, group.policy.failover == .auto, !view.quorumSurvives(current.id),
       let better = placement.bestNode(for: group.policy), view.quorumSurvives(better)
     {
@@ -124,7 +124,7 @@ package struct StandbyPlanner {
     {
       new.generation += 1
     }
-    // The primary makes a copy at once for a new generation.
+    // A new generation makes the primary copy its data at once.
     if becomesReady { new.readyGeneration = new.generation }
     if new != old { try transaction.put(new) }
   }
@@ -142,7 +142,7 @@ package struct StandbyPlanner {
       var group = stored
       group.meta = Meta()
       group.sealedKey = []
-      // A volume that has moved or has new data is sent as the group knows it, until the group's next generation.
+      // Until the group's next generation, a moved or replaced volume is sent with its former node and data id.
       let records = view.volumes(of: group).map { volume in
         var record = volume
         record.nodeID = group.primary

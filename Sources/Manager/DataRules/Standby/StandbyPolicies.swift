@@ -6,7 +6,7 @@ import WarrenAPI
 package import WarrenProto
 
 package enum StandbyPolicies {
-  /// Gives each volume the policy that its services declare, but only when that changes, so `volume update` lasts.
+  /// Applies the policy that a volume's services declare, but only when it changes, so `volume update` is not undone.
   static func adoptDeclaredStandbys(in transaction: inout StoreTransaction) throws {
     var declared: [VolumeID: [StandbyPolicy]] = [:]
     let view = transaction.view
@@ -60,7 +60,7 @@ package enum StandbyPolicies {
     if needsPrimary, let node = volume.nodeID, !view.isReady(node) {
       throw refusal("its node \(node) is down; bring that back first")
     }
-    // With a standby, an anonymous volume holds its slot on its node.
+    // An anonymous volume that has a standby pins its slot to its node.
     if needsPrimary, let conflict = VolumeUsage.conflicts(ofUsersOf: volume.id, in: view).first {
       throw refusal(conflict)
     }
@@ -102,7 +102,7 @@ package enum StandbyPolicies {
     return texts.map { volume.finding(.standby, $0) }
   }
 
-  /// Forces a new standby copy of a path whose files were replaced in place. No older copy takes over unattended.
+  /// Forces a new standby copy after a path's files were replaced in place. Older copies never fail over automatically.
   package static func renewStandbys(overlapping path: ClusterVolume, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     for var group in view.standbyGroups where view.isReady(group.primary) {

@@ -59,7 +59,7 @@ enum StandbyReview {
     } else if placement.primary == nil {
       let fitting = view.nodes.map(\.id).filter { placement.lastingObstacle(on: $0) == nil }
       let vital = fitting.filter { !view.quorumSurvives($0) }
-      // The scheduler keeps the data off vital managers, so one of them gets the standby if no other node can.
+      // The scheduler keeps data off managers that the quorum needs, so they get the standby if no other node fits.
       let node = placement.namedNode(by: policy) ?? (fitting.count - vital.count < 2 ? vital.min() : nil)
       if let node, vital.contains(node) { texts.append(placement.warning(aboutVital: node)) }
     } else if let node = placement.namedNode(by: policy) ?? current ?? placement.bestNode(for: policy),
@@ -122,7 +122,7 @@ extension StandbyPlacement {
       + "run three managers"
   }
 
-  /// The policy, including what is declared for volumes that get their record only with their first task.
+  /// The policy, including declarations for volumes that have no record until their first task is placed.
   fileprivate var upcomingPolicy: StandbyPolicy? {
     let declared = users.flatMap { user in
       user.service.spec.task.container.mounts

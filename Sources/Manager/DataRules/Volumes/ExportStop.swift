@@ -9,7 +9,7 @@ package import ManagerCore
 package struct ExportStop: Sendable {
   static let action = "exported"
   static let leaseDuration = Duration.seconds(60)
-  /// The lease of a client that does not call `RenewExport`, whose progress shows only after some 25 MiB of buffers.
+  /// The lease duration for a client that never calls `RenewExport`. Some 25 MiB of buffers hide its progress.
   static let unrenewedLeaseDuration = Duration.seconds(600)
 
   let context: OperationContext

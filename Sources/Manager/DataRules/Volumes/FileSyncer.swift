@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 package import ManagerCore
 
-/// Brings a client's changes to the volume that holds a copy of its files. The volume's node compares and writes them.
+/// Applies a client's file changes to the volume that holds their copy. The volume's node compares and writes them.
 package struct FileSyncer: Sendable {
   package struct Outcome: Sendable {
     package var report: FileSyncReport

@@ -8,7 +8,7 @@ extension OperationContext {
   package func lockVolumes(
     for id: OperationID, action: String, isNewAttempt: Bool = true, choose: (StoreView) throws -> [ClusterVolume]
   ) async throws -> [ClusterVolume] {
-    // The operation's id lets any leader find the lock. The rest keeps the directories of two attempts apart.
+    // The operation id lets any leader find the lock. The random suffix gives each attempt its own directories.
     let prefix = "\(id)-\(VolumeID.random().rawValue.prefix(8))"
     let ids = try await update { transaction in
       let volumes = try choose(transaction.view)

@@ -102,7 +102,7 @@ package enum VolumeLocks {
         + "wait for its end, or use 'warren task stop \(run.id)'")
   }
 
-  /// An export spares a task that the operator has stopped, and so its files. The lock keeps that task from starting.
+  /// An export keeps a task that the operator has stopped, to preserve its files. The lock keeps it from starting.
   fileprivate static func tasksToStop(for locked: [ClusterVolume], in view: StoreView) -> [ClusterTask] {
     let onlyReads = locked.allSatisfy { $0.transfer?.action == ExportStop.action }
     return view.tasks(using: locked).filter {

@@ -57,7 +57,7 @@ package enum VolumeRecords {
     try transaction.remove(volume)
     // Volumes of one-off commands are not noted: they would crowd out names that matter, and no service adopts them.
     if volume.disposal != nil, volume.owner?.isRenewed == false { return }
-    // This record had no data, so its deletion must not give up a directory that a restored store has forgotten.
+    // This record had no data, so deleting it must not discard a directory that is missing from a restored store.
     if volume.nodeID == nil, volume.kind == .relativeCopy || transaction.view.isOpen(volume) { return }
     try noteDiscard(of: volume, now: now, in: &transaction)
   }
@@ -109,7 +109,7 @@ package enum VolumeRecords {
     return volume.id
   }
 
-  /// Notes that the name was given up, so that a later deploy does not take a leftover directory for lost data.
+  /// Records that the name was discarded, so that a later deploy does not mistake a leftover directory for lost data.
   private static func noteDiscard(
     of volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {

@@ -103,8 +103,8 @@ extension StoreView {
 }
 
 package enum VolumeUsage {
-  /// The services that keep each volume from being pruned: its users, and services that may need it again, because it
-  /// belongs to a slot that is scaled away, or is an anonymous volume that a failover has left behind.
+  /// The services that keep each volume from being pruned: its users, and services that may need it again (for a
+  /// scaled-down slot, or as an anonymous volume that a failover left behind).
   package static func volumeKeepers(in view: StoreView) -> [VolumeID: [String]] {
     var keepers = view.volumeUsers()
     let globals = view.services.filter { $0.spec.mode == .global }
@@ -127,7 +127,7 @@ package enum VolumeUsage {
     return keepers
   }
 
-  /// The slot numbers that these digits may end with, since a template's own text may end with a digit too.
+  /// The slot numbers that these digits may end with. The name template may itself have a digit before the number.
   private static func numbers(in digits: Substring) -> [Int] {
     (1...min(digits.count, 5)).compactMap { Int(digits.suffix($0)) }.filter { $0 > 0 }
   }

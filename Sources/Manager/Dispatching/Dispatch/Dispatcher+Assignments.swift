@@ -48,8 +48,8 @@ extension Dispatcher {
         case .node(let old?, nil):
           if isNews(event, to: old.id) { endSession(ofRemoved: old.id) }
         case .node(let old?, let new?) where old.state != .down && new.state == .down:
-          // The node was judged down while its worker was away, but the write committed after the worker had returned.
-          // Ending the session makes the worker register again, which marks the node ready.
+          // The write that marked the node down committed after its worker had reconnected. Ending the session makes
+          // the worker register again, which marks the node ready.
           if isNews(event, to: new.id) {
             sessions[new.id]?.end(
               WarrenError(.unavailable, "Node \(new.id) was marked down just as it returned. Open another session."))

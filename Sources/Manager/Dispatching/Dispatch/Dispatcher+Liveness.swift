@@ -29,7 +29,7 @@ extension Dispatcher {
     try? await clock.sleep(for: absence.grace)
     await LeaderLoop("mark-node-down", of: node.rawValue, in: loops, retryDelay: .seconds(1)).run {
       // Decide for one node at a time. The decision for another node may already cover this one, and a second write
-      // could commit after the first of those workers had returned.
+      // could commit after one of those workers has returned.
       let turn = await decisions.enter()
       defer { turn.leave() }
       guard !Task.isCancelled, absences[node]?.number == absence.number else { return .done }

@@ -11,8 +11,8 @@ import Raft
 struct WorkerSession {
   typealias Stream = AsyncThrowingStream<Assignment, any Error>
 
-  /// The most assignments that a worker may leave unread before its session is ended. It then opens another, which
-  /// starts from the complete state.
+  /// The most assignments that a worker may leave unread before its session is ended. The worker then opens a new
+  /// session, which starts from the complete state.
   static let unreadLimit = 1024
 
   /// Unique among the sessions of this manager.
@@ -29,7 +29,7 @@ struct WorkerSession {
 
   /// The networks whose records the worker has been sent; nil if its feature level predates networks.
   var networks: Set<String>?
-  /// Networks that the node has left, each with the index of the view that showed this. That view may be ahead of the
+  /// Networks that the node has left, each with the log index at which that was seen. That view may be ahead of the
   /// watch's events, so removals of these networks' records are still sent until the events catch up.
   var leftNetworks: [String: LogIndex] = [:]
   var hasCatalog = false
@@ -101,7 +101,6 @@ struct WorkerSession {
     if assignment != Assignment() { send(assignment) }
   }
 
-  /// Sends the standby plans that have changed.
   mutating func sendStandbyPlans(_ view: StoreView, of node: NodeID) {
     let plans = StandbyPlanner.standbyPlans(of: node, sealer: sealer, sent: sentStandbys, in: view)
     if plans == sentStandbys { return }
@@ -111,7 +110,6 @@ struct WorkerSession {
     send(assignment)
   }
 
-  /// Sends the backup plans that have changed.
   mutating func sendBackupPlans(_ view: StoreView, of node: NodeID) {
     let plans = BackupPlans.backupPlans(of: node, sealer: sealer, in: view)
     if plans == sentPlans { return }

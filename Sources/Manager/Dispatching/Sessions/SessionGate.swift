@@ -37,7 +37,7 @@ struct SessionGate {
   /// Ticks since the worker was last heard.
   private var missed = 0
   private var receivedBytes = 0
-  /// Ticks in which data arrived, since the last heartbeat. Heartbeats may have queued behind that data.
+  /// The number of ticks since the last heartbeat in which data arrived. Heartbeats may be queued behind that data.
   private var busyTicks = 0
 
   init(peer: NodeID, timing: SessionTiming) {

@@ -1,6 +1,6 @@
 /// The heartbeat intervals of both ends of a worker's session.
 package struct SessionTiming: Sendable, Equatable {
-  /// The number of heartbeat intervals of silence after which one end takes the other for gone. The worker uses the
+  /// The number of heartbeat intervals of silence after which one end considers the other dead. The worker uses the
   /// same number; see worker.proto.
   static let patience = 3
 

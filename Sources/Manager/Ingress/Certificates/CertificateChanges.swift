@@ -44,7 +44,7 @@ package enum CertificateChanges {
       throw WarrenError(.failedPrecondition, "\(refusal); \(IngressHost.offProblem)")
     }
     var certificate = try certificate(for: names, in: transaction.view)
-    // New settings are tried now, not at a renewal months later.
+    // Order now to test the new settings, instead of at a renewal months later.
     if certificate.source == .imported || certificate.dns != dns || certificate.failure != nil
       || Set(certificate.names) != Set(names)
     {

@@ -51,7 +51,7 @@ package actor CertificateLoop {
     }
     let nodes = await connected()
     gate.observe(store.view, connected: nodes, after: Self.step)
-    // Wait while a finished order is still in `running`, or it would be mistaken for its certificate's next order.
+    // Start nothing while `running` still has a finished order, which would be mistaken for the certificate's next one.
     if running.contains(where: { store.view.certificates[$0]?.isOrdering != true }) { return [] }
     let hasLego = client.isInstalled
     return try await store.update(in: loops.term) {

@@ -144,7 +144,7 @@ enum CertificateOrders {
 extension IngressCertificate {
   fileprivate mutating func fail(_ error: OrderError, inputs: String, at now: Timestamp) {
     var next = failure ?? OrderFailure(since: now)
-    // A new cause starts the backoff again if the old one kept orders from reaching the server.
+    // If the previous cause kept orders from reaching the server, a new cause resets the backoff.
     let wasBlocked = [.legoMissing, .acmeServer].contains(next.knownCause) && next.knownCause != error.cause
     next.count = next.inputs == inputs && !wasBlocked ? next.count + 1 : 1
     next.cause = error.cause.rawValue

@@ -12,7 +12,7 @@ package struct CertificateProblem {
 
 extension CertificateProblem {
   init(_ failure: OrderFailure, of certificate: IngressCertificate) {
-    // The address that the server tried tells a wrong DNS record from a closed port.
+    // The address that the ACME server tried distinguishes a wrong DNS record from a closed port.
     let tried = failure.detail.firstMatch(of: /(?:dial tcp \[?|:: )([0-9a-f]+[.:][0-9a-f.:]+?)\]?(?::80)?:\s/)
     let address = tried.map { String($0.1) } ?? "its address"
     let retry = ", then run: warren certificate renew \(certificate.argument)"

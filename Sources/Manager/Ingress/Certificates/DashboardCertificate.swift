@@ -6,7 +6,7 @@ import SwiftASN1
 
 /// Chooses the certificate of the managers' dashboard.
 package enum DashboardCertificate {
-  /// The names that `OrderPlanner` provides with a certificate. Orders for a public name need the ingress.
+  /// The names for which `OrderPlanner` obtains a certificate. Orders for a public name need the ingress.
   static func names(in view: StoreView) -> [String] {
     guard let host = view.cluster?.dashboard?.host else { return [] }
     let canBeIssued = !host.isEmpty && (HostName.isPrivate(host) || view.cluster?.ingress != nil)
@@ -20,7 +20,7 @@ package enum DashboardCertificate {
     return (coverage.preferred(for: host) ?? coverage.preferred(for: DashboardSettings.fallbackName))?.issued
   }
 
-  /// Says why the dashboard's host does not have its certificate. Nil if it has it, or if there is no host.
+  /// Returns why the dashboard's host lacks a certificate; nil if it has one, or if no host is set.
   package static func warning(in view: StoreView) -> String? {
     guard let host = view.cluster?.dashboard?.host, !host.isEmpty, !HostName.isPrivate(host),
       CertificateCoverage(view.certificates).preferred(for: host) == nil

@@ -58,8 +58,8 @@ package struct OrderPlanner {
 
   func isIssuedHere(_ name: String) -> Bool { HostName.isPrivate(name) && view.supports(.verification) }
 
-  /// Whether the cluster's own authority issues this certificate. A private ACME server keeps the names that it has
-  /// issued for, and those that were added explicitly.
+  /// Whether the cluster's own authority issues this certificate. Certificates that a private ACME server issued, or
+  /// that were added explicitly, stay with the ACME server.
   func isIssuedHere(_ certificate: IngressCertificate) -> Bool {
     certificate.source == .automatic && certificate.names.allSatisfy(isIssuedHere)
       && certificate.issued?.server != server
@@ -102,7 +102,7 @@ package struct OrderPlanner {
     if issued.server != server, !server.contains("staging") { return now }
     // With a clock that is far ahead, every new certificate would be due at once.
     if issued.arrivedDue(by: now) { return issued.storedAt + issued.lifetime / 3 }
-    // Renew by three quarters of the lifetime, which leaves room for failures and avoids the expiry warning.
+    // Renew no later than 3/4 into the lifetime, which leaves time for retries and avoids the expiry warning.
     return min(issued.renewAt ?? issued.renewalTime, issued.notBefore + issued.lifetime / 4 * 3)
   }
 

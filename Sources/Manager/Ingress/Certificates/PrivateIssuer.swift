@@ -41,7 +41,7 @@ struct PrivateIssuer {
     try transaction.put(cluster)
   }
 
-  /// Whether the name is a single label outside the private domains, which the root has to list to permit it.
+  /// Whether the root certificate must list the name explicitly: it is a single label, and not a private domain.
   static func mustList(_ name: String) -> Bool { !name.contains(".") && !HostName.privateDomains.contains(name) }
 
   func issue(for names: [String]) throws -> CertificateBundle {

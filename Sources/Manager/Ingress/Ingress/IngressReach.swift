@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Lets the proxy reach the published services. Each shares a network with the proxy alone, which exists only in the
-/// records that nodes are sent. So publishing changes no task and joins no two stacks.
+/// Lets the proxy reach the published services. Each service shares a private network with the proxy. That network
+/// exists only in the records sent to nodes, so publishing changes no task and connects no two stacks.
 package struct IngressReach: Equatable {
   private var proxy: ServiceID?
   private var backends: Set<ServiceID> = []

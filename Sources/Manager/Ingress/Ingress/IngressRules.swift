@@ -5,7 +5,7 @@ package import ClusterStore
 package enum IngressRules {
   /// Checks the host names of changed services. Call this after all are stored, so that a name can move between them.
   /// - Returns: a warning for each of their host names that will not be served.
-  /// - Throws: `alreadyExists` if a service newly claims what another service has.
+  /// - Throws: `alreadyExists` if a service newly claims another service's host name or Traefik definition.
   package static func claimHosts(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     try requireIngressProxy(in: transaction)
     let lost = hostsLostToOtherTraefiks(in: transaction)

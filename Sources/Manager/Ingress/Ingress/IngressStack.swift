@@ -18,7 +18,7 @@ package struct IngressStack {
     "--entrypoints.websecure.http.tls=true",
     // Traefik's default would end an upload after 60 s.
     "--entrypoints.websecure.transport.respondingTimeouts.readTimeout=1h",
-    // No connection reuse: on a route to a virtual IP, a reused one would stay with a task that is stopping or dead.
+    // Disable connection reuse: behind a virtual IP, a reused connection would stick to a stopping or dead task.
     "--serversTransport.maxIdleConnsPerHost=-1",
     "--serversTransport.forwardingTimeouts.dialTimeout=2s",
     "--providers.providersThrottleDuration=500ms",

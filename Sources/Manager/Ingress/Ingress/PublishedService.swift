@@ -6,7 +6,7 @@ import ManagerCore
 struct PublishedService {
   /// A host name or a Traefik definition that only one service may have.
   enum Claim: Hashable, Comparable, CustomStringConvertible {
-    /// A host name under a router's further matchers; see `TraefikRule.condition`.
+    /// A host name combined with a router's other matchers; see `TraefikRule.condition`.
     case host(String, condition: String)
     case definition(String)
     /// A middleware, which services may share if they define it with the same options.
@@ -80,7 +80,7 @@ struct PublishedService {
     return ports.isEmpty ? "the service exposes no HTTP port" : "the service has the ports \(ports.abridgedList)"
   }
 
-  /// Returns the image's HTTP ports. Serving tasks win, so a new image that never gets ready does not move the route.
+  /// Returns the image's HTTP ports. Serving tasks take priority, so an image that never gets ready changes no route.
   private static func imagePorts(of service: ClusterService, in view: StoreView) -> [UInt16]? {
     let created = view.tasks(ofService: service.id).filter {
       $0.status.state == .running || !$0.status.exposedPorts.isEmpty

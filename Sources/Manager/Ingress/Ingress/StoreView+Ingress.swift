@@ -48,7 +48,7 @@ extension StoreView {
     }.sorted(on: \.name)
   }
 
-  /// Maps each labelled service to a user's own Traefik that reaches it, by name. Empty while the ingress is off.
+  /// Maps each labelled service's name to the user's own Traefik that reaches it. Empty while the ingress is off.
   var servicesOfOtherTraefiks: [String: String] {
     let others = cluster?.ingress == nil ? [] : services.map(\.spec).filter(\.isOtherTraefik)
     if others.isEmpty { return [:] }
@@ -102,8 +102,8 @@ extension StoreView {
 }
 
 extension ServiceSpec {
-  /// Whether the service looks like a user's own Traefik. Only an administrator can put such a service beside another
-  /// stack, because that is part of a stack's reach, which a deployer cannot change.
+  /// Whether the service looks like a user's own Traefik. Only an administrator can put such a service in another
+  /// stack's network, because doing so extends a stack's reach.
   package var isOtherTraefik: Bool {
     if isIngressProxy { return false }
     let container = task.container

@@ -24,8 +24,8 @@ struct AccessInterceptor: ServerInterceptor {
   let now: @Sendable () -> Timestamp
   /// The monotonic clock for throttling failed callers. `now` will not do, because it can be set back.
   let uptime: @Sendable () -> ContinuousClock.Instant
-  /// Brings the local store up to date with the cluster. It runs before a caller is refused on the store's evidence,
-  /// because the caller may have just joined through another manager.
+  /// Brings the local store up to date with the cluster. It runs before a caller is refused because of the stored
+  /// state, because the caller may have just joined through another manager.
   let refresh: @Sendable () async throws -> Void
   private let throttle = NIOLockedValueBox(JoinThrottle())
   private let recordedContexts = NIOLockedValueBox<[String: ContinuousClock.Instant]>([:])

@@ -41,8 +41,8 @@ struct ImageRetention {
     return expired
   }
 
-  /// Whether later versions have pushed the image out of its last user's history. A short history does not count,
-  /// because that service was deleted and recreated, perhaps with a mistyped tag.
+  /// Whether later versions have pushed the image out of its last user's history. False if the history is not full: the
+  /// service was then deleted and recreated, perhaps with a mistyped tag.
   private func isReplaced(_ record: ImageRecord, in view: StoreView) -> Bool {
     guard let service = view.service(named: record.lastUser), service.revision >= ClusterService.mostRevisions,
       let successor = try? ImageReference(service.spec.task.container.image)

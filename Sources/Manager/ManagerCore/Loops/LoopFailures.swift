@@ -23,7 +23,7 @@ package struct LoopFailures: Sendable {
 
   package func removeAll() { streaks.withLockedValue { $0 = [:] } }
 
-  /// One condition for each name of a loop that keeps failing.
+  /// One condition for each loop that keeps failing. Loops with the same name share a condition.
   package var conditions: [Condition] {
     let persistent = streaks.withLockedValue { $0 }.filter(\.value.isPersistent).map { ($0.key.loop, $0.value) }
     return Dictionary(persistent) { $0.since <= $1.since ? $0 : $1 }.map { loop, streak in

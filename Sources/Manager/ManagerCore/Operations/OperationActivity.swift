@@ -2,7 +2,6 @@ package import ClusterModel
 package import ClusterStore
 import NIOConcurrencyHelpers
 
-/// The progress of a volume's copy.
 package struct CopyProgress: Sendable, Equatable {
   /// The current step as shown to the user, such as `copying pgdata`.
   package var step: String

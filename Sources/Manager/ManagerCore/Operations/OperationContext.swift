@@ -1,7 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 
-/// What an operation, and the call that starts it, work with during one leadership.
+/// The dependencies of an operation, and of the call that starts it, during one leadership.
 package struct OperationContext: Sendable {
   package let store: ClusterStore
   package let term: UInt64
@@ -25,7 +25,7 @@ package struct OperationContext: Sendable {
   package static let leaderLost = WarrenError(
     .unavailable, "the leader changed; the next one finishes or undoes the command; see: warren operation list")
 
-  /// The polling interval for what no store watch reports: the sessions of nodes, and the readers of exports.
+  /// The polling interval for state that is not in the store: node sessions and the readers of exports.
   package static let pollInterval = Duration.milliseconds(100)
 
   /// Runs a transaction in this leadership's term, so it is refused if the leader was deposed.

@@ -3,7 +3,7 @@ package import ClusterStore
 
 /// The transactions that all kinds of operations share.
 package enum Operations {
-  /// How many finished operations are kept, so that a client that was away can read their results.
+  /// How many finished operations are kept, so that a client that was disconnected can read their results.
   static let mostFinished = 50
 
   @discardableResult

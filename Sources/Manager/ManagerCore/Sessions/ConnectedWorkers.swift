@@ -79,7 +79,7 @@ package final class ConnectedWorkers: Sendable {
     throw WarrenError(.notFound, "operation \(number) of node \(node) has no caller; it disconnected; end it")
   }
 
-  /// Tells the worker that nothing more is needed of the operation.
+  /// Tells the worker that the operation's output is no longer needed.
   package func ended(_ number: UInt64, on node: NodeID) { table.withLockedValue { $0.ended(number, on: node) } }
 
   package static func lost(_ node: NodeID) -> WarrenError {

@@ -7,7 +7,6 @@ package import ManagerCore
 /// Replaces the cluster's certificate authority. A user starts the rotation, and the leader ends it once every node has
 /// presented a certificate of the new authority.
 package enum AuthorityRotation {
-  /// The progress of a rotation.
   package struct State: Sendable, Equatable {
     /// The pin of the authority that signs new certificates.
     package var pin: String

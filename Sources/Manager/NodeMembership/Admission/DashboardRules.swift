@@ -25,7 +25,7 @@ package enum DashboardRules {
     if let host = options.host { settings.host = try validated(host: host) }
     if let listen = options.listen { settings.listen = try validated(listen: listen) }
     if let url = options.proxyURL { settings.proxyURL = try validated(proxyURL: url) }
-    // A browser's login belongs to an origin, so the links keep their address for as long as a manager has it.
+    // A browser's login is tied to an origin, so links keep their address while any manager still has that address.
     let hosts = view.nodes.filter(\.isManager).compactMap { HostPort($0.apiAddress)?.host }
     if !hosts.contains(settings.managerHost) {
       settings.managerHost = view.node(manager).flatMap { HostPort($0.apiAddress)?.host } ?? ""

@@ -5,7 +5,7 @@ import Crypto
 package import ManagerCore
 import X509
 
-/// Makes invitations to the dashboard, and trades their codes for the contexts of browsers.
+/// Creates invitations to the dashboard, and exchanges their codes for browser contexts.
 package enum Invitations {
   package static let lifetime = Duration.seconds(600)
   package static let loginValidity = Duration.seconds(30 * 86_400)

@@ -36,7 +36,7 @@ package enum NodeReports {
     throws
   {
     guard var cluster = transaction.view.cluster, certificate.validity >= shortestWatchedContext else { return }
-    // A browser's login ends on its page, where its user learns how to get another. That is no fault of the cluster.
+    // An expired browser login is no fault of the cluster: the dashboard itself tells the user how to log in again.
     if certificate.claimedIdentity?.isBrowser == true { return }
     let known = cluster.contexts
     if known.contains(where: { $0.name == name && $0.expiresAt >= certificate.expiresAt }) { return }

@@ -30,7 +30,7 @@ package enum NodeRegistration {
     {
       node.orderedRestart = nil
     }
-    // Only a new daemon ends the reboot. The one that announced it also registers again, if the leader changes.
+    // Only a restarted daemon ends the reboot. The old daemon may also register again, if the leader changes.
     if node.isRebooting, !announced.isRebooting { node.orderedRestart = nil }
     return node
   }
@@ -70,7 +70,7 @@ package enum NodeRegistration {
     guard stored.isRebooting, let deadline = stored.orderedRestart?.deadline else { return stored }
     var node = stored
     if deadline - now > OrderedRestart.rebootLimit {
-      // The deadline is from a clock that was ahead.
+      // The deadline was set by a clock that was ahead, so reset it.
       node.orderedRestart = OrderedRestart(.reboot, orderedAt: now)
     } else if deadline <= now, leading >= Promotion.bootTime {
       node.orderedRestart = nil

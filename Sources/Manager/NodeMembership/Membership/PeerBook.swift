@@ -132,7 +132,7 @@ package final class PeerBook: Sendable {
   func update(from nodes: some Sequence<ClusterNode>, former: [Cluster.FormerManager] = []) {
     let stored = nodes.compactMap(Entry.init).sorted(on: \.member)
     if stored.isEmpty { return }
-    // Skip a former manager whose address has rejoined, so that it is no longer told that it was superseded.
+    // Skip a former manager whose address a current manager uses, so that the latter is not told it was superseded.
     let former = former.filter { gone in !stored.contains { $0.raftAddress == gone.raftAddress } }
     state.withLockedValue { state in
       let isNews = state.former != former

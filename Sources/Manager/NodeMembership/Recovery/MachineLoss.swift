@@ -126,7 +126,7 @@ package struct MachineLoss: Sendable {
       if !record.isPath, record.name.hasSuffix("@\(old.id)") {
         record.name = "\(record.name.dropLast(old.id.rawValue.count))\(own.id)"
       }
-      // A node of the new name that was removed earlier may have left a record of the same name.
+      // If a removed node had the new node's name, it may have left a record with the same name.
       let isTaken = view.volumes.contains { $0.id != record.id && $0.backupName == record.backupName }
       if !isTaken { view.rewrite(record) }
     }
@@ -134,7 +134,7 @@ package struct MachineLoss: Sendable {
 }
 
 extension StoreView {
-  /// Changes a state that no manager runs on yet.
+  /// Changes an object directly, without a log entry. Only for a state that no manager is running on yet.
   package mutating func rewrite(_ object: some StoreObject) {
     var object = object
     object.meta.version = index

@@ -74,7 +74,7 @@ package struct Refounding: Sendable, Equatable {
     (cluster.founder, cluster.lastMemberID) = (number, number)
     if let backup {
       // A worker that has been away since an earlier restore may have a certificate from before that restore. For the
-      // other workers, the backup knows every key except those issued after it.
+      // other workers, only keys issued after the backup are unknown.
       let earlier = cluster.restoration
       for var node in view.nodes where node.keysSince != nil && node.keysSince == earlier?.at {
         node.keysSince = backup

@@ -57,7 +57,7 @@ package struct BackupContext: Sendable {
     try await store.update { try BackupChecks.noteDamage(text, at: destination.id, now: store.now(), in: &$0) }
   }
 
-  /// Serialises the checks, prunes and repairs of a destination, since each would take another's work for damage.
+  /// Serialises the checks, prunes and repairs of a destination, since each would mistake another's work for damage.
   func maintaining<Value>(_ destination: BackupDestination, _ work: () async throws -> Value) async throws -> Value {
     while !maintained.withLockedValue({ $0.insert(destination.id).inserted }) {
       try await Task.sleep(for: .milliseconds(200))

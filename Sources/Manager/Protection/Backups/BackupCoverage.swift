@@ -72,7 +72,7 @@ struct BackupCoverage {
     return uses
   }
 
-  /// The use whose policy applies: a mount's before a service's, then the safest, so no sidecar opts a database out.
+  /// The use whose policy applies: mount before service, then the safest, so a sidecar cannot opt a database out.
   private static func deciding(_ uses: [Use]) -> Use? {
     let order: [BackupPolicy.Method?] = [.command, .copy, nil, .live, .off]
     let rank = { (use: Use) in

@@ -117,7 +117,7 @@ package struct BackupLoops: Sendable {
     try await store.update(in: loops.term) { try Drills.startDue(now: store.now(), in: &$0) }
   }
 
-  /// It runs without a destination too, because a rehearsal needs none.
+  /// Removes leftover drill copies. This runs even without a backup destination, because a rehearsal needs none.
   private func removeAbandonedCopies() async {
     await LeaderLoop("remove-drill-copies", in: loops).run(wakingOn: [.operation]) {
       if Drills.copies(in: store.view).isEmpty { return .done }

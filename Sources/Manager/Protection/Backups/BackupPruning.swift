@@ -23,7 +23,7 @@ enum BackupPruning {
   }
 
   /// The snapshots to remove. Only those of this cluster since its last restore expire by retention, and only for
-  /// volumes that it still backs up. A series is keyed by volume id, so a new volume of an old name starts its own.
+  /// volumes that it still backs up. A series is keyed by volume id, so reusing a name starts a new series.
   static func expired(
     of snapshots: [BackupSnapshot], at destination: BackupDestination.ID, now: Timestamp, in view: StoreView
   ) throws(WarrenError) -> [BackupSnapshot] {
@@ -36,7 +36,7 @@ enum BackupPruning {
     let expired = Dictionary(grouping: own) { $0.volumeID?.rawValue ?? BackupRecord.state }.flatMap { subject, series in
       retention.expired(of: series, lastGood: view.backupRecord(subject, at: destination).snapshotID, now: now)
     }
-    // While one volume of a service keeps failing, a restore needs the others as they were at its last success.
+    // If one volume of a service keeps failing, keep the other volumes' snapshots that match its last good backup.
     let lastGood = Set(view.backupRecords.map(\.snapshotID))
     let moments = Set(own.filter { $0.members > 1 && lastGood.contains($0.id) }.map(\.moment))
     let damaged = replacedDamaged(of: snapshots, in: view).filter { now - ($0.markedDamagedAt ?? now) > damagedPeriod }
@@ -77,7 +77,7 @@ enum BackupPruning {
 }
 
 extension BackupSnapshot {
-  /// Compares ids, since a volume keeps its id when it moves, and a new volume of an old name has other data.
+  /// Compares ids, since a volume keeps its id when it moves, and a new volume with an old name has different data.
   fileprivate func isOfSameData(as other: BackupSnapshot) -> Bool {
     volumeID == other.volumeID && (volumeID != nil || name == other.name)
   }

@@ -74,7 +74,7 @@ package struct BackupRepository: Sendable {
           throw WarrenError(.failedPrecondition, "nothing is removed, because \(damage.error)")
         }
         for part in Restic.Part.allCases {
-          // A failed attempt may have forgotten snapshots and left their data.
+          // A failed prune may have removed snapshots without deleting their data.
           try await prune(part, always: always || !record.error.isEmpty) { removed += $0 }
         }
       }

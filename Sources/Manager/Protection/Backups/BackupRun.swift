@@ -13,7 +13,7 @@ package struct BackupRun: Sendable {
   /// See `BackupPlan.rereadsAll`.
   var rereadsAll = false
 
-  /// Selects what to save; an empty argument means all. A volume brings those that must be saved at the same moment.
+  /// Selects what to save; an empty argument means all. A volume implies the volumes that must be saved with it.
   /// - Throws: when no destination covers the selection.
   package static func select(destination: String, volume: String, stack: String, in view: StoreView) throws -> [Self] {
     let destinations = try view.findBackupDestinations(destination)

@@ -71,7 +71,7 @@ package enum ImageBackups {
       if (try? await restic.listing().damaged.contains(snapshot.id)) != true {
         try? await context.noteDamage("\(error)", at: destination)
       }
-      // Without a node that has the image, a repair can heal only the index.
+      // If no node has the image, a repair can fix only a damaged index.
       if damage.concernsIndex { throw error }
       throw WarrenError(
         .dataLoss, "its backup in \(destination.name) is damaged; load or build it again", cause: damage)

@@ -11,7 +11,7 @@ struct ContainerFailure: Error {
   let lastLines: [String]
   /// The full description in one line, including the output.
   let details: String
-  /// False if the task never came to a node, so its image is not to blame.
+  /// False if the task was never placed on a node, so its image is not to blame.
   private(set) var hasStarted = true
   /// Whether the service may only have been slow to start.
   private(set) var isTimeout = false

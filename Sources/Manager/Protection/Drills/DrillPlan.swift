@@ -32,13 +32,13 @@ struct DrillPlan: Sendable {
     let snapshot: BackupSnapshot?
     /// The live data that is copied into the volume in a rehearsal.
     let original: ClusterVolume?
-    /// The name under which the files lie in the volume; empty if they are at its root.
+    /// The name of the file or directory in the volume that holds the data; empty if the data is at the volume's root.
     let fileName: String
     /// See `DataClone.isOverlay`.
     var isOverlay = false
   }
 
-  /// Where a verify command finds the backup's dump, as the file `dump`, since a dump cannot replace database files.
+  /// The directory in which a verify command finds the backup as the file `dump`. A dump cannot replace database files.
   static let dumpDirectory = "/warren-drill"
 
   private(set) var services: [Service] = []
@@ -73,7 +73,7 @@ struct DrillPlan: Sendable {
     let originals = view.services(ofStack: stack).filter { !$0.deleting }
     let resolver = MountResolver(view)
     let mounted = originals.flatMap(resolver.data).map(\.record)
-    // A read-only path may not be bound to a record, and may have a backup all the same.
+    // A read-only path may have a backup even if it is not bound to a record.
     let read = originals.flatMap(view.wantedTasks).flatMap { task in
       task.spec.container.mounts.compactMap(\.dataPath).map { (node: task.nodeID, path: $0) }
     }
@@ -203,7 +203,7 @@ struct DrillPlan: Sendable {
   private func node(of service: ClusterService, data: [MountedData]) -> NodeID? {
     let running = view.wantedTasks(of: service).sorted(on: \.slot).compactMap(\.nodeID)
     let homes = data.filter(\.isWritten).compactMap(\.record.nodeID)
-    // A rehearsed file may give the service data on another node than that of its tasks.
+    // A rehearsed file may give the service data on a node where its tasks do not run now.
     let current = running.first { view.isReady($0) && (!isRehearsal || homes.isEmpty || homes.contains($0)) }
     let node =
       copy(of: service.spec.task.networkOf)?.node ?? current ?? homes.first ?? firstNode(of: service, data: data)
@@ -338,7 +338,7 @@ struct DrillPlan: Sendable {
     }
   }
 
-  /// The record whose backup has the files of a mount: the mount's own, or that of the outermost directory around it.
+  /// The record whose backup contains a mount's files: the mount's record, or the record of its outermost parent.
   private func savedRecord(for record: ClusterVolume?, path: String?, on node: NodeID) -> ClusterVolume? {
     guard let path else { return covered.first { $0.id == record?.id } }
     let around = covered.filter { $0.nodeID == node && $0.hostPath.map(path.isWithin) == true }

@@ -82,7 +82,7 @@ extension OperationContext {
   }
 
   /// The ports on which every task of a running service listens. Empty while some node is too old to be asked, since
-  /// the service's next task may come to that node.
+  /// the service's next task may be placed on that node.
   func listeningPorts(of service: ClusterService) async -> Set<UInt16> {
     let view = store.view
     guard view.isServing(service), view.nodes.allSatisfy({ $0.description.featureLevel >= .operability }) else {

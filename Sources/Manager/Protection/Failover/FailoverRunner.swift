@@ -101,7 +101,7 @@ package struct FailoverRunner {
     throw WarrenError(.conflict, "the standby was changed during the switchover")
   }
 
-  /// Waits out the old writer's lease, and stores the new directories. Until then a returning primary keeps the data.
+  /// Waits out the old writer's lease, and stores the new directories. A primary that returns earlier keeps the data.
   private func fence() async throws {
     let group = try FailoverPlan(request, in: store.view).group
     try await revokeLeases(of: group)

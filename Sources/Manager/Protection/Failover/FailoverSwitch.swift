@@ -24,7 +24,7 @@ struct FailoverSwitch {
     for data in promoted {
       let record = transaction.view.volume(data.old.id) ?? data.old
       if record.disposal != nil || record.isRetired && record.standby == nil {
-        // This volume only moves with the group. Its slot has written to another since, so do not make it current.
+        // Move this volume with the group, but do not make it current: its slot has since written to another volume.
         try rebinding.repoint(record, to: data.dataID, on: target, in: &transaction)
       } else {
         try VolumeRecords.makeCurrent(record, data: data.dataID, on: target, now: now, in: &transaction)
@@ -67,7 +67,7 @@ struct FailoverSwitch {
     }
   }
 
-  /// Moves what else would hold the users on the old node: their pins, and their volumes that have no data yet.
+  /// Moves everything else that ties the users to the old node: their pins, and their volumes that have no data yet.
   private func moveUsers(of records: [ClusterVolume], in transaction: inout StoreTransaction) throws {
     try StandbyGroups.stopFollowers(of: records, to: target, now: now, in: &transaction)
     let placement = StandbyPlacement(records, in: transaction.view)
@@ -75,7 +75,7 @@ struct FailoverSwitch {
       guard var service = transaction.view.service(user.service.id), service.pins[user.slot] == group.primary else {
         continue
       }
-      // An absolute path stays behind, and goes on holding its writer.
+      // An absolute path does not fail over, so its writer stays pinned to the old node.
       if user.uses.contains(where: { $0.writes && transaction.view.outermost($0.record).kind == .absolutePath }) {
         continue
       }
@@ -124,7 +124,7 @@ struct FailoverSwitch {
     return [moved, data.old.finding(.dataLeftBehind, text)]
   }
 
-  /// Records the old data as superseded, with no owner, label or user, so no deploy, prune or stack deletion hits it.
+  /// Records the old data as superseded, without owner, label or user, so deploys, prunes and stack deletions skip it.
   private func supersede(
     _ old: ClusterVolume, dataTime: Timestamp, in transaction: inout StoreTransaction
   ) throws -> Finding {

@@ -88,7 +88,7 @@ package struct DataRollback: Sendable {
     let outcome = try deploy(in: transaction.view).apply(
       to: &transaction, Deploy.Context(sealer: context.sealer, now: now, survey: survey))
     try skipRollouts(now: now, in: &transaction)
-    // The trash knows a replaced path by the id of the files that have replaced it.
+    // In the trash, a replaced path is identified by the id of the data that replaced it.
     let replaced = zip(plan.items, fetched).map { item, location in
       item.record.hostPath == nil ? item.record.location ?? location : location
     }

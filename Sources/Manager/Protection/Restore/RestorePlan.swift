@@ -44,7 +44,7 @@ package struct RestorePlan: Sendable {
       if let record = records.first, !graph.isWritten(record) {
         records += choice.records(savedWith: record).filter { !graph.isWritten($0) }
       }
-      // If this data is lost, take only what is lost too: the rest has been restored or released already.
+      // If this data is lost, include only related data that is lost too: the rest is already restored or released.
       let tied = isLeaving ? graph.sameNode(as: records).records : graph.sameMoment(as: records).records
       records = isLost ? tied.filter { $0.hold == .lost } : tied
     }

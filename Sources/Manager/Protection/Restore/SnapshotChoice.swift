@@ -11,9 +11,9 @@ struct SnapshotChoice {
   private let view: StoreView
   /// The usable snapshots: the cluster's own before foreign ones, and newest first within each.
   private let snapshots: [BackupSnapshot]
-  /// The snapshots that `--at` misses by less than an hour, as when it names the start of a backup.
+  /// The snapshots made less than an hour after `--at`, as happens when `--at` is the start time of a backup.
   private let nearMisses: [BackupSnapshot]
-  /// The `--at` of the cluster's restore, which applies to data that is still lost unless the request has its own.
+  /// The `--at` of `cluster restore`. It applies to data that is still lost, unless the request has its own time limit.
   private let lostDataLimit: Timestamp?
   private let hasOwnLimit: Bool
   /// The snapshots that are passed over because restic has rewritten them.
@@ -65,7 +65,7 @@ struct SnapshotChoice {
     return found.filter { !$0.options.isShared && seen.insert($0.id).inserted }.sorted(on: \.backupName)
   }
 
-  /// The newest snapshot of each record. A backup that saved only part of a group yields to an earlier, complete one.
+  /// The newest snapshot of each record. An earlier, complete backup of a group is preferred to a partial one.
   func snapshots(of records: [ClusterVolume]) -> [VolumeID: BackupSnapshot] {
     let series = records.map(self.series(of:))
     let copied = series.filter { $0.first?.kind == .copy }
@@ -142,7 +142,7 @@ extension BackupSnapshot {
 }
 
 extension StoreView {
-  /// False for a snapshot of another cluster, of a restored twin, or of a machine that this cluster has given up.
+  /// False for a snapshot from another cluster, a restored copy of this cluster, or a machine given up as lost.
   func hasMade(_ snapshot: BackupSnapshot) -> Bool {
     guard let cluster, snapshot.cluster == cluster.id else { return false }
     return snapshot.generation == cluster.backupGeneration || snapshot.time <= cluster.restoration?.at ?? .epoch

@@ -65,7 +65,7 @@ package struct ImageChecker: Sendable {
       return await outcome(of: query, on: nodes)
     }
     query.askOrigin(of: record, digest: service.imageDigest ?? "")
-    // A registry refuses a name that it does not know, so an error is not reported as a failure of a local image.
+    // Registries refuse unknown names, so an error for a local image means "unconfirmed", not a failed check.
     guard case .answered(let answer) = await outcome(of: query, on: nodes), answer.isOrigin else { return .unconfirmed }
     return .answered(answer)
   }

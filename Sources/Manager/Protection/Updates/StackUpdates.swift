@@ -86,7 +86,7 @@ package enum StackUpdates {
     try transaction.advance(operation.id) { $0.update = update }
   }
 
-  /// Gives the rollouts the update's patience, or the services' own checks could end one that the update still awaits.
+  /// Gives the rollouts the update's timeout, or a service's own checks could fail a rollout that the update awaits.
   private static func extendRollouts(of update: StackUpdate, in transaction: inout StoreTransaction) throws {
     guard transaction.view.supports(.operability) else { return }
     for var service in update.changes.map(\.service).compactMap(transaction.view.service(named:)) {
@@ -154,7 +154,7 @@ package enum StackUpdates {
     try transaction.advance(operation.id) { $0.update?.stage = .rollingBack }
   }
 
-  /// Notes the result with the services' checks, in the transaction that finishes the update.
+  /// Records the result in the services' image checks, in the transaction that finishes the update.
   package static func end(_ operation: ClusterOperation, now: Timestamp, in transaction: inout StoreTransaction) throws
   {
     if let restore = operation.restore, restore.rollback != nil, operation.state == .succeeded {

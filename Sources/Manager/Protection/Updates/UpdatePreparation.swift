@@ -149,7 +149,7 @@ struct UpdatePreparation: Sendable {
     return try await planRehearsal(of: planned, without: unfit)
   }
 
-  /// - Returns: each service's live ports, unless the file changes more than its image and so perhaps its ports.
+  /// - Returns: each service's live ports, omitting services whose template changes in more than the image.
   private func noteLivePorts(changing basis: StoreView, to view: StoreView) async throws -> [String: Set<UInt16>] {
     var ports: [String: Set<UInt16>] = [:]
     for old in basis.services(ofStack: stack) {

@@ -13,7 +13,7 @@ package enum StartGate {
     return ordered + awaited.filter { !ordered.contains($0) }
   }
 
-  /// Whether a deleted service must wait: in a deleted stack, an application stops before the database it writes to.
+  /// Whether a deleted service must wait for its dependants: in a deleted stack, applications stop before databases.
   static func hasDependantsToStop(_ service: ClusterService, in view: StoreView) -> Bool {
     let name = service.spec.name
     let members = service.spec.stack.map(view.services(ofStack:)) ?? []

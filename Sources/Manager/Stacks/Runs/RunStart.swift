@@ -58,7 +58,7 @@ package struct RunStart: Sendable {
     try Self.requireRoom(for: run, of: stored, in: view)
 
     var task = ClusterTask(id: id, run, of: service, at: context.now)
-    // A template that is not deployed gets revision 0, since the service may give its number to another template.
+    // An undeployed template gets revision 0, since the service may later use its revision number for another template.
     if service.revision != stored.revision || stored.waitsToStart { task.revision = 0 }
     if service.spec.mode == .global { task.nodeID = try run.preferredNode ?? Self.firstNode(for: service, in: view) }
     override(&task.spec.container)

@@ -5,7 +5,7 @@ package import ManagerCore
 
 /// The leader's loop that deletes a service of `docker run --rm -d` once its container has exited.
 package enum AutoRemoval {
-  /// The time left for a client that waits for the container to start or stop to read the result.
+  /// The delay before removal, so that a client waiting for the container to start or stop can read the result.
   private static let delay = Duration.seconds(5)
 
   package static func run(in loops: LoopContext) async {

@@ -4,7 +4,7 @@ package import ClusterStore
 /// Ties the revision of a service to the revisions of the jobs that it was deployed with.
 package enum AwaitedJobs {
   /// Makes the service's revision wait for its jobs' current revisions. Call it once the whole deploy is applied.
-  /// - Parameter isUpdated: whether the deploy made this revision. If not, one that has run waits for nothing.
+  /// - Parameter isUpdated: whether the deploy made this revision. An older one that has run does not wait.
   static func bindJobs(of id: ServiceID, isUpdated: Bool, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     guard let old = view.service(id), isUpdated || old.waitsToStart || old.awaitsJobs else { return }
@@ -14,7 +14,7 @@ package enum AwaitedJobs {
     if Set(service.awaitedJobs) != Set(old.awaitedJobs) { try transaction.put(service) }
   }
 
-  /// Makes services await a job's new revision if it is corrected or rerun, but not if it returns to an old template.
+  /// Makes services await a job's new revision if the job is corrected or rerun, but not if it is reverted.
   package static func followUpdate(
     ofJob old: ClusterService, to new: ClusterService, in transaction: inout StoreTransaction
   ) throws {
@@ -30,7 +30,7 @@ package enum AwaitedJobs {
     }
   }
 
-  /// The jobs that the service waits for, also indirectly: a worker that starts after `web` needs its migration too.
+  /// The jobs that the service waits for, even indirectly: a service that starts after `web` also awaits `web`'s jobs.
   private static func jobs(before service: ClusterService, in view: StoreView) -> [ClusterService] {
     var names: Set<String> = []
     var seen: Set<ServiceID> = [service.id]

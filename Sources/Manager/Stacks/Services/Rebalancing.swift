@@ -27,7 +27,7 @@ package enum Rebalancing {
     return moves.map(\.wire)
   }
 
-  /// The moves that only a rebalance with `singleReplicas` makes.
+  /// The moves of single-replica services, which a rebalance makes only with `singleReplicas`.
   package static func heldBack(now: Timestamp, in view: StoreView) -> [Warren_V1_TaskMove] {
     moves(among: Array(view.nodes), singleReplicas: true, now: now, in: view)
       .filter { view.service($0.task.serviceID)?.spec.isSingleContainer == true }.map(\.wire)

@@ -64,8 +64,8 @@ package struct ServiceUpdate: Sendable {
     return DataSurvey.pathsToSurvey(for: [spec], in: view)
   }
 
-  /// Removes the highest slots in a scale-down. The planner knows a slot only by its tasks, so if a low slot has just
-  /// lost them, as when its node is removed, it would keep a higher slot instead, which has other data.
+  /// Makes the planner remove the highest slots in a scale-down. It sees only slots that have tasks, so if a low slot
+  /// has just lost its tasks, as when its node is removed, it would keep a higher slot with different data.
   private static func keepVacantSlots(
     scaling old: ClusterService, to new: ClusterService, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -152,7 +152,7 @@ package struct ServiceUpdate: Sendable {
     return new
   }
 
-  /// Whether the file is unchanged, and only the place or the version of the client makes the template differ.
+  /// Whether the file is unchanged, and the template differs only because of the client's machine or version.
   private func keepsTemplate(of old: ClusterService, for declared: TaskSpec, in view: StoreView) -> Bool {
     let stored = old.spec.task
     var template = declared
@@ -161,7 +161,7 @@ package struct ServiceUpdate: Sendable {
       template.container.options.livePaths = stored.container.options.livePaths
     }
     if template.means(stored) { return true }
-    // A migration of 0.2.0 must not run again only because this version reads its file with other defaults.
+    // A job that 0.2.0 deployed must not run again merely because this version has different Compose defaults.
     guard old.spec.stack != nil, !stored.followsCompose, old.spec.mode.replicas != 0,
       StartGate.hasCompleted(old, in: view)
     else { return false }

@@ -63,7 +63,7 @@ package struct Deploy: Sendable {
   var ignoredServices: Set<String> = []
   /// The number of the deploy that a rollback returns to; nil for any other deploy.
   var restores: UInt64?
-  /// `rollback` only for a return to an older deploy that has worked, which is urgent and has run its migrations. Any
+  /// Set to `rollback` only when returning to an older, working deploy, which is urgent and needs no migrations. Any
   /// other deploy waits for its jobs and follows its update strategy.
   var rolloutKind = Rollout.Kind.update
   /// Findings made before the deploy is applied, such as what a rollback leaves unchanged.

@@ -22,7 +22,7 @@ package enum DeployHistory {
     deploy.restores = restores
     deploy.caller = transaction.caller
     deploy.commit = commit.clipped(toBytes: 80)
-    // Compare with the last deploy as it was, since this one may have rewritten a relative path's directory in it.
+    // Compare with the last deploy as stored before this transaction, which may have rewritten its relative paths.
     let recorded = last.flatMap { transaction.base.stackDeploys[$0.id] } ?? last
     let hasLastFailed = last.map { hasFailed($0, of: stack, in: transaction.base) } ?? false
     if let recorded, !hasLastFailed { deploy.previousDigests = runningDigests(of: recorded, in: transaction.base) }

@@ -41,7 +41,7 @@ struct DeployIntent: Sendable {
     if changing.count < wire.services.count { narrow(&deploy.resources, to: changing) }
   }
 
-  /// The steps that depend on what the deploy has made of the services.
+  /// Performs the steps that depend on how the deploy has changed the services.
   func finish(_ outcome: inout Deploy.Outcome, in transaction: inout StoreTransaction, now: Timestamp) throws {
     for new in outcome.services.compactMap(transaction.view.service) {
       guard let old = transaction.base.service(new.id) else { continue }

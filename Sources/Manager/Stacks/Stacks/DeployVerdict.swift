@@ -88,7 +88,7 @@ package struct DeployVerdict {
       let tasks = awaitsOnlyReplicas ? replicaTasks(of: service) : currentTasks(of: service)
       let settled = tasks.filter { settledAt($0, of: service) != nil }
       let hasSucceeded = before == (failures.count, waiting.count)
-      // A lenient rollout ends at its first failure, which already includes the task's log.
+      // A lenient rollout ends at its first failure, and that failure's message already includes the task's log.
       let showsLogs = !isLenient || outcome == nil
       progress.append(
         DeployProgress(
@@ -237,7 +237,7 @@ package struct DeployVerdict {
     return service.spec.mode == .global ? "fits no node yet" : "has not started all of its tasks yet"
   }
 
-  /// The wanted tasks of all revisions, except one that is not up while a task of another revision serves its slot.
+  /// The wanted tasks of all revisions, omitting a task if only a task of another revision serves its slot.
   private func replicaTasks(of service: ClusterService) -> [ClusterTask] {
     let wanted = view.wantedTasks(of: service).sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
     if wanted.allSatisfy({ $0.revision == service.revision }) { return wanted }
@@ -257,7 +257,7 @@ package struct DeployVerdict {
     }
   }
 
-  /// The current revision's tasks, without a global service's on nodes that are down, which rollouts skip too.
+  /// The current revision's tasks. Like a rollout, this skips a global service's tasks on nodes that are down.
   private func currentTasks(of service: ClusterService) -> [ClusterTask] {
     view.wantedTasks(of: service).filter { $0.revision == service.revision && ($0.slot > 0 || !view.isOnDownNode($0)) }
       .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
@@ -319,7 +319,7 @@ package struct DeployVerdict {
     return "keeps exiting; \(status.message), after \(status.attempt) attempts; \(task.logsHint)"
   }
 
-  /// Whether the task failed before a service that it may need was up: a dependency, or any service that still pulls.
+  /// Whether the task failed while a service that it may need was not up: a dependency, or a service still pulling.
   private func mayHaveLackedAnother(_ task: ClusterTask, of service: ClusterService) -> Bool {
     let needed = services.filter { service.spec.startsAfter.contains($0.spec.name) }.flatMap(currentTasks)
     if needed.allSatisfy({ $0.readinessCheck == nil }),
@@ -333,7 +333,7 @@ package struct DeployVerdict {
       guard service.spec.startsAfter.contains(other.spec.name) else {
         return tasks.contains { $0.status.state == .preparing && $0.status.attempt == 0 && !view.isOnDownNode($0) }
       }
-      // An unhealthy dependency is no excuse: it has had its time, and its check may be waiting for this task.
+      // An unhealthy dependency does not excuse the failure: its start time is over, and its check may need this task.
       return tasks.contains {
         $0.status.health?.state != .unhealthy && settledAt($0, of: other).map { $0 > task.meta.updatedAt } ?? true
       }

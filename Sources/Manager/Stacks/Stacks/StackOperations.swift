@@ -13,7 +13,7 @@ package enum StackOperations {
     try transaction.view.require(.operations)
     if var running = transaction.view.unfinishedOperation(.deleteStack, of: name) {
       if volumes != nil, case .deleteStack(let services, nil, _) = running.work {
-        // The running deletion may be past the volumes already, so set it back.
+        // The running deletion may already have passed the step for volumes, so restart it from the first step.
         running.work = .deleteStack(services: services, volumes: volumes, .waiting)
         running.findings.removeAll { $0.object.kind == .volume }
         try transaction.put(running)

@@ -1,5 +1,4 @@
 package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConvertible, Codable {
-  /// The address in host byte order.
   package let rawValue: UInt32
 
   package init(rawValue: UInt32) { self.rawValue = rawValue }

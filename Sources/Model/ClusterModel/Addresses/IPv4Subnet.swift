@@ -22,7 +22,6 @@ package struct IPv4Subnet: Hashable, Sendable, CustomStringConvertible {
     network = IPv4Address(rawValue: prefixLength == 0 ? 0 : address.rawValue & (~0 << UInt32(32 - prefixLength)))
   }
 
-  /// The number of addresses.
   package var count: Int { 1 << (32 - prefixLength) }
 
   package subscript(offset: Int) -> IPv4Address {

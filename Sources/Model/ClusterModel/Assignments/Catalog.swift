@@ -3,7 +3,7 @@ package struct Catalog: Sendable {
   package private(set) var records: [String: CatalogRecord] = [:]
   /// Changes whenever the records change.
   package var version: UInt64 = 0
-  // Indexes: a reverse proxy inspects every container after each event, so an inspection must not scan all records.
+  // Lookup tables. A reverse proxy inspects every container after each event, so an inspection must not scan records.
   private var networksByID: [String: ClusterNetwork] = [:]
   private var tasksByHostname: [String: Set<TaskID>] = [:]
 

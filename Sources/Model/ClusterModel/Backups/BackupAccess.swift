@@ -36,7 +36,7 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
         "make one with 'openssl rand -base64 32'")
     }
     if let name = environment.keys.sorted().first(where: { !Self.allowedVariables.contains($0) }) {
-      // A stray line of the file may be a secret key, so the name is quoted only if it looks like a variable's.
+      // A stray line of the file may be a secret key, so quote it only if it looks like a variable name.
       let shown = name.wholeMatch(of: /[A-Za-z]+(_[A-Za-z0-9]+)+|[A-Z]{1,10}/) == nil ? "a variable" : name.quoted
       throw .invalid(
         "\(shown) is not allowed in the env file", "restic runs as root on every node",

@@ -16,7 +16,7 @@ package struct BackupPlan: Hashable, Sendable, Identifiable {
   }
 
   package var destination: BackupDestination
-  /// Access with the nodes' password, which opens only the repository of volumes.
+  /// The credentials with the nodes' password, which opens only the repository of volumes.
   package var access: BackupAccess
   package var cluster: ClusterID
   /// See `BackupSnapshot.generation`.

@@ -28,7 +28,7 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
   package var frozenFor = Duration.zero
   /// The repository is on the same file system as the data.
   package var sharesDisk = false
-  /// Something that the owner should know although the attempt succeeded.
+  /// A warning for the user about an attempt that succeeded.
   package var warning = ""
   /// The time of the volume's last backup that had data. Set only while its backups are empty.
   package var lastDataAt: Timestamp?

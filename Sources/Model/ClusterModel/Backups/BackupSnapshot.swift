@@ -6,7 +6,7 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
 
   /// The id that restic gave the snapshot.
   package var id = ""
-  /// The point in time that the data shows, by its node's clock.
+  /// The point in time that the data shows, by the clock of the data's node.
   package var time: Timestamp
   /// `ClusterVolume.backupName`, or `cluster`.
   package var name: String
@@ -29,7 +29,7 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
   package var allocatedBytes: Int64?
   /// Some files could not be read.
   package var isIncomplete = false
-  /// restic derived the snapshot from another one, as its repair does to cut lost data out of files.
+  /// restic derived the snapshot from another one, as `restic repair` does when it cuts lost data out of files.
   package var isRewritten = false
   /// When a repair last failed to heal the snapshot. Nil unless the snapshot is marked as damaged.
   package var markedDamagedAt: Timestamp?

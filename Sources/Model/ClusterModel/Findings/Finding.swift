@@ -16,9 +16,9 @@ package struct Finding: Hashable, Sendable {
     case orphaned
     /// A directory could not be deleted from its node.
     case dataLeft
-    /// A mount keeps the data that it had.
+    /// A mount keeps its existing data.
     case dataKept
-    /// A mount starts empty, or with what the image or its node has there.
+    /// A mount starts empty, or with the files that the image or the node already has at that path.
     case dataNew
     /// Data stays where it is, and is no longer mounted.
     case dataLeftBehind
@@ -26,7 +26,7 @@ package struct Finding: Hashable, Sendable {
     case dataMissing
     /// A service from another Compose file also writes to the data.
     case dataShared
-    /// A node had data that no record pointed to, and a record now does.
+    /// A node had data without a record, and a record now points to that data.
     case dataFound
     /// A partial restore could not read this file, or only a part of it.
     case fileUnreadable

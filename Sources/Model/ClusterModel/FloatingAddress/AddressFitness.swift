@@ -38,10 +38,10 @@ package struct AddressFitness: Sendable {
 
   package init() {}
 
-  /// Whether the rest of the cluster may be carrying on without this node. A single peer is no majority that could.
+  /// Whether the rest of the cluster may be running without this node. That takes at least two silent peers.
   package var isCutOff: Bool { !reach.hasSession && reach.silentPeers >= 2 && isInMinority }
 
-  /// Whether the node gives up the address to a second holder whose VRRP it does not hear, but which answers ARP.
+  /// Whether the node releases the address if another holder answers ARP but its VRRP packets do not arrive.
   package var yieldsToOtherHolder: Bool { !isFit || isCutOff }
 
   /// Whether most peers are silent. Without this test, one node's death would make all others unfit, one after another.

@@ -2,9 +2,9 @@
 package struct ImageCheck: Hashable, Sendable {
   package enum State: UInt8, Sendable {
     case current = 1
-    /// The tag has another image.
+    /// The tag now points to a different image.
     case outdated
-    /// The tag is unchanged, and the same major version has a newer one.
+    /// The tag is unchanged, but a newer tag of the same major version exists.
     case newerTag
     case unknown
     /// The service follows no tag of a registry.
@@ -29,7 +29,7 @@ package struct ImageCheck: Hashable, Sendable {
   package var checkedAt = Timestamp.epoch
   package var runningDigest = ""
   package var tagDigest = ""
-  /// When `tagDigest` was first seen. Nil unless it is another image than the running one, on the service's platform.
+  /// When `tagDigest` was first seen. Nil unless it differs from the running image on the service's platform.
   package var newSince: Timestamp?
   package var newerTag = ""
   package var newerMajorTag = ""
@@ -39,7 +39,7 @@ package struct ImageCheck: Hashable, Sendable {
   package var note = ""
   /// Whether the service's loaded image may be a copy of a registry's image. Only its owner can confirm that.
   package var mayFollow = false
-  /// Why the tag could not be resolved. The digest and the tags are then those of the last answer.
+  /// Why the tag could not be resolved. The digest and the tags then come from the last good answer.
   package var problem = ""
   /// Why the repository's tags could not be listed.
   package var tagProblem = ""
@@ -49,7 +49,7 @@ package struct ImageCheck: Hashable, Sendable {
   package var announcedAt: Timestamp?
   /// When the service's schedule was last due, or first seen.
   package var scheduledAt: Timestamp?
-  /// The digests that updates have tried or replaced. A schedule skips them, so it undoes no rollback and no update.
+  /// The digests that updates tried or replaced. Scheduled updates skip them, so they never undo a rollback or update.
   package var triedDigests: [String] = []
   /// Why the last update to `tagDigest` failed.
   package var failure: Failure?

@@ -23,9 +23,9 @@ package struct ImageRecord: Hashable, Sendable, Identifiable {
   /// When the leader found that nothing refers to the image any more.
   package var unusedSince: Timestamp?
   package var origin = Origin.unknown
-  /// The digest under which Docker knew the image. An archive of `docker save` has another one.
+  /// The image's digest in Docker, which differs from the digest of its `docker save` archive.
   package var originDigest = ""
-  /// Whether the tag now names another image. This one stays as `NAME:TAG@DIGEST` for the revisions that pin it.
+  /// Whether the tag now names another image. This image stays as `NAME:TAG@DIGEST` for the revisions that pin it.
   package var isReplaced = false
   package var unknown = UnknownFields()
 

@@ -37,8 +37,8 @@ extension ServiceSpec {
   /// Whether this is the ingress's proxy, which is given the keys of all certificates.
   ///
   /// The security rests on the name: only an administrator can create a service with it, whereas any user can write
-  /// labels and arguments. Those only distinguish the proxy from a user's service that had this name before the ingress
-  /// existed.
+  /// labels and arguments. Labels and arguments only distinguish the proxy from a user's service that had this name
+  /// before the ingress existed.
   package var isIngressProxy: Bool { name == IngressProxy.service && task.hasProxySettings }
 }
 

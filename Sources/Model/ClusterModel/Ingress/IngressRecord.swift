@@ -5,8 +5,8 @@ package enum IngressRecord: Hashable, Sendable, Identifiable {
   /// The thumbprint of the ACME account's key (RFC 7638), with which the node answers challenges.
   case account(thumbprint: String)
   case address(AddressPlan)
-  /// Present if other nodes may run the proxy too. A load balancer then has a choice, so the proxy's health URL also
-  /// reports the node's fitness.
+  /// Present if other nodes may run the proxy too. A load balancer can then choose a node, so the proxy's health URL
+  /// also reports the node's fitness.
   case peers
 
   package var id: String {

@@ -7,7 +7,7 @@ package struct PrivateAuthority: Hashable, Sendable {
   /// The root certificate in PEM.
   package var certificate: String
   package var sealedKey: [UInt8]
-  /// The names without a domain that the root certificate permits.
+  /// The single-label host names (those without a domain) that the root certificate permits.
   package var singleLabels: [String]
 
   package init(certificate: String, sealedKey: [UInt8], singleLabels: [String]) {

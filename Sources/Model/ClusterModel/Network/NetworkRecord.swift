@@ -70,7 +70,7 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
   package var hasOwnDNS = false
   /// The task's state as last reported to the managers.
   package var state = State.notReady
-  /// The task belongs to a stack. Its own names then resolve to its own address, and its service's name leads to it
+  /// The task belongs to a stack. Its own names then resolve to its own address, and its service's name resolves to it
   /// while no task is ready.
   package var isInStack = false
   /// Whether the task was running at its last report. Like `isStandby`, it is set only for a task of a stack, so that

@@ -2,7 +2,7 @@
 ///
 /// These connections reach the node over a link, like those of IPv4 clients, so the node's forward rules apply to both.
 package struct RelayNetwork: Hashable, Sendable {
-  /// The destination of the relayed connections. No interface has this address, so it leads only to published ports.
+  /// The destination of the relayed connections. No interface has this address, so only published ports answer there.
   package static let gateway = IPv4Address(bytes: [169, 254, 46, 2])
   /// The destination for clients at `::1`, which are relayed outside the namespace and count as loopback clients.
   package static let loopbackTarget = "127.0.46.1"

@@ -13,7 +13,6 @@ extension VolumeOperations {
 }
 
 package struct BackupProgress: Hashable, Sendable {
-  /// The name of the volume.
   package var name: String
   /// The current step, for display, such as `copying`.
   package var step: String

@@ -6,7 +6,7 @@ package struct SyncedFile: Hashable, Sendable, Codable {
     case file = 1
     case directory
     case link
-    /// Never equal to any other entry. It is a socket or a device, or, in the base, a path of which nothing is known.
+    /// An entry that equals no other: a socket, a device, or a path whose state in the base is unknown.
     case other
   }
 
@@ -58,7 +58,7 @@ package struct FileSync: Hashable, Sendable {
   package var contents: [String] = []
   package var isDryRun = false
 
-  // The manager sets these.
+  // The manager sets the fields below.
 
   package var dataID = ""
   /// The services that use the volume have been stopped.

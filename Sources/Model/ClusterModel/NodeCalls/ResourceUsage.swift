@@ -26,8 +26,8 @@ package struct ResourceUsage: Sendable, Equatable {
   package var diskWrittenBytes: Int64 = 0
   package var processes = 0
 
-  // Only the node's own history uses the fields below, so they are not sent to managers.
-  /// The part of `memoryBytes` that the kernel can drop.
+  // The part of `memoryBytes` that the kernel can drop. This field and those below serve only the node's own history,
+  // and are not sent to managers.
   package var cacheBytes: Int64 = 0
   package var throttledSeconds = 0.0
   /// The number of processes that the kernel has killed for memory.

@@ -52,7 +52,7 @@ package struct TagQuery: Hashable, Sendable {
 package struct TagAnswer: Hashable, Sendable {
   /// The tag's digest in the registry; empty if the node did not ask, because it loaded the image from an archive.
   package var digest = ""
-  /// The running digests that are another image on the node's platform. Empty if `digest` is the compared one.
+  /// The running digests that differ from the tag's image on this platform. Empty if `digest` is `comparedDigest`.
   package var outdatedDigests: [String] = []
   package var newerTag = ""
   package var newerMajorTag = ""

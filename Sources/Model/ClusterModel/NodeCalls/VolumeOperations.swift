@@ -23,7 +23,7 @@ package protocol VolumeOperations: RestoreOperations {
   /// forgets it. Succeeds if the directory does not exist.
   func deleteVolume(_ data: String) async throws
 
-  // These need `FeatureLevel.dataRecords`.
+  // The methods below need `FeatureLevel.dataRecords`.
 
   /// Waits until no container uses the directory, and moves it to the trash. Succeeds if it is there already.
   /// - Throws: `notFound` when the node has the directory neither in use nor in the trash.

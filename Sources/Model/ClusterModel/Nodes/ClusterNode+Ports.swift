@@ -1,5 +1,5 @@
 extension ClusterNode {
-  /// The own ports that the node would give up to a task that publishes them.
+  /// Warren's own ports that the node would yield to a task that publishes them.
   /// - Parameter isMixed: the cluster's `hasNodeWithoutSecondPorts`.
   package func yieldablePorts(isMixed: Bool) -> [OwnPort] {
     guard isWorker else { return [] }

@@ -96,7 +96,7 @@ package struct NodeDescription: Hashable, Sendable {
   package var floatingAddress: AddressStatus?
   /// Empty if the node runs no tasks, or runs an older version that does not report it.
   package var dataDirectory = ""
-  /// Nil in the same cases.
+  /// Nil if the node runs no tasks, or runs an older version that does not report its devices.
   package var devices: NodeDevices?
   /// An id that changes when the machine restarts; empty before 0.6.0.
   package var bootID = ""

@@ -1,12 +1,12 @@
 /// The devices that a node can give to containers. Any number of containers may share one.
 package struct NodeDevices: Hashable, Sendable {
   package static let mostBytes = 32 << 10
-  /// Nodes do not list these, because every machine has many, or they change all the time.
+  /// Path prefixes of devices that nodes do not list, because they are numerous or change all the time.
   private static let unlistedPrefixes =
     ["block", "char", "cpu", "fd", "loop", "mqueue", "pts", "ram", "shm", "std", "vcs"].map { "/dev/\($0)" }
     + (0...9).map { "/dev/tty\($0)" }
 
-  /// Paths below `/dev`. One that ends in `*` stands for all that begin with the rest.
+  /// Device paths below `/dev`. A trailing `*` matches any suffix.
   package var paths: [String] = []
   package var cdiNames: [String] = []
   /// Why files of the Container Device Interface cannot be used.
@@ -39,7 +39,7 @@ extension ClusterNode {
     lacking(container.devices.filter { maySkip($0, of: container) })
   }
 
-  /// Whether the container can start without the device. An older worker fails the start for any missing one.
+  /// Whether the container can start without the device. An older worker fails the start if any device is missing.
   private func maySkip(_ device: String, of container: ContainerSpec) -> Bool {
     description.featureLevel >= .operability && container.isOptional(device: device)
   }

@@ -34,7 +34,7 @@ extension ClusterNode {
   /// Whether the node has announced a reboot that has not ended. The node may still be ready, or already down.
   package var isRebooting: Bool { orderedRestart?.reason == .reboot }
 
-  /// Whether the node keeps even those tasks that would leave their data behind if the node were lost.
+  /// Whether the node is a worker that is ready or rebooting, so that tasks with local data stay on it.
   package var isReadyOrRebooting: Bool { isWorker && (state == .ready || isRebooting) }
 
   /// How much longer the leader waits for the node; zero without an ordered restart. The result never exceeds

@@ -128,7 +128,7 @@ extension ClusterOperation {
   package var failoverStage: FailoverStage? { if case .failOver(_, let stage) = work { stage } else { nil } }
   package var drill: Drill? { if case .drill(let drill, _) = work { drill } else { nil } }
 
-  /// Setting it changes nothing for other kinds of work.
+  /// The stack update, if the work is one. For other kinds of work, setting it has no effect.
   package var update: StackUpdate? {
     get { if case .updateStack(let update, _) = work { update } else { nil } }
     set { if let newValue, kind == .updateStack { work = .updateStack(newValue, step) } }

@@ -37,9 +37,9 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
   package var volumes: [String] = []
   /// The number of times that copy has been started.
   package var attempts = 0
-  /// Directories that are being written. A transaction that is still in flight may switch a volume to one.
+  /// The directories being written. An uncommitted transaction may still switch a volume to one of them.
   package var copies: [DataLocation] = []
-  /// Directories that a committed transaction has given up, and that are still to be deleted.
+  /// The directories that a committed transaction no longer refers to, and that are still to be deleted.
   package var garbage: [DataLocation] = []
   package var unknown = UnknownFields()
 

@@ -5,7 +5,7 @@ package struct Drill: Hashable, Sendable {
 
   package static let stackPrefix = "drill-"
 
-  /// The name of the destination.
+  /// The name of the backup destination.
   package var destination: String
   package var restoreTime: Duration?
   package var startTime: Duration?

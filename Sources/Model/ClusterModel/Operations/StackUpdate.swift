@@ -1,7 +1,7 @@
 /// A change of a stack that is backed up and rehearsed first, and rolled back if it fails.
 package struct StackUpdate: Hashable, Sendable {
   package enum Source: UInt8, Sendable {
-    /// The images that the services' tags have now.
+    /// Updates to the images that the services' tags point to now.
     case tags = 1
     /// A client's Compose file. One operation rehearses it; the client's deploy then starts a second one, which
     /// begins at the stage `deploying`.
@@ -19,7 +19,7 @@ package struct StackUpdate: Hashable, Sendable {
     package var service: String
     package var image: String
     package var oldDigest: String
-    /// Empty for an image that no registry has.
+    /// The new image's digest. Empty for an image that is in no registry.
     package var newDigest: String
     /// The revision that the deploy gave the service.
     package var revision: UInt64 = 0
@@ -51,15 +51,15 @@ package struct StackUpdate: Hashable, Sendable {
   package var backupTime: Timestamp?
   /// The deploy that a rollback returns to. 0 if the stack was not deployed.
   package var previousDeploy: UInt64 = 0
-  /// How a new container failed. Alerts send it, so it quotes no output. Empty if the images are not at fault.
+  /// How a new container failed; empty if the images are not at fault. Alerts send this text, so it quotes no output.
   package var fault = ""
-  /// The last output of that container, or of its check.
+  /// The last output of the failed container, or of its health check.
   package var lastLines: [String] = []
 
   package init(_ source: Source) { self.source = source }
 }
 
 extension ClusterOperation {
-  /// The update, if it has run new containers on the live data without a success, so its backup may be needed.
+  /// The update, if it ran new containers on the live data and has not succeeded, so that its backup may be needed.
   package var unprovenUpdate: StackUpdate? { state == .succeeded || update?.stage == .preparing ? nil : update }
 }

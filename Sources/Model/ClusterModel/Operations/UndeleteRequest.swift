@@ -5,7 +5,7 @@ package struct UndeleteRequest: Hashable, Sendable {
   /// Nil keeps the name that the volume had.
   package var newName: String?
   package var replaces: Bool
-  /// The volume that has the name now has no files, so it is replaced without a refusal or a note.
+  /// The existing volume of this name has no files, so it is replaced without an error or a note.
   package var replacesEmpty = false
 
   package init(_ copy: VolumeCopy, on node: NodeID, newName: String, replaces: Bool) {

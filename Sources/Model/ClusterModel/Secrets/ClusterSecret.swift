@@ -28,7 +28,7 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
   package var labels: [String: String] = [:]
   /// The current version, counted from 1.
   package var version: UInt64 = 1
-  /// The highest version that the secret has had, once a stack's rollback has returned to a lower one. Otherwise 0.
+  /// The highest version that the secret has had, if a stack rollback has returned to a lower version. Otherwise 0.
   package var highestVersion: UInt64 = 0
   package var versionCreatedAt = Timestamp.epoch
   /// Whether workers must never write the value to disk (`--no-offline`).

@@ -48,13 +48,13 @@ extension ClusterService {
     if digest.isEmpty || digest == imageDigests[revision] { return }
     // An existing revision must keep its digest for rollbacks, so the pulled image gets a new revision.
     if old.template(of: revision) != nil { update(to: spec.task, force: true, at: time) }
-    // Workers before 0.6.0 pin no image from an archive, and look for one only by its name.
+    // Workers before 0.6.0 find a loaded image only by name, so pin the digest only if the old revision was pinned.
     if old.imageDigests[old.revision] != nil { imageDigests[revision] = digest }
   }
 
-  /// Returns to an earlier template, under the number and with the image digest of the last revision that had it. If
-  /// that revision is no longer kept, the template gets a new number.
-  /// - Parameter digest: the image to run. Only a revision that has it counts as having the template.
+  /// Returns to an earlier template, with the number and the image digest of the last revision that had it. If that
+  /// revision is no longer kept, the template gets a new number.
+  /// - Parameter digest: the image to run. Only a revision with this digest is reused.
   package mutating func restore(_ template: TaskSpec, digest: String? = nil, as kind: Rollout.Kind, at time: Timestamp)
   {
     let hasDigest = { [imageDigests] (number: UInt64) in digest == nil || imageDigests[number] == digest }
@@ -138,8 +138,8 @@ extension ClusterService {
   private var nextRevision: UInt64 { (revisions.map(\.number) + [revision]).max().map { $0 + 1 } ?? 1 }
 
   private mutating func change(to number: UInt64, _ template: TaskSpec, _ kind: Rollout.Kind, at time: Timestamp) {
-    // `from` is where a rollback will lead. The revision of an unfinished rollout never ran in all slots, so it is
-    // skipped in favour of that rollout's own `from`. The target of an unfinished rollback did run in all slots.
+    // `from` is the target of a later rollback. An unfinished update never ran in all slots, so skip its revision and
+    // use that rollout's own `from`. An unfinished rollback is not skipped: its target has run in all slots before.
     var from = revision
     if let rollout, rollout.from != number {
       let wasWhole = rollout.isOver || rollout.state == .promoted || rollout.kind == .rollback && !awaitsJobs

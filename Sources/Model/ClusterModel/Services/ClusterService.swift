@@ -27,7 +27,7 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   /// The jobs that the service's revisions still wait for.
   package var awaitedJobs: [AwaitedJob] = []
   package var control = ServiceControl()
-  /// The control that the tasks get. It catches up with `control` when the start order gives the service its turn.
+  /// The control passed to the tasks. It is set to `control` when the start order reaches this service.
   package var appliedControl = ServiceControl()
   /// The digest that the last pull or load gave the image's tag, if it differs from the running one. The next deploy
   /// rolls it out.

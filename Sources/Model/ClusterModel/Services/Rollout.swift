@@ -26,7 +26,7 @@ package struct Rollout: Hashable, Sendable {
   package var isPausedByFailure = false
   /// A failed update started this rollback, and not a user.
   package var isRolledBackByFailure = false
-  /// The rollout moves tasks between nodes, and changes no template. `from` stays that of the previous rollout.
+  /// The rollout moves tasks between nodes, and changes no template. It keeps the previous rollout's `from`.
   package var isRebalance = false
   /// The number of new tasks that have failed since the rollout began or was last resumed.
   package var failures = 0
@@ -38,7 +38,7 @@ package struct Rollout: Hashable, Sendable {
   package var promotions = 0
   /// When a blue-green rollout was promoted.
   package var promotedAt: Timestamp?
-  /// The least time that a new task may stay unready, even if its checks allow less. `stack update` sets it.
+  /// The minimum time that a new task gets to become ready, even if its checks allow less. `stack update` sets it.
   package var patience = Duration.zero
   package var unknown = UnknownFields()
 

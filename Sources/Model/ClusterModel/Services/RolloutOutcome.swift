@@ -2,13 +2,13 @@
 package struct RolloutOutcome {
   /// A rollback has replaced the awaited update.
   package let isUndone: Bool
-  /// Why waiting longer cannot help, and what to do. Nil while the rollout can still succeed, or has.
+  /// Why waiting longer cannot help, and what to do. Nil if the rollout has succeeded or still can.
   package private(set) var failure: String?
 
   /// - Parameter wayBack: the command that undoes the whole deploy, if there is one.
   package init(of awaited: Rollout, current: Rollout, service name: String, wayBack: String? = nil) {
     isUndone = awaited.kind == .update && current.kind == .rollback && current.from == awaited.to
-    // `<=` and not `==`, because a leader moves a start time back if it is ahead of its own clock.
+    // Use `<=`, not `==`: a leader moves the start time back if that time is ahead of the leader's clock.
     let isSame = current.to == awaited.to && current.startedAt <= awaited.startedAt
     let paused = "\(name) is paused; \(current.message); resume with 'warren service resume \(name)'"
     if !isUndone, !isSame {

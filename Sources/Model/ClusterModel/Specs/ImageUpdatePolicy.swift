@@ -1,8 +1,8 @@
-/// Has the leader look for new images of a service every day: `x-warren.update`.
+/// Makes the leader check daily for new images of a service (`x-warren.update`).
 package struct ImageUpdatePolicy: Hashable, Sendable {
   /// When to update. Without a schedule, new images are only reported.
   package var schedule: JobSchedule?
-  /// For how long the tag must have had an image before a schedule takes it. Bad releases are soon withdrawn.
+  /// The minimum age of a tag's new image before a scheduled update uses it. Bad releases are soon withdrawn.
   package var minAge = Duration.seconds(86_400)
   package var rehearses = true
 

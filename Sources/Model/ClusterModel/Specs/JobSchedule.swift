@@ -11,7 +11,7 @@ package struct JobSchedule: Hashable, Sendable {
 }
 
 extension ServiceSpec {
-  /// Does not check the time zone. The managers do that, because their time zone database is the one that is used.
+  /// Validates the schedule except its time zone, which the managers check against their own time zone database.
   func validateSchedule() throws(WarrenError) {
     guard let schedule else { return }
     _ = try CronExpression(schedule.expression)

@@ -16,7 +16,7 @@ package struct SecretReference: Hashable, Sendable {
   package var mode: UInt32
   /// The file is owned by the container's user instead of `uid`. A flag, because only the node can resolve a user name.
   package var isOwnedByUser = false
-  /// Set by the manager, together with `version`. Pinning them lets a rollback restore a template with its old values.
+  /// The secret's id. The manager sets it with `version`, so that a rollback restores a template's old values.
   package var secretID = SecretID("")
   /// 0 until the reference is pinned.
   package var version: UInt64 = 0

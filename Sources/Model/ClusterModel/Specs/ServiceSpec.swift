@@ -37,7 +37,7 @@ package struct ServiceSpec: Hashable, Sendable {
   package var backups: [String: BackupPolicy] = [:]
   /// The standby policies of the service's data, by mount target. Changing them restarts no task.
   package var standbys: [String: StandbyPolicy] = [:]
-  /// Nil if Warren asks no registry by itself. Changing it restarts no task.
+  /// The policy for automatic image checks; nil disables them. Changing it restarts no task.
   package var imageUpdates: ImageUpdatePolicy?
   package var unknown = UnknownFields()
 

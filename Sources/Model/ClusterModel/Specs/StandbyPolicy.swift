@@ -17,7 +17,7 @@ package struct StandbyPolicy: Hashable, Sendable {
 
   package init() {}
 
-  /// Shown wherever a standby is offered.
+  /// The warning that is shown wherever a standby is offered.
   package static let lossWarning = "after a failover, writes since the last copy are lost"
   package static let roomNote = "each of its two nodes needs room for twice the data, or once on XFS or btrfs"
 

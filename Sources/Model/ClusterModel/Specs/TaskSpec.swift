@@ -1,4 +1,4 @@
-/// The template every task of a service is made from.
+/// The template from which every task of a service is made.
 package struct TaskSpec: Hashable, Sendable {
   package enum NetworkMode: UInt8, Sendable {
     /// The task has its own network namespace, with a link to its node.

@@ -21,10 +21,10 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
   package var images: [String: String] = [:]
   /// The digest of each service's image. A tag that this deploy introduced was not resolved yet, and is missing.
   package var digests: [String: String] = [:]
-  /// The digests that the deploy before this one ran when this one replaced it. They complete that one's `digests`.
+  /// The digests that the previous deploy was running when it was replaced. They fill the gaps in its `digests`.
   package var previousDigests: [String: String] = [:]
-  /// The services' specs, without the versions of secrets: the stack's own are in `secrets`, and external ones are not
-  /// rolled back. Empty if the specs take more than `mostSpecBytes`.
+  /// The services' specs, without secret versions: `secrets` has the stack's own secrets, and external secrets are not
+  /// rolled back. Empty if the specs exceed `mostSpecBytes`.
   package var services: [ServiceSpec] = []
   /// `networks`, `secrets` and `volumes` list the stack's members that its services use.
   package var networks: [ClusterNetwork] = []

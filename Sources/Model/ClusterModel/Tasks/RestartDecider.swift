@@ -24,8 +24,8 @@ package struct RestartDecider: Hashable, Sendable, Codable {
 
   /// Restarts in a row without a healthy attempt between them: the exponent of the back-off.
   private var step = 0
-  /// The times of recent restarts in nanoseconds since the epoch, oldest first, each shifted forward by the restart
-  /// delays since. Kept only if the policy counts restarts within a window.
+  /// The times of recent restarts in nanoseconds since the epoch, oldest first. Each is moved later by the restart
+  /// delays that followed it. Kept only if the policy counts restarts within a window.
   private var recent: [Int64] = []
   /// The total number of restarts granted.
   private var granted = 0
@@ -62,8 +62,8 @@ package struct RestartDecider: Hashable, Sendable, Codable {
     return .restart(after: delay)
   }
 
-  /// The number of restarts that count towards `maxAttempts`. Forgets those that are older than the window. Setting the
-  /// clock back makes no restart expire.
+  /// The number of restarts that count towards `maxAttempts`. Forgets those that are older than the window. No restart
+  /// expires because the clock was set back.
   private mutating func restartsCounted(_ window: Duration, now: Timestamp) -> Int {
     guard window > .zero else { return granted }
     recent.removeAll { now - Timestamp(nanosecondsSinceEpoch: $0) > window }

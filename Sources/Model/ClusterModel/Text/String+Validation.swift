@@ -43,7 +43,7 @@ extension String {
   /// The path in canonical form: without doubled or trailing slashes, and without `.` components.
   package var normalisedPath: String {
     let slash = UInt8(ascii: "/")
-    // Placement asks this of every mount many times, and nearly all of them are normalised already.
+    // Fast path: placement normalises every mount many times, and nearly all paths are normalised already.
     let isNormal =
       utf8.first == slash && utf8.last != slash
       && !zip(utf8, utf8.dropFirst()).contains { $0 == slash && ($1 == slash || $1 == UInt8(ascii: ".")) }

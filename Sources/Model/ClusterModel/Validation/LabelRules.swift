@@ -1,4 +1,3 @@
-/// The validation rules for labels.
 package enum LabelRules {
   package static let mostLabels = 256
   package static let longestKey = 128

@@ -110,8 +110,8 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   package var bindings: UInt64 = 0
   /// The services that mount the data or did so last, oldest first.
   package var lastUsers: [User] = []
-  /// The absolute-path keys that have this directory, with their counters. Nil for a volume, and for a record of 0.4.0
-  /// or earlier, whose `lastUsers` stand in for them. Only `DataBindings` changes it.
+  /// The absolute-path keys bound to this directory, with their counters. Nil for a volume, and for a record of 0.4.0
+  /// or earlier, whose keys are derived from `lastUsers`. Only `DataBindings` changes this field.
   package var keys: [DataKey: Timestamp]?
   /// When a task that mounts the data was last placed, or the record last got another directory. It is the counter of
   /// the record's own key.

@@ -58,8 +58,8 @@ package struct DataKey: Hashable, Sendable, Comparable {
 /// A node's note that a slot has mounted a directory under a key.
 package struct KeyNote: Hashable, Sendable {
   package var key: DataKey
-  /// Orders the directories that the key has had. It is the leader's time, but never less than the key's last counter,
-  /// so neither a restore nor a clock that was set back repeats a value.
+  /// Orders the directories that the key has been bound to. The value is the leader's time, but never less than the
+  /// key's last counter, so no value repeats after a restore or after the clock is set back.
   package var counter: Timestamp
   /// Slot 0 stands for a global service.
   package var user: ClusterVolume.User

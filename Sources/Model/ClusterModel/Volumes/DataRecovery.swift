@@ -11,6 +11,6 @@ package struct DataRecovery: Hashable, Sendable {
 
   package init(since: Timestamp) { self.since = since }
 
-  /// Whether a node that has not answered may still change the key's entry.
+  /// Whether the key's directory may still change, because a node has not answered since the restore.
   package func isOpen(_ key: DataKey) -> Bool { !awaited.isEmpty && !chosen.contains(key) }
 }

@@ -1,4 +1,4 @@
-// Which bind mounts hold data, and how paths relate. Symbolic links are not followed: only a node could.
+// Which bind mounts hold data, and how paths relate. Symbolic links are not resolved, since only a node can read them.
 
 extension String {
   /// Whether this path is the directory, or below it. Both must be normalised.

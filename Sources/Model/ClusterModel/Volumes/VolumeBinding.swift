@@ -15,7 +15,7 @@ package struct VolumeBinding: Hashable, Sendable {
   /// When the task was placed, by the leader's clock. The node stores this beside the data, which identifies the newest
   /// copy after a restore.
   package var boundAt: Timestamp?
-  /// The node stores this beside the data. Nil for a path that is only read, and for a new anonymous volume.
+  /// The key note that the node stores beside the data. Nil for a read-only path and for a new anonymous volume.
   package var note: KeyNote?
   /// The node creates a missing subpath, as it would create the directory of a relative path.
   package var createsSubpath: Bool

@@ -2,7 +2,6 @@
 package struct Descriptor: Hashable, Sendable, Codable {
   package var mediaType: String
   package var digest: Digest
-  /// The content's size in bytes.
   package var size: Int64
   package var platform: Platform?
   package var annotations: [String: String]?

@@ -31,8 +31,8 @@ extension ScheduleState {
     guard let due = nextRunAt else { return }
     used.insert(due...due, at: used.firstIndex { $0.lowerBound > due } ?? used.count)
     let gaps = zip(used, used.dropFirst()).map { $1.lowerBound - $0.upperBound }
-    // To bound the list, the two closest spans are merged. Wide gaps are kept: a clock may have jumped over them, so
-    // their times may be still to run.
+    // To bound the list, merge the two closest spans. Keep wide gaps: a clock may have jumped over them, so the
+    // scheduled times in them may not have run yet.
     if used.count > Self.mostSpans, let index = gaps.min().flatMap(gaps.firstIndex) {
       let later = used.remove(at: index + 1)
       used[index] = used[index].lowerBound...max(used[index].upperBound, later.upperBound)

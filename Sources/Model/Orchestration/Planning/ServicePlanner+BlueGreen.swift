@@ -57,8 +57,8 @@ extension ServicePlanner {
     let rollout = blueGreen
     for task in current(slot) {
       if let rollout {
-        // Before the promotion nothing changes here. So if the rollout returns to a revision whose task is already
-        // serving, that task is never made idle.
+        // Do nothing before the promotion. If the rollout returns to a revision whose task is already serving, that
+        // task then never becomes idle.
         if task.revision == rollout.to, rollout.state == .promoted { stand(task, by: false) }
       } else if task.isStandby {
         // Without a blue-green rollout no task stays idle: it serves if it has the current revision, or else stops.

@@ -41,10 +41,10 @@ extension ServicePlanner {
     let hasAll = { (node: ClusterNode) in node.hasHardware(for: container) && node.skippedDevices(of: container).isEmpty
     }
     if hasAll(node) { return false }
-    // A placed task stays when its device is unplugged, so that the service shows the loss.
+    // Keep a placed task when its device is unplugged, so that the service reports the missing device.
     let isPlaced = members.contains { $0.isMeantToRun && $0.isPlaced && $0.revision == service.revision }
     if isPlaced, !node.lacksPlatform(of: container) || members.contains(where: \.hasRun) { return false }
-    // If no node has the hardware, the tasks are made all the same, so that they say what they wait for.
+    // If no node has the hardware, create the tasks anyway, so that their status names the missing hardware.
     let canRun = node.hasHardware(for: container)
     return nodes.nodes.values.contains { rules.match($0) && (canRun ? hasAll($0) : $0.hasHardware(for: container)) }
   }

@@ -5,7 +5,7 @@ extension ServicePlanner {
   /// Pins each revision to the digest that the first of its tasks has reported.
   mutating func pinImages() {
     let resolved = tasks.values.filter { !$0.status.imageDigest.isEmpty && service.imageDigests[$0.revision] == nil }
-    // Skip a digest that still awaits its deploy. An upgraded worker may report it for a loaded image's name.
+    // Skip a pulled digest that is not deployed yet. An upgraded worker may report it for a loaded image.
     let pending = service.pulledDigest
     for task in resolved.sorted(by: { Self.isNewer($1, $0) }).filter({ $0.status.imageDigest != pending })
     where service.imageDigests[task.revision] == nil && service.template(of: task.revision) == task.spec {

@@ -2,8 +2,8 @@ import ClusterModel
 
 // A slot whose data is on its node stays there, even when that node is down or draining.
 extension ServicePlanner {
-  /// The task's node as the planner treats it. A drain does not move a task with data, so for such a task the node is
-  /// reported as active. A task without data leaves a node that is shutting down as it does in a drain.
+  /// The task's node as the planner treats it. For a task with data, a draining node counts as active, because the task
+  /// cannot move. For a task without data, a node that is shutting down counts as draining.
   func node(of task: ClusterTask) -> ClusterNode? {
     guard var node = task.nodeID.flatMap({ nodes[$0] }) else { return nil }
     if node.availability == .drain, hasData(task) {
@@ -31,8 +31,8 @@ extension ServicePlanner {
       && hasAlternative(for: task)
   }
 
-  /// Whether the task waits out its node's reboot, because a replacement would miss the clients that use the node's
-  /// address, or would repeat the work of a container that must run only once.
+  /// Whether the task waits for its node's reboot to end. A replacement would be unreachable for clients that use the
+  /// node's address, or would repeat the work of a container that must run only once.
   private func staysForReboot(_ task: ClusterTask) -> Bool {
     let isReachedAtNode = task.spec.network == .host || task.spec.ports.contains { !$0.isMesh }
     let runsOnce = service.spec.isSingleContainer && task.spec.restart.condition == .none
@@ -62,7 +62,7 @@ extension ServicePlanner {
 }
 
 extension ClusterTask {
-  /// While a manager of 0.2.0 is in the cluster, paths have no records, and pins stand in for them.
+  /// While a 0.2.0 manager is in the cluster, paths have no records, so a pin keeps the slot with its data.
   var needsPin: Bool { slot > 0 && (spec.needsPins || spec.pinsSlots && paths.isEmpty) }
 
   /// Whether a task on another node would write to the same data.

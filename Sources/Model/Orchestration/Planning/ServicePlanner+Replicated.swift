@@ -9,8 +9,8 @@ extension ServicePlanner {
     let owned = bySlot.filter { $0.value.contains { $0.desiredState != .remove } }
     var kept = Set(owned.keys)
 
-    // A deploy places the data of the slots 1 to `replicas`. So when a service gets its first data, a higher slot that
-    // an earlier scale-down has kept gives way to the lower one, once the rollout has stopped its task.
+    // A deploy places data only for slots 1 to `replicas`. So when a service first gets data, a higher slot left by an
+    // earlier scale-down is removed in favour of a lower one, once the rollout has stopped its task.
     for (slot, members) in owned where slot > replicas && service.spec.task.mountsData {
       guard !members.contains(where: { $0.isMeantToRun || $0.spec.mountsData || !$0.unpinnedData.isEmpty }) else {
         continue
@@ -38,7 +38,7 @@ extension ServicePlanner {
     for slot in slots { fill(slot) }
   }
 
-  /// An anonymous volume counts too. Those of the image are known only from the tasks, which may be waiting for them.
+  /// Whether the service may have data. An image's anonymous volumes show only in its tasks, including pending ones.
   private var mayHaveData: Bool {
     service.spec.task.mountsData
       || tasks.values.contains { !$0.unpinnedData.isEmpty || !$0.dataFindings.isEmpty }

@@ -55,7 +55,7 @@ extension ServicePlanner {
   }
 
   func isStartFirst(replacing tasks: [ClusterTask]) -> Bool {
-    // Compose's order would interrupt the service. A rebalance moves no task that has data, so the two may overlap.
+    // Compose's stop-first order would interrupt the service. A rebalanced task has no data, so overlap is safe.
     if service.rollout?.isRebalance == true, service.spec.isSingleContainer { return true }
     let anonymous = tasks.lazy.compactMap(\.status.anonymousVolumes.first).first
     return service.spec.order(of: service.rolloutPolicy, replacing: tasks.map(\.spec), anonymousVolume: anonymous).order
@@ -108,19 +108,19 @@ extension ServicePlanner {
   /// Takes one step of the rollout: records which tasks have proved themselves or failed, pauses, rolls back, stages or
   /// completes accordingly, and puts the slots that begin now into `turn`.
   mutating func advanceRollout(of slots: [Slot]) {
-    // Without slots a held rollout would complete, and the next slot would start the new revision.
+    // A held rollout with no slots must not complete, or a slot added later would start the new revision.
     guard service.isRolling, !(isHeld && slots.isEmpty) else { return }
     for slot in slots { prove(slot) }
     let revision = service.revision
     if service.rollout?.state == .running { countFailures(in: slots) }
     if let rollout = blueGreen { return advance(rollout, of: slots) }
-    // If a failure has just started a rollback, that waits for the next plan: its template may allow other nodes.
+    // A rollback that a failure has just started waits for the next plan, since its template may allow other nodes.
     guard let rollout = service.rollout, rollout.state == .running, service.revision == revision else { return }
     for slot in slots { withdraw(slot) }
     let share = rollout.share(of: slots.count)
-    // A global service does not wait for nodes that are down; they get the new revision when they return. It does wait
-    // while a canary's share applies, for a node that went down during its turn (the new task may have caused that),
-    // and if all nodes are down, because nothing is known about the revision then.
+    // A global service does not wait for down nodes, which get the new revision when they return. It does wait in three
+    // cases: a canary's share applies; the node went down during its turn, perhaps because of the new task; or all
+    // nodes are down, so that the revision is untested.
     let present = share == nil ? slots.filter { !isAway($0) || isUnjudged($0, rollout) } : slots
     let counted = present.isEmpty ? slots : present
     let progress = counted.map { self.progress(of: $0, rollout) }

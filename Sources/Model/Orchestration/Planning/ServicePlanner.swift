@@ -80,9 +80,9 @@ package struct ServicePlanner {
     service.rollout?.endedAt = now
   }
 
-  /// Clamps stored times that are in the future to `now`. They come from a clock that was ahead: another leader's, or
-  /// this one's before it was set back. Timeouts that count from them could otherwise last for hours. Events from
-  /// before the rollout's start stay before it.
+  /// Clamps stored times that are in the future to `now`. They come from another leader's fast clock, or from this
+  /// clock before it was set back. Timeouts that count from them could otherwise last for hours. Events from before the
+  /// rollout's start stay before it.
   mutating func bringBackWhatIsAhead() {
     let begun = service.rollout?.startedAt ?? .epoch
     func isAhead(_ moment: Timestamp?) -> Bool { moment.map { $0 > now } ?? false }
@@ -92,8 +92,8 @@ package struct ServicePlanner {
       if let retiredAt = task.retiredAt, isAhead(retiredAt) {
         tasks[id]?.retiredAt = retiredAt < begun ? now + .nanoseconds(-1) : now
       }
-      // The store sets `createdAt`, so it cannot be clamped. An ended task from before the rollout would then look like
-      // the rollout's own, and is deleted instead.
+      // The store sets `createdAt`, so it cannot be clamped. Delete an ended task from before the rollout instead,
+      // because its future time would make it look like one of this rollout's tasks.
       let isMistakable =
         isAhead(task.meta.createdAt) && task.meta.createdAt < begun && task.revision == service.revision
       if isMistakable, !task.isMeantToRun, task.status.state.isTerminal { tasks[id] = nil }

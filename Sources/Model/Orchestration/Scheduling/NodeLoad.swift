@@ -18,8 +18,8 @@ struct NodeLoad {
   private var managerPorts: [OwnPort] = []
   /// Tasks that are meant to run, by service.
   private(set) var tasksByService: [ServiceID: Int] = [:]
-  /// Tasks that are still stopping, by service. They count towards `maxPerNode`, so that their replacements get their
-  /// places.
+  /// Tasks that are still stopping, by service. They count towards `maxPerNode`, which reserves their places for their
+  /// replacements.
   private(set) var stoppingByService: [ServiceID: Int] = [:]
   private(set) var taskCount = 0
   /// Tasks that failed here lately, by service.

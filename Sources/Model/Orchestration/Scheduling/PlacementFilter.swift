@@ -18,7 +18,7 @@ struct AvailabilityFilter: PlacementFilter {
   }
 }
 
-/// Excludes the nodes whose data a restored store does not know yet. The backup may have them as ready.
+/// Excludes the nodes that have not reported their data since a restore, even if the backup lists them as ready.
 struct AwaitedFilter: PlacementFilter {
   let nodes: Set<NodeID>
 

@@ -3,8 +3,8 @@ package import ClusterModel
 extension ClusterVolume {
   private static let globalLabel = "io.warren.volume.global"
 
-  /// Whether a global service mounted the volume last. On the first node such a volume has a plain name, so after the
-  /// service's deletion only this label shows it.
+  /// Whether a global service was the last to mount the volume. Its volume on the first node has no `@NODE` suffix, so
+  /// once the service is deleted, only this label identifies the volume as global.
   package var isOfGlobalService: Bool {
     get { labels[Self.globalLabel] != nil }
     set { labels[Self.globalLabel] = newValue ? "true" : nil }

@@ -1,8 +1,8 @@
 package import ClusterModel
 
-/// The table of which directory each key has. See docs/design/data.md.
+/// Maps each data key to its directory. See docs/design/data.md.
 ///
-/// An entry is stored in the record that it points to, so the two cannot disagree. This type is the index of them.
+/// Each entry is stored in the record that it points to, so the two cannot disagree. This type indexes the entries.
 package struct DataBindings {
   package struct Entry {
     package let key: DataKey
@@ -10,7 +10,7 @@ package struct DataBindings {
   }
 
   package private(set) var paths: PathRecords
-  /// Nodes that a command gives up. A service that is new to a path does not join its stack there.
+  /// The nodes that a command abandons. A service that starts to mount a path ignores its stack's directory there.
   package var abandoned: Set<NodeID> = []
   private var records: [VolumeID: ClusterVolume] = [:]
   private var entries: [DataKey: VolumeID] = [:]
@@ -40,7 +40,7 @@ package struct DataBindings {
     counter(of: key).map { max(now, $0 + .nanoseconds(1)) } ?? now
   }
 
-  /// The anonymous volumes of all of a service's slots, also those that no key has any more. Sorted by name.
+  /// The anonymous volumes of all of a service's slots, including those no longer bound to a key. Sorted by name.
   package func anonymousVolumes(ofService name: String) -> [ClusterVolume] {
     (owned[name.lowercased()] ?? [:]).values.joined().compactMap { records[$0] }.sorted(on: \.name)
   }
@@ -67,13 +67,13 @@ package struct DataBindings {
     return nil
   }
 
-  /// The key for the slot's first entry of a path: the widest one that is free.
+  /// The key to bind when the slot first uses a path: the unbound key with the widest scope.
   package func firstKey(of path: String, for slot: DataSlot) -> DataKey {
     slot.keys(of: path).last { self[$0] == nil } ?? slot.ownKey(of: path)
   }
 
   /// The records that a slot's mount resolves to. A named volume that does not exist yet is returned with an empty id.
-  /// Only a global service, and a slot that just reads a path, can have several.
+  /// Several records are possible only for a global service, or for a path that the slot only reads.
   package func records(of mount: Mount, for slot: DataSlot) -> [ClusterVolume] {
     if let path = mount.dataPath { return records(ofPath: path, for: slot) }
     guard let name = slot.volumeName(of: mount) else { return [] }
@@ -83,8 +83,8 @@ package struct DataBindings {
     return (further.contains { $0.nodeID == first.nodeID } ? [] : [first]) + further
   }
 
-  /// The paths that tie a slot to their node, even if that node is lost. An absolute path that the mount does not
-  /// create is expected on every node, so it ties only a one-off command.
+  /// The path records that tie a slot to their node, even if that node is lost. An absolute path that the mount does
+  /// not create is expected to exist on every node, so it ties only a one-off command.
   package func anchors(of slot: DataSlot) -> [ClusterVolume] {
     slot.task.container.mounts.compactMap { mount in
       guard let path = mount.dataPath else { return nil }
@@ -107,7 +107,7 @@ package struct DataBindings {
 
   // MARK: Changing
 
-  /// Gives the key this record's directory, or none. The directory that it had stays on its node.
+  /// Binds the key to this record's directory, or unbinds it for nil. The previous directory stays on its node.
   /// - Returns: the records to store, in this order.
   package mutating func rebind(_ key: DataKey, to record: ClusterVolume?, counter: Timestamp?) -> [ClusterVolume] {
     var changed: [ClusterVolume] = []
@@ -116,7 +116,7 @@ package struct DataBindings {
       changed.append(old)
     }
     if var new = record {
-      // The caller's copy may be from before another key was changed.
+      // Use the stored keys: the caller's copy of the record may predate a change to another key.
       new.keys = new.isPath ? records[new.id]?.keys ?? [:] : nil
       new.add(key, counter: counter)
       changed.append(new)
@@ -136,7 +136,7 @@ package struct DataBindings {
     }
     for key in (record.keys ?? [:]).keys { entries[key] = record.id }
     guard let key = record.ownKey else { return }
-    // A client creates the copy that replaces a relative path before the deploy that gives it the key.
+    // A client creates a relative path's copy before the deploy binds it, so the path's record keeps the key.
     let rank = { (record: ClusterVolume) in (record.isPath ? 0 : 1, record.name) }
     if key.kind == .relativePath, let other = self[key], rank(other) < rank(record) { return }
     entries[key] = record.id
@@ -144,8 +144,8 @@ package struct DataBindings {
 }
 
 extension ClusterVolume {
-  /// The key that the record's name, owner or origin stands for. Nil for an absolute path, and for an anonymous volume
-  /// that its slot has left.
+  /// The key derived from the record's name, owner or origin. Nil for an absolute path, and for an anonymous volume
+  /// that its slot no longer uses.
   package var ownKey: DataKey? {
     if let owner { return owner.isCurrent ? .anonymous(owner, on: nodeID) : nil }
     if let origin, !origin.path.isEmpty, isPath || !name.contains("@") { return .path(origin) }

@@ -1,9 +1,9 @@
 package import ClusterModel
 
-/// The typed findings with which a task waits for data. Each names a command that ends the wait.
+/// Builds the findings of a task that waits for data. Each finding names a command that ends the wait.
 package enum DataChoices {
-  /// The choices for those of the slot's keys that a node which has not answered since a restore may have changed.
-  /// An anonymous volume without a standby is not among them: any image may have one, so every task would wait.
+  /// The choices for the slot's keys that may have changed on a node that has not answered since a restore. Anonymous
+  /// volumes without a standby are left out: any image may declare one, so every task would have to wait.
   package static func open(for slot: DataSlot, in bindings: DataBindings, _ recovery: DataRecovery?) -> [Finding] {
     guard let recovery, !recovery.awaited.isEmpty, slot.number > 0 else { return [] }
     var records = bindings.anonymousVolumes(ofService: slot.service).filter {
@@ -30,7 +30,7 @@ package enum DataChoices {
       + "connect or remove \(nodes.count == 1 ? "it" : "them"), or \(commands)"
   }
 
-  /// For a path that has no entry, and may be on several nodes.
+  /// The choice of a node for a path that has no entry, and may exist on several nodes.
   static func node(of path: String, for slot: DataSlot) -> Finding {
     let user = slot.sharesPaths ? slot.service : "\(slot.service).\(slot.number)"
     let text = "choose with: warren volume adopt NODE:\(path.shellWord) --service \(user)"
@@ -40,7 +40,7 @@ package enum DataChoices {
     return finding
   }
 
-  /// The choices for the records that hold a slot on their nodes. Giving data up is offered only if it is out of reach.
+  /// The choices for records that tie a slot to their nodes. Abandoning data is offered only if it is unreachable.
   static func holding(_ records: [ClusterVolume], _ slot: DataSlot, in bindings: DataBindings) -> [Finding] {
     records.flatMap { record -> [Finding] in
       guard record.hold != .lost, let node = record.nodeID.flatMap({ bindings.nodes[$0] }), node.state == .ready else {
@@ -52,7 +52,7 @@ package enum DataChoices {
     }
   }
 
-  /// For a slot that has other data on another node.
+  /// The choices for bringing a record together with the slot's other data, which is on `node`.
   private static func joining(
     _ record: ClusterVolume, to node: NodeID, _ slot: DataSlot, in bindings: DataBindings
   ) -> [Finding] {
@@ -111,7 +111,7 @@ extension DataBindings {
 }
 
 extension ClusterVolume {
-  /// Names the record on a command line.
+  /// The argument that identifies the record on a command line: its name, or its id for an absolute path.
   package var argument: String { name == path ? id.rawValue : name }
 
   fileprivate func choice(_ remedy: Finding.Remedy, _ text: String) -> Finding {

@@ -148,7 +148,7 @@ package struct DataGraph {
         continue
       }
       for (_, local) in Dictionary(grouping: current, by: { $0.record.nodeID ?? "" }).sorted(by: { $0.key < $1.key }) {
-        // A global service reads whatever its node has, so it need not follow that data.
+        // Link only written data: a global service reads its own node's copy, so reading does not tie it to a node.
         addUser(service, slot: 0, uses: local, linking: local.filter(\.writes))
       }
     }
@@ -216,7 +216,7 @@ package struct DataGraph {
         if readers?.contains(user.service) == false {
           link(former, .writes, .record(record.id))
         } else if !names.contains(user.service), !stacks.contains(user.stack) {
-          // The user's stack is down, and will need all of its data on one node when it comes up again.
+          // The former user's stack is down, and will need all of its data on one node when it starts again.
           link(former, .reads, .record(record.id))
         }
       }

@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Tells the scheduler which nodes a task's data allows: the home of its slot (`SlotData`), or else the nodes that suit
-/// the data it will create. A task whose data key has an entry gets that directory, or waits for a user's choice.
+/// Tells the scheduler which nodes a task's data allows: its slot's home (`SlotData`), or else the nodes that suit the
+/// data it will create. If a data key is already bound, the task gets that directory or waits for a user's choice.
 struct DataGuard {
   /// The requirements and preferences that a task's data puts on its node.
   struct Demand {
@@ -33,12 +33,12 @@ struct DataGuard {
 
   private static let mostChoices = 16
 
-  /// Includes what earlier tasks of this scheduling pass have changed.
+  /// The bindings, including the changes made for earlier tasks of this scheduling pass.
   var bindings = DataBindings([], nodes: [])
   private(set) var recovery: DataRecovery?
   /// The pins made in this pass, not stored yet. A slot added during a blue-green update gets two tasks at once.
   private var newPins: [ServiceID: [Int: NodeID]] = [:]
-  /// The lower-case names of the services whose network another one shares.
+  /// The lower-case names of the services whose network namespace another service shares.
   private var networkOwners: Set<String> = []
   private var vitalManagers: Set<NodeID> = []
   private var nodesWithoutStandbys: Set<NodeID> = []
@@ -95,7 +95,7 @@ struct DataGuard {
     return demand
   }
 
-  /// A writer that is replaced start-first stops only when its successor starts, which may be waiting for data itself.
+  /// The choices that the writer's successor waits for. Under start-first, the writer runs until that task starts.
   mutating func choices(ofSuccessorOf writer: ClusterTask) -> [Finding] {
     let successor = tasks(writer.serviceID).first { $0.slot == writer.slot && $0.isMeantToRun && !$0.isPlaced }
     return successor.map { demand(of: $0).choices.filter { $0.remedy != nil } } ?? []
@@ -128,7 +128,7 @@ struct DataGuard {
     if demand.home == .anywhere, !task.isOneOff, sharesNetwork(task), let record = graph.dataInNetwork(of: task) {
       if bindings.holds(slot, beside: record) { demand.follow(record) }
     }
-    // A new slot starts on the old revision, so prefer the node of the new revision's data for its image's volumes.
+    // A new slot starts on the old revision. Prefer the node with the new revision's data for its anonymous volumes.
     if demand.home == .anywhere, let service = service(task.serviceID), service.revision != task.revision {
       demand.preferred = self.data(of: DataSlot(service, task.slot)).home.node ?? demand.preferred
     }
@@ -168,7 +168,7 @@ struct DataGuard {
     !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased())
   }
 
-  /// A store of 0.4.0 can have a slot that has written to a path on several nodes. The scheduler does not guess.
+  /// Makes the task wait for a choice if its slot has written to the path on several nodes, as 0.4.0 allowed.
   private func requireEvident(_ path: String, for slot: DataSlot, _ demand: inout Demand) {
     let used = bindings.paths[path].filter { $0.hasUser(slot.service, slot: slot.user.slot) }.compactMap(\.nodeID)
     guard Set(used).count > 1, slot.task.createdPaths.contains(path) else { return }
@@ -178,7 +178,7 @@ struct DataGuard {
     demand.choices = [choice]
   }
 
-  /// If no node fitted at the deploy, a stack's nested paths follow the first one that is placed.
+  /// The node of an overlapping path of the same stack. Keeps nested paths together if the deploy placed none.
   private func nodeOfStack(around path: String, for slot: DataSlot) -> NodeID? {
     guard slot.sharesPaths || slot.number == 1 else { return nil }
     return bindings.paths.overlapping(path).first { $0.lastUsers.contains { $0.stack == slot.stack } }?.nodeID
@@ -197,7 +197,7 @@ struct DataGuard {
     let holding = tied.filter { $0.kind != .anonymous || $0.standby != nil } + anchors
     let home = VolumeHome(volumes: holding, pin: pin)
     if case .node(let node, _) = home {
-      // New constraints win if only an earlier template ties the task here, and no standby holds another of its slots.
+      // The task's constraints override this node, unless its own template shares data or a standby ties another slot.
       let isHeld = holding.contains { $0.owner?.serviceID == task.serviceID && $0.standby != nil }
       let others = group.users.filter { $0.service.id != task.serviceID || isHeld && $0.slot != task.slot }
       let isFree = !task.spec.placement.constraints.isEmpty && !others.contains { mayShareData(task, with: $0) }
@@ -235,7 +235,7 @@ struct DataGuard {
       data(of: slot).home == .anywhere,
       task.spec.container.mounts.allSatisfy({ bindings.records(of: $0, for: slot).isEmpty })
     else { return records }
-    // No deploy has recorded where this reader has something to read, so it follows its stack's writer.
+    // No deploy has recorded a node for this read-only path, so the task follows its stack's writer.
     return bindings.paths.overlapping(path).filter { $0.lastUsers.contains { $0.stack == slot.stack } }
   }
 

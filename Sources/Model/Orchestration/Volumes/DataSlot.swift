@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// One slot of a service with one of its templates: all that decides which keys its mounts have.
+/// One slot of a service with one of its templates. Together they determine the data keys of the slot's mounts.
 package struct DataSlot {
   package let serviceID: ServiceID
   package let service: String
@@ -66,12 +66,12 @@ extension ServiceSpec {
 }
 
 extension Placement {
-  /// Begins the constraint with which a template says on which node its relative paths are.
+  /// The prefix of the constraint that names the node with a template's relative paths.
   package static let nodeConstraint = "node.id=="
 
   package func names(_ node: NodeID?) -> Bool { constraints.contains(Self.nodeConstraint + (node?.rawValue ?? "")) }
 
-  /// - Parameter node: nil if it was removed. Only its id is compared then.
+  /// - Parameter node: nil if the node was removed, in which case only constraints on its id are checked.
   package func allows(_ id: NodeID, _ node: ClusterNode?) -> Bool {
     if constraints.isEmpty { return true }
     let known = node ?? ClusterNode(id: id, roles: [], description: NodeDescription(hostname: ""))
@@ -82,9 +82,9 @@ extension Placement {
 }
 
 extension TaskSpec {
-  /// The written paths that a node would make, empty, if it lacked them. Their entries hold a slot on their node.
+  /// The writable paths that a node creates if they are missing. Their records tie a slot to their node.
   package var createdPaths: [String] { writableBinds.filter(\.createsSource).compactMap(\.dataPath) }
 
-  /// Whether a pin holds each slot on its node: the user has asked for that, or no entry does it.
+  /// Whether each slot needs a pin to stay on its node: the user asked for pins, or no path record ties the slot.
   package var needsPins: Bool { pin || pinsSlots && createdPaths.isEmpty }
 }

@@ -3,8 +3,8 @@ import ClusterModel
 /// The tasks that still write to data which their service no longer uses, because the service is being deleted, or has
 /// other mounts or nodes now.
 ///
-/// A task of another service waits for them before it gets that data. Nobody asked for two writers here: this is
-/// typically a renamed service that meets the tasks of its old name.
+/// A task of another service waits for them before it gets that data. Two writers are not intended here: typically a
+/// service was renamed, and the tasks of its old name are still running.
 struct DepartingWriters {
   private struct Write {
     let task: ClusterTask

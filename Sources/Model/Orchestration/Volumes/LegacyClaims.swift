@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Derives the keys of the path records of 0.3.0 and 0.4.0, in which a user of a record had a claim on it.
+/// Derives keys for the path records of 0.3.0 and 0.4.0, which stored only each record's users.
 enum LegacyClaims {
   static func withKeys(_ records: [ClusterVolume]) -> [ClusterVolume] {
     guard records.contains(where: { $0.isPath && $0.keys == nil }) else { return records }
@@ -12,7 +12,7 @@ enum LegacyClaims {
       converted.keys = [:]
       for user in record.lastUsers {
         guard let key = key(of: user, in: record.path, beside: rivals) else { continue }
-        // An absolute and a relative record may name one directory. The first that has the user gets the key.
+        // An absolute and a relative record may name one directory. The first record that lists the user gets the key.
         let isTaken = paths[record.path].contains { $0.keys?[key] != nil }
         let first = paths[record.path].first { other in
           other.nodeID == record.nodeID

@@ -20,7 +20,7 @@ package struct PathRecords {
     self[path].first { $0.nodeID == node && $0.kind != .superseded }
   }
 
-  /// The relative path that a template means by this host path: the nearest one above it on the node that it names.
+  /// The record of the nearest relative path at or above this host path, on the node that the template names.
   package func relativeRoot(of path: String, in task: TaskSpec) -> ClusterVolume? {
     guard task.placement.constraints.contains(where: { $0.hasPrefix(Placement.nodeConstraint) }) else { return nil }
     let roots = byPath.filter { path.isWithin($0.key) }.flatMap(\.value).filter {

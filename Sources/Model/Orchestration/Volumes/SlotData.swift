@@ -59,7 +59,7 @@ package struct SlotData {
 }
 
 extension DataBindings {
-  /// Whether data that would be left behind on a lost node keeps the slot on that node now.
+  /// Whether this record, which would be left behind if its node were lost, currently keeps the slot on that node.
   func holds(_ slot: DataSlot, beside record: ClusterVolume) -> Bool {
     guard let node = record.nodeID.flatMap({ nodes[$0] }), node.isReadyOrRebooting else { return false }
     // Ignore the constraint that Warren adds for a relative path: only a user's constraint can abandon the data.

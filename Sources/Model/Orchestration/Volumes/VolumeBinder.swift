@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Gives a task the records of its data on the node that the scheduler has chosen, and makes the first entry of each
-/// key that has none.
+/// Binds a task to the records of its data on the node that the scheduler has chosen, and creates an entry for each key
+/// that has none.
 package struct VolumeBinder {
   private struct Bound {
     var volume: ClusterVolume
@@ -65,7 +65,7 @@ package struct VolumeBinder {
     }
     var placed = task
     placed.nodeID = node.id
-    // The task does not wait for an anonymous volume, as it would not if that were on a lost node.
+    // Record the awaited nodes. The task does not wait for their anonymous volumes, just as with a lost node.
     placed.dataFindings = (dataGuard.recovery?.awaited.sorted().prefix(8) ?? []).map {
       let text = "node \($0) had not answered since the restore when this task was placed"
       return Finding(.dataMissing, ObjectName(.service, task.serviceName), on: $0, text: text)
@@ -115,7 +115,7 @@ package struct VolumeBinder {
     guard let key = item.key else { return binding }
     user.slot = slot.number
     binding.note = KeyNote(key, counter: counter, user: user)
-    // A global service has a path on each node, which needs no entry.
+    // A global service uses each node's own path, so its absolute paths need no entry.
     guard record.isPath, slot.number > 0 || !key.isAbsolutePath else { return binding }
     let root = key.isAbsolutePath ? record : bindings[key] ?? record
     binding.note?.subpath = String(record.path.dropFirst(root.path.count + 1))
@@ -153,7 +153,7 @@ package struct VolumeBinder {
       guard let owner = volume.owner, !bound.contains(where: { $0.target == owner.target }) else { continue }
       if volume.nodeID == task.nodeID, !task.spec.container.covers(owner.target) {
         volume.owner?.serviceID = task.serviceID
-        // Its image may not have the VOLUME, so the entry and its counter change only when the task reports the mount.
+        // The image may lack the VOLUME, so update the entry and its counter only once the task reports the mount.
         let key = DataKey.anonymous(owner, on: task.nodeID)
         bound.append(
           Bound(volume: volume, target: owner.target, pins: volume.standby != nil, key: key, isAnonymous: true))
@@ -168,14 +168,14 @@ package struct VolumeBinder {
     return bound
   }
 
-  /// Gives every path that the task writes to a record. A path that it only reads is bound if it has one for the task.
+  /// Binds each writable path, creating its record if needed. A read-only path is bound only if it has a record here.
   private func bindPaths(of task: inout ClusterTask, in slot: DataSlot, on node: NodeID) -> [Bound] {
     var bound: [Bound] = []
     for mount in task.spec.container.mounts {
       guard let path = mount.dataPath else { continue }
       let known = dataGuard.paths(of: mount, for: task, in: slot)
       let local = known.first { $0.nodeID == node }
-      // A path that only a one-off command mounts is not its service's data.
+      // A path that only a one-off command mounts does not count as the service's data.
       let isExtra = task.isOneOff && dataGuard.service(task.serviceID)?.spec.task.writtenPaths.contains(path) != true
       if mount.readOnly || isExtra, local == nil { continue }
       let existing = (bound.map(\.volume) + known).first { $0.nodeID == node && $0.path == path }
@@ -183,7 +183,7 @@ package struct VolumeBinder {
         existing ?? bindings.paths.record(of: path, on: node) ?? ClusterVolume(id: newID(), path: path, on: node)
       var key = bindings.entry(of: path, for: slot)?.key ?? bindings.firstKey(of: path, for: slot)
       if local == nil, task.slot > 0, let old = known.first, let home = old.nodeID {
-        // The stack's other writers keep their directory.
+        // Rebind only this slot's key, so that the stack's other writers keep their directory.
         key = slot.ownKey(of: path)
         task.volumeNote = "started without its earlier \(mount.target), which is kept in \(path) on node \(home)"
         task.dataFindings.append(old.finding(.dataLeftBehind, "\(old.placeText) is left behind"))

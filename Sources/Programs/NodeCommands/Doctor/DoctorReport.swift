@@ -2,7 +2,6 @@ import CommandKit
 import NodeDaemon
 import SwiftProtobuf
 
-/// Formats the checks for output.
 enum DoctorReport {
   private struct Row: ListDisplayable {
     static let header = ["CHECK", "STATUS", "DETAIL"]

@@ -63,7 +63,7 @@ extension DaemonConfiguration {
 
   /// Checks that a running worker could listen on a manager's ports after its promotion.
   func checkManagerListeners() throws {
-    // Ports that are only reserved for tasks are skipped: the reservation ends with the worker, and the manager yields.
+    // Skip ports only reserved for tasks: the reservation ends with the worker, and the manager yields the port.
     try TCPListener.check(managerListeners.filter { address, _ in !HostPorts.isOnlyReserved(address.port) })
   }
 }

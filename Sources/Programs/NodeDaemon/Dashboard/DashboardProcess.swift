@@ -9,8 +9,8 @@ import ProgramSupport
 
 /// The process `warren dashboard-server`, which a manager's daemon starts while the dashboard is on.
 ///
-/// It parses what strangers send, so it gives up root before it accepts a connection. Its standard input is a socket to
-/// the daemon: the configuration arrives there, and the process ends when the socket does.
+/// It parses untrusted input, so it gives up root before it accepts a connection. Its standard input is a socket to the
+/// daemon: the configuration arrives there, and the process ends when the socket closes.
 package enum DashboardProcess {
   static let argument = "dashboard-server"
   private static let nobody: UInt32 = 65534

@@ -1,11 +1,10 @@
-/// One thing Warren needs of a machine, and whether it is there.
+/// One requirement that Warren has of a machine, and whether the machine meets it.
 package struct DoctorCheck: Sendable, Equatable {
   package enum Outcome: String, Sendable { case ok, warning, failure }
 
   /// A short name, such as `containerd`.
   package var name: String
   package var outcome: Outcome
-  /// A description of what the check found.
   package var detail: String
   /// How to fix the problem; empty if the check passed.
   package var fix = ""

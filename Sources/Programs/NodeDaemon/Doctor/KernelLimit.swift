@@ -3,7 +3,7 @@ import HostNetwork
 
 /// A limit of the kernel that containers use up, with its current use.
 struct KernelLimit: Sendable, Equatable {
-  /// The name of the counted resource, in the plural.
+  /// The plural name of the counted resource.
   var subject: String
   var used: Int
   var limit: Int

@@ -61,7 +61,7 @@ struct RoleWatch: Service {
     for await _ in doubts.raised {
       let verdict = await look()
       if verdict == .asBefore {
-        // Back off: doubts may be raised many times a second, and each one causes a call to a manager.
+        // Back off: `Doubts` may signal many times a second, and each signal causes a call to a manager.
         try await Task.sleep(for: backoff.next())
         continue
       }

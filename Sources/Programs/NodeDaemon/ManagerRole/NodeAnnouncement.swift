@@ -27,7 +27,7 @@ struct NodeAnnouncement: Service {
       if configuration.runsContainers { (node.state, node.message) = (stored?.state ?? .down, stored?.message ?? "") }
       if !configuration.runsContainers, node.isRebooting { node.orderedRestart = nil }
       node.memberID = member
-      // A worker reports its own underlay, but the first node's is needed earlier, to choose the cluster's range.
+      // A worker reports its own underlay, but choosing the cluster's range needs the first node's underlay earlier.
       if let key, !configuration.runsContainers || node.description.underlay == nil && transaction.view.nodes.count <= 1
       {
         let port = configuration.meshPort ?? node.description.underlay?.port ?? Underlay.defaultPort

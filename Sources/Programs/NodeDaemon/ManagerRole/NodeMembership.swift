@@ -121,7 +121,7 @@ struct NodeMembership: Sendable {
       ).run()
     case .initialise:
       let identity = LogIdentity(clusterID: .random(), nodeID: configuration.nodeID)
-      // Clear a failed join attempt's mark, or the next start would delete this log as a replaced member's.
+      // Clear a failed join attempt's mark, or the next start would delete this log as that of a replaced member.
       configuration.security.hasJoined()
       return try LogDatabase.create(dataDirectory: configuration.dataDirectory, identity: identity, logger: logger)
     }

@@ -40,7 +40,7 @@ struct Readiness: Service {
     }
   }
 
-  /// Reports after ten seconds that the other managers have not reached this one, which a joining manager waits for.
+  /// Reports after ten seconds that no other manager has connected. A joining manager is not ready until one does.
   private func sayWhatIsMissing() async {
     guard (try? await Task.sleep(for: .seconds(10))) != nil else { return }
     SystemdNotifier.ready("started, but the other managers have not reached it at \(raftAddress)")

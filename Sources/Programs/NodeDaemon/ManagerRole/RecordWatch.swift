@@ -5,7 +5,7 @@ import NodeMembership
 import Raft
 import ServiceLifecycle
 
-/// Raises a doubt when this node may no longer be a manager: the store says so, or no leader has been heard from.
+/// Signals `Doubts` when this node may no longer be a manager: the store says so, or no leader has been heard from.
 struct RecordWatch: Service {
   let node: NodeID
   let store: ClusterStore
@@ -14,9 +14,9 @@ struct RecordWatch: Service {
 
   /// The polling interval. A leader's absence is not an event, and each check reads only local memory.
   private static let interval = Duration.milliseconds(500)
-  /// How long there must be no leader before a doubt is raised. An election takes much less.
+  /// How long there must be no leader before `Doubts` is signalled. An election takes much less.
   private static let silence = Duration.seconds(3)
-  /// The pause between doubts while there is no leader, since the other managers may be unable to answer too.
+  /// The pause between signals while there is no leader, since the other managers may be unable to answer too.
   private static let patience = Duration.seconds(30)
 
   func run() async throws {

@@ -15,7 +15,7 @@ struct DiskWatch {
   }
 
   private static let query = DiskQuery(timeLimit: .seconds(6))
-  /// A full disk is measured this often anyway, because its free space hides that one item shrank and another grew.
+  /// A full disk is remeasured at least this often, since one item can shrink and another grow with no change in space.
   private static let longestPauseWhileFull = Duration.seconds(60)
 
   private let dataDirectory: String

@@ -21,7 +21,7 @@ protocol NodeRole: Sendable {
   /// See `NodeFaults.dashboardProblem`.
   var dashboardProblem: String { get }
 
-  /// Keeps room on the disk for what the role has to write while the disk is full.
+  /// Reserves disk space for the writes that the role must still make when the disk is full.
   func renewReserve() async throws
   /// The session that this node's agent uses.
   func session(over network: NetworkSession) -> any ManagerSession

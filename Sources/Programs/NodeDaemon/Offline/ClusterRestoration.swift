@@ -71,7 +71,7 @@ package struct ClusterRestoration: Sendable {
     try directory.keep(settings)
     // A worker keeps its own keys too, because its journal is sealed with them.
     try directory.security.keep(worker == nil ? keys : keys.adopting(try directory.security.sealingKeys()))
-    // Clear a failed join attempt's mark, or the next start would delete this log as a replaced member's.
+    // Clear a failed join attempt's mark, or the next start would delete this log as that of a replaced member.
     directory.security.hasJoined()
     // This step commits the restore. Until then the directory holds no manager, and the command can be repeated.
     try LogDatabase.found(beginning, dataDirectory: directory.path)

@@ -114,7 +114,7 @@ package struct RestoreRepository: Sendable {
     if known == nil { destination.meta.createdAt = .now }
     destination.repository = access.repository
     let credentials = BackupCredentials(owner: access, nodePassword: password)
-    // Fail now, and not after the start, if only the state has been copied here.
+    // Fail now rather than after the start if this location has only the state repository, and not the volumes.
     _ = try await Restic(credentials.node, .volumes).reachableListing()
     destination.sealedCredentials = try sealer.seal(credentials, in: view)
     return destination

@@ -7,11 +7,11 @@ import Worker
 /// The tasks with data on a manager that was replaced. The cluster has moved on without that data, so they would serve
 /// old data, and accept writes that nobody keeps.
 ///
-/// The daemon stops them when it learns of that. Each later start and `leave` finishes what a crash has interrupted.
+/// The daemon stops them when it learns that it was replaced. After a crash, the next start or `leave` stops them.
 enum SupersededWriters {
   private static let patience = Duration.seconds(30)
 
-  /// Stops the tasks before `daemon` runs, and again if it fails, as it does on learning that it was superseded.
+  /// Stops the tasks before `daemon` runs, and again if `daemon` fails, which happens when the manager is superseded.
   static func stop(in directory: DataDirectory, logger: Logger, around daemon: () async throws -> Void) async throws {
     try await stop(in: directory, logger: logger)
     do { try await daemon() } catch {

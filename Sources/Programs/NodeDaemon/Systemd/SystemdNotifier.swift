@@ -3,7 +3,7 @@ import Sockets
 
 /// Tells systemd that the daemon has started; see sd_notify(3). Does nothing outside a unit.
 package enum SystemdNotifier {
-  /// The unit's status once the node has reached the cluster. `--detach` waits for it.
+  /// The unit's status once the node has reached the cluster. `--detach` waits for this status.
   static let inContact = "started"
 
   /// `NOTIFY_SOCKET`, which is removed from the environment because runc would wait for each container to report there.

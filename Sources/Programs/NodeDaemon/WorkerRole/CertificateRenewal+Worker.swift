@@ -14,7 +14,7 @@ extension CertificateRenewal {
   ) {
     let calls = CertificateCalls(credentials, now: { .now }, managers: managers)
     let directory = membership.configuration.security
-    // A monotonic time rather than the certificate's, because this machine's wall clock may be far off.
+    // Use monotonic time rather than the certificate's dates, because this machine's wall clock may be far off.
     let renewedAt = NIOLockedValueBox(ContinuousClock.now)
     self.init(
       credentials, look: .seconds(60), now: { .now }, logger: logger,

@@ -91,7 +91,7 @@ struct WorkerMembership: Sendable {
     _ join: Join
   ) async throws -> NodeCredentials {
     guard let token else { throw nothingToResume(directory, managers: managers) }
-    // These sealing keys are this node's own. A worker is never given the cluster's.
+    // These sealing keys belong to this node. A worker is never given the cluster's keys.
     let keys = try directory.security.sealingKeys()
     let made = try await join(try configuration.joiningNode(), managers, token, try directory.security.joiningKey())
     guard made.identity.node == configuration.nodeID, made.identity.role == .worker else {

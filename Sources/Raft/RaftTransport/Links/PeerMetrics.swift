@@ -1,7 +1,6 @@
 import Metrics
 import Raft
 
-/// The metrics of the traffic with one other member.
 struct PeerMetrics {
   private let sent: Counter
   private let sentBytes: Counter

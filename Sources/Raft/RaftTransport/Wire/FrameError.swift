@@ -1,4 +1,3 @@
-/// The reason why a frame cannot be decoded or encoded.
 package enum FrameError: Error, Hashable {
   case tooLarge
   case malformed
