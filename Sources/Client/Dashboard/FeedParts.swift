@@ -35,8 +35,8 @@ struct FeedParts: Sendable {
           let json = try await read()
           if json != sent { await send(name, json) }
           sent = json
-        } catch let error as WarrenError where error.code == .permissionDenied {
-          // Do not retry: each denied call would add a record to the audit log.
+        } catch let error as WarrenError where error.code == .permissionDenied || error.reason == .managersTooOld {
+          // Another try would fail too, and each refusal is a record in the audit log.
           await fail(name, error)
           return group.cancelAll()
         } catch {

@@ -33,7 +33,7 @@ extension ManagerAPI {
     if request.hasProxyURL { options.proxyURL = request.proxyURL }
     let wasEnabled = try await currentView().cluster?.dashboard != nil
     let settings = try await store.update { [options] transaction in
-      let settings = try DashboardRules.settings(with: options, on: identity.node, sealer: sealer, in: transaction.view)
+      let settings = try DashboardRules.settings(with: options, sealer: sealer, in: transaction.view)
       try dashboard.check(settings.listen)
       try DashboardRules.enable(settings, in: &transaction)
       return settings
@@ -41,8 +41,10 @@ extension ManagerAPI {
     try await dashboard.waitUntilServing()
     let view = store.view
     return .with {
-      $0.url = settings.url
+      $0.url = DashboardLinks(settings, nodes: view.nodes).overview
       $0.wasEnabled = wasEnabled
+      // Behind a proxy, browsers see the proxy's certificate.
+      guard settings.proxyURL.isEmpty else { return }
       $0.fingerprint = DashboardCertificate.served(in: view).flatMap(DashboardCertificate.fingerprint) ?? ""
       $0.warnings = [DashboardCertificate.warning(in: view)].compactMap(\.self)
     }

@@ -52,6 +52,8 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var privateAuthority: PrivateAuthority?
   /// Nil while the managers serve no dashboard.
   package var dashboard: DashboardSettings?
+  /// The options of a dashboard that was disabled, kept so that enabling it again does not widen its address.
+  package var disabledDashboard: DashboardSettings?
   package var unknown = UnknownFields()
 
   package init(id: ClusterID) { self.id = id }

@@ -245,6 +245,15 @@ private struct Site: Sendable {
     }
   }
 
+  @Test func aLoginOfAReplacedAuthorityIsRefusedWithoutAdviceForTheCommandLine() async throws {
+    try await Site.run { site in
+      let token = try await site.logIn(.admin, "ann")
+      try await site.fixture.admission.rotateAuthority()
+      let answer = try await site.ask(.get, "/feeds/cluster", with: token) { _ in true }
+      #expect(answer.status == 401 && answer.body.hasPrefix("this browser's login"))
+    }
+  }
+
   @Test(arguments: ["same-site", "cross-site"]) func aPageOfAnotherOriginCanNeitherReadNorAct(_ origin: String)
     async throws
   {

@@ -38,7 +38,7 @@ import Testing
     var dashboard = DashboardSettings(sealedKeys: [])
     dashboard.host = "warren.example.com"
     let notices = Array(repeating: AlertNotice(condition), count: 100)
-    let made = try AlertMessage(notices, for: receiver, cluster: "c", dashboard: dashboard)
+    let made = try AlertMessage(notices, for: receiver, cluster: "c", dashboard: DashboardLinks(dashboard, nodes: []))
     let link = "https://warren.example.com:24780/#/stack/shop"
     #expect(try text(of: made).contains("Dashboard: \(link)"))
     if format == .ntfy { #expect(made.headers["Click"] == link) }

@@ -25,8 +25,13 @@ check "and so is the local dashboard's option" refuses 2 'use --listen' api dash
 
 check "it is enabled" says 'Dashboard enabled: https://' api dashboard enable
 link=$(grep '#/login/' <<<"$last_output")
-fingerprint=$(on h1 openssl s_client -connect 127.0.0.1:24780 </dev/null 2>/dev/null | openssl x509 -outform der | sha256sum)
-check "with the certificate that the command named" grep -F "${fingerprint%% *}" <<<"$last_output"
+# serves_named_certificate: it is the one whose fingerprint the last command printed.
+serves_named_certificate() {
+  local digest
+  digest=$(on h1 openssl s_client -connect 127.0.0.1:24780 </dev/null 2>/dev/null | openssl x509 -outform der | sha256sum)
+  grep -F "${digest%% *}" <<<"$last_output"
+}
+check "with the certificate that the command named" serves_named_certificate
 check "the page needs no login" says '<title>' page '' ''
 check "a feed does" refuses 22 'not logged in' page feeds/cluster ''
 admin=$(log_in "$link")
@@ -62,6 +67,11 @@ check "ends it" wait $stream
 check "with the reason" grep -A 1 'event: logout' "$log/stream"
 check "no credential is in the daemon's log" finds_nothing grep -F -e "${link##*/}" -e "$admin" "$log/h1.log"
 
+check "a name and an address are set" says https://warren.lan:24780/ \
+  api dashboard enable --host warren.lan --listen 127.0.0.1:24780
+check "with a certificate for that name" serves_named_certificate
 check "it is disabled" says 'Logins revoked: 1' api dashboard disable
 check "and closed" cannot_connect on h1 curl -sk -m 5 https://127.0.0.1:24780/
+check "enabled again, it has its name" says https://warren.lan:24780/ api dashboard enable
+check "and is still closed to the network" cannot_connect on h1 curl -sk -m 5 https://h1:24780/
 check "nothing is wrong afterwards" api status

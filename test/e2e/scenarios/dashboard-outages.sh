@@ -56,6 +56,8 @@ check "a manager whose port is taken is a condition" eventually 60 shows h1 dash
 on h3 kill "$(on h3 pgrep -f 'http.server 24780$')"
 check "until the port is free" eventually 60 shows h1 ''
 for dashboard_host in h2 h3; do check "the same login works on $dashboard_host" eventually 30 is_live; done
+check "an address that only one manager has is refused" refuses 2 'only one can have' \
+  api dashboard enable --listen 10.250.0.11:24780
 check "all three vote" eventually 60 voters_are h1 3
 leader=$(leader_id h1)
 API=$(other_than "$leader")
@@ -64,5 +66,6 @@ link=$(api access invite ann --role admin -q)
 fleet_power_off "$leader"
 check "a link works after the leader is lost" eventually 60 log_in "$link"
 check "and the page says what is wrong" eventually 60 feed_has "$token" cluster quorum-at-risk
+check "new links name a manager that is up" eventually 90 lacks "//$leader:" api access invite eve --role viewer -q
 for last in h1 h2 h3; do [ $last = "$leader" ] || [ $last = "$API" ] || ends KILL $last; done
 check "without a quorum a new page has the last state" eventually 60 is_live

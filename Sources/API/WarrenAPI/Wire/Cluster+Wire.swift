@@ -39,6 +39,7 @@ extension Cluster {
         certificate: authority.certificate, sealedKey: Array(authority.sealedKey), singleLabels: authority.singleLabels)
     }
     if wire.hasDashboard { dashboard = try DashboardSettings(wire: wire.dashboard) }
+    if wire.hasDisabledDashboard { disabledDashboard = try DashboardSettings(wire: wire.disabledDashboard) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -75,6 +76,7 @@ extension Cluster {
       message.privateAuthority.singleLabels = privateAuthority.singleLabels
     }
     if let dashboard { message.dashboard = dashboard.wire }
+    if let disabledDashboard { message.disabledDashboard = disabledDashboard.wire }
     message.restore(unknown)
     return message
   }

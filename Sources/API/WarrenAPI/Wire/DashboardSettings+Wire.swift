@@ -9,7 +9,6 @@ extension DashboardSettings {
     host = wire.host
     listen = HostPort(wire.listen, allowsNoHost: true) ?? Self.defaultListen
     proxyURL = wire.proxyURL
-    managerHost = wire.managerHost
     invitations = try wire.invitations.map(Invitation.init(wire:))
     unknown = UnknownFields(of: wire)
   }
@@ -19,7 +18,6 @@ extension DashboardSettings {
       $0.host = host
       $0.listen = listen.description
       $0.proxyURL = proxyURL
-      $0.managerHost = managerHost
       $0.sealedKeys = Data(sealedKeys)
       $0.invitations = invitations.map(\.wire)
       $0.restore(unknown)

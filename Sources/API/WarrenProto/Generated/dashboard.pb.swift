@@ -42,9 +42,6 @@ package nonisolated struct Warren_V1_DashboardSettings: Sendable {
   /// where an owner's proxy serves it; may be empty
   package var proxyURL: String = String()
 
-  /// for links, if there is neither a host nor a proxy
-  package var managerHost: String = String()
-
   /// that seal the codes of invitations and the contexts of browsers
   package var sealedKeys: Data = Data()
 
@@ -300,7 +297,7 @@ fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_DashboardSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DashboardSettings"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}host\0\u{1}listen\0\u{3}proxy_url\0\u{3}manager_host\0\u{3}sealed_keys\0\u{1}invitations\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}host\0\u{1}listen\0\u{3}proxy_url\0\u{3}sealed_keys\0\u{1}invitations\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -311,9 +308,8 @@ nonisolated extension Warren_V1_DashboardSettings: SwiftProtobuf.Message, SwiftP
       case 1: try { try decoder.decodeSingularStringField(value: &self.host) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.listen) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.proxyURL) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.managerHost) }()
-      case 5: try { try decoder.decodeSingularBytesField(value: &self.sealedKeys) }()
-      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.invitations) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.sealedKeys) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.invitations) }()
       default: break
       }
     }
@@ -329,14 +325,11 @@ nonisolated extension Warren_V1_DashboardSettings: SwiftProtobuf.Message, SwiftP
     if !self.proxyURL.isEmpty {
       try visitor.visitSingularStringField(value: self.proxyURL, fieldNumber: 3)
     }
-    if !self.managerHost.isEmpty {
-      try visitor.visitSingularStringField(value: self.managerHost, fieldNumber: 4)
-    }
     if !self.sealedKeys.isEmpty {
-      try visitor.visitSingularBytesField(value: self.sealedKeys, fieldNumber: 5)
+      try visitor.visitSingularBytesField(value: self.sealedKeys, fieldNumber: 4)
     }
     if !self.invitations.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.invitations, fieldNumber: 6)
+      try visitor.visitRepeatedMessageField(value: self.invitations, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -345,7 +338,6 @@ nonisolated extension Warren_V1_DashboardSettings: SwiftProtobuf.Message, SwiftP
     if lhs.host != rhs.host {return false}
     if lhs.listen != rhs.listen {return false}
     if lhs.proxyURL != rhs.proxyURL {return false}
-    if lhs.managerHost != rhs.managerHost {return false}
     if lhs.sealedKeys != rhs.sealedKeys {return false}
     if lhs.invitations != rhs.invitations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

@@ -39,6 +39,7 @@ function route() {
 }
 
 function outage() {
+  if (state.refusal) return state.refusal;
   const isLocal = location.protocol === 'http:';
   if (!state.isConnected && state.hasFailed) {
     return isLocal ? "'warren dashboard' has stopped. Start it again and open its new URL." : 'The manager does not answer. The page keeps trying.';

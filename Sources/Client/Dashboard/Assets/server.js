@@ -22,8 +22,7 @@ export async function readEvents(response, handle) {
 }
 
 /**
- * Follows a feed, and connects again whenever it ends. A refused login arrives as the event 'logout', like one that ends
- * while the feed is open.
+ * Follows a feed, and connects again whenever it ends. A refused login arrives as the event 'unauthorized'.
  * @returns {() => void} a function that ends it
  */
 export function subscribe(path, handle, { onopen, onclose } = {}) {
@@ -33,7 +32,7 @@ export function subscribe(path, handle, { onopen, onclose } = {}) {
     while (!signal.aborted) {
       try {
         const response = await request(`feeds/${path}`, { signal });
-        if (response.status === 401) handle('logout', { message: (await response.text()).trim() });
+        if (response.status === 401) handle('unauthorized', { message: (await response.text()).trim() });
         if (response.ok) {
           onopen?.();
           await readEvents(response, (name, data) => signal.aborted || handle(name, data));

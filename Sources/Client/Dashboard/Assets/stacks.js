@@ -13,17 +13,24 @@ const worstFirst = ['bad', 'warn', 'busy', 'idle', 'good'];
 const otherProtocols = new Set([22, 25, 53, 143, 465, 587, 993, 1883, 3306, 5432, 5672, 6379, 11211, 27017]);
 const [mostLinks, mostEvents] = [4, 30];
 
+/** Without the services that only 'compose run' has stored, such as the tools of a profile. */
+function lasting(services) {
+  const started = services.filter((service) => !(service.waitsToStart && service.control?.stopped));
+  return started.length ? started : services;
+}
+
 const distinct = (items) => [...new Set(items)];
+const isOfDrill = (service) => service.spec.labels['io.warren.drill'] === stackOf(service);
 const shortName = (service) => service.spec.name.replace(`${stackOf(service)}_`, '');
 
 /** The state of the stack's worst service. A job that has completed counts as running. */
 function stackStatus(services, tasks) {
-  const all = services.map((service) => ({ service, status: serviceStatus(service, tasks.get(service.spec.name) ?? []) }));
-  const lasting = all.filter(({ status }) => status[1] !== 'completed');
-  const [worst = all[0]] = lasting.toSorted((one, other) => worstFirst.indexOf(one.status[0]) - worstFirst.indexOf(other.status[0]));
+  const all = lasting(services).map((service) => ({ service, status: serviceStatus(service, tasks.get(service.spec.name) ?? []) }));
+  const servers = all.filter(({ status }) => status[1] !== 'completed');
+  const [worst = all[0]] = servers.toSorted((one, other) => worstFirst.indexOf(one.status[0]) - worstFirst.indexOf(other.status[0]));
   const [tone, text] = worst.status;
   if (tone === 'good') return [tone, 'running'];
-  return [tone, lasting.every(({ status }) => status[1] === text) ? text : `${shortName(worst.service)}: ${text}`];
+  return [tone, servers.every(({ status }) => status[1] === text) ? text : `${shortName(worst.service)}: ${text}`];
 }
 
 /** The URLs of a service's host names, or else of its published ports. Each is built here, so it is http or https. */
@@ -58,7 +65,7 @@ function lastBackup(entries) {
 
 export function stackTable() {
   const tasks = tasksByService();
-  const stacks = [...groupBy(state.services.filter(stackOf), stackOf)].sort(([one], [other]) => one.localeCompare(other));
+  const stacks = [...groupBy(state.services.filter((service) => stackOf(service) && !isOfDrill(service)), stackOf)].sort(([one], [other]) => one.localeCompare(other));
   const backups = (name) => (state.view.backups ?? []).map((destination) => backupEntries(destination, name)).filter((entries) => entries.length);
   const news = (services) => services.filter(imageStatus).map((service) => {
     const [tone, text] = imageStatus(service);
@@ -91,7 +98,7 @@ function protection(name, services) {
 }
 
 /** The latest update, restore or drill, while it runs and for a day afterwards. */
-function operation({ kind, state: phase, meta, progress, doneBytes, totalBytes, error, update, findings = [] }) {
+function operation({ kind, subject, state: phase, meta, progress, doneBytes, totalBytes, error, update, findings = [] }) {
   const isRunning = ['running', 'cancelling'].includes(word(phase));
   if (!isRunning && Date.now() - Date.parse(meta.updatedAt) > 86_400_000) return null;
   const title = { OPERATION_KIND_UPDATE_STACK: 'Update', OPERATION_KIND_RESTORE_BACKUP: 'Restore' }[kind] ?? 'Drill';
@@ -101,6 +108,7 @@ function operation({ kind, state: phase, meta, progress, doneBytes, totalBytes, 
       h('small', null, `began ${age(meta.createdAt)}`)),
     isRunning && [h('progress', { value: totalBytes && (doneBytes ?? 0), max: totalBytes, 'aria-label': title }), h('small', null, progress)],
     isWithoutNews && h('p', null, 'No new image was found; nothing was changed.'), error && h('p', null, error),
+    update?.lastLines && h('small', null, 'Its last lines may hold data, so only the command line shows them: ', h('code', null, `warren stack update ${subject}`)),
     findings.slice(-5).map(({ text }) => h('small', null, text)));
 }
 
@@ -137,7 +145,7 @@ export function stack(name) {
   const conditions = (state.status?.conditions ?? []).filter((condition) => condition.stacks?.includes(name));
   const crashes = (detail?.crashes ?? []).filter(({ exit }) => Date.now() - Date.parse(exit.at) < 7 * 86_400_000);
   return [
-    heading(name, badge(stackStatus(services, tasks)), h('small', null, plural(services.length, 'service')), buttons(name, services)),
+    heading(name, badge(stackStatus(services, tasks)), h('small', null, plural(services.length, 'service')), buttons(name, lasting(services))),
     h('div.cards', null, notice(!state.failures.managers && state.failures.stack), conditions.length > 0 && problems(conditions),
       operations.map(operation), crashes.map(crash),
       services.map((service) => rollout(service, { showsLines: !crashes.some((found) => found.service === service.spec.name) }))),

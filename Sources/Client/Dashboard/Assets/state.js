@@ -9,6 +9,8 @@ export const state = {
   caller: { methods: [], actions: [] },
   /** Why this browser has no valid login; null while it has one, or needs none. */
   logout: null,
+  /** Why the cluster has refused the context of 'warren dashboard'. */
+  refusal: null,
   nodes: null, services: [], tasks: [], secrets: [], managers: null, status: null,
   nodeUsage: new Map(),
   /** Samples of the last five minutes: { at, services: Map }. */
@@ -40,7 +42,9 @@ const decode = (base64) => new TextDecoder().decode(Uint8Array.from(atob(base64 
 
 const handlers = {
   caller: (caller) => Object.assign(state, { caller }),
-  logout({ message }) {
+  // The feed ends after this event. With a login, the next request says what the user can do.
+  logout: ({ message }) => Object.assign(state, { refusal: state.caller.isBrowser ? null : message }),
+  unauthorized({ message }) {
     Object.assign(state, { logout: message || 'this browser is not logged in', view: {} });
     unfollow();
   },

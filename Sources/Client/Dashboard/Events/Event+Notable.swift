@@ -1,14 +1,24 @@
+import ClusterModel
 import WarrenProto
 
 extension Warren_V1_Event {
   /// Whether a stack's timeline shows the event. It leaves out the routine steps of each task and each object.
   var isNotable: Bool {
-    switch kind {
+    // A drill or a rehearsal reports on its temporary stack itself.
+    if [id, name, stack].contains(where: Self.namesDrill) { return false }
+    return switch kind {
     case .task: ["crashed", "memory-kill", "unhealthy", "failed", "rejected", "warning"].contains(action)
     case .volume: ["frozen", "moved", "left-behind"].contains(action)
     case .service: !["created", "deleting"].contains(action)
     case .stack, .node, .operation, .cluster: true
     default: false
+    }
+  }
+
+  /// Whether the text has a name that `Drill.stack(of:)` has made.
+  private static func namesDrill(_ text: String) -> Bool {
+    text.split { $0 == " " || $0 == "_" }.contains {
+      $0.hasPrefix(Drill.stackPrefix) && $0.count == Drill.stackPrefix.count + 6
     }
   }
 

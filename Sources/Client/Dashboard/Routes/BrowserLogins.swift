@@ -21,6 +21,8 @@ final class BrowserLogins: Sendable {
   private static let call = CallOptions.limited(to: .seconds(25))
   private static let spentLink = WarrenError(
     .unauthenticated, "this link was used, or is older than ten minutes; get another with 'warren access invite'")
+  private static let endedLogin = WarrenError(
+    .unauthenticated, "this browser's login was revoked, or has ended with a restore or a new certificate authority")
 
   private let keys: SealingKeyring
   private let verifier: CertificateVerifier
@@ -69,9 +71,9 @@ final class BrowserLogins: Sendable {
     var caller: Warren_V1_GetCallerResponse?
     do {
       try await connect { caller = try await $0.caller(Self.call) }
-    } catch let error as WarrenError where error.reason == .certificateRevoked {
+    } catch let error as WarrenError where error.code == .unauthenticated {
       refused.withLockedValue { _ = $0.insert(token) }
-      throw Self.ended("was revoked")
+      throw Self.endedLogin
     }
     return (DashboardCluster(call: Self.call, connect: connect, connectForLogs: connect), DashboardCaller(caller))
   }
@@ -91,21 +93,19 @@ final class BrowserLogins: Sendable {
     guard let context = open(token, for: .browserContext) else {
       throw WarrenError(.unauthenticated, "this browser is not logged in")
     }
-    if refused.withLockedValue({ $0.contains(token) }) { throw Self.ended("was revoked") }
+    if refused.withLockedValue({ $0.contains(token) }) { throw Self.endedLogin }
     let credentials = try NodeCredentials(
       chainDER: [Array(context.dropFirst(Self.keyBytes))],
       key: try P256.Signing.PrivateKey(rawRepresentation: context.prefix(Self.keyBytes)),
       trust: TrustBundle(roots: verifier.roots))
-    if credentials.certificate.expiresAt < now() { throw Self.ended("has expired") }
+    if credentials.certificate.expiresAt < now() {
+      throw WarrenError(.unauthenticated, "this browser's login has expired")
+    }
     let tls = ManagerTLS(CurrentCredentials(credentials), now: now)
     return { [manager] body in try await WarrenClient.connected(to: ManagerReach(manager), tls: tls, body) }
   }
 
   private func open(_ text: String, for purpose: SealingPurpose) -> [UInt8]? {
     Hexadecimal.bytes(text).flatMap { try? keys.open($0, for: purpose) }
-  }
-
-  private static func ended(_ how: String) -> WarrenError {
-    WarrenError(.unauthenticated, "this browser's login \(how)")
   }
 }

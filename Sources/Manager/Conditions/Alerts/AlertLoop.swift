@@ -75,7 +75,7 @@ package actor AlertLoop {
     guard (try? await confirmQuorum()) != nil, !Task.isCancelled else { return }
     let name = outbox.receiver.name
     do {
-      let sent = try await sender.send(due, to: outbox.receiver, cluster: store.view.cluster)
+      let sent = try await sender.send(due, to: outbox.receiver, in: store.view)
       outboxes[id]?.delivered(sent)
       if !sent.isEmpty {
         loops.logger.info("alert.sent", metadata: ["alert": "\(name)", "conditions": "\(sent.count)"])

@@ -12,15 +12,15 @@ package struct AlertMessage: Sendable {
   private(set) var notices: [AlertNotice] = []
 
   /// - Parameter dashboard: if it is on, each notice links to its page.
-  init(_ due: [AlertNotice], for receiver: AlertReceiver, cluster: String, dashboard: DashboardSettings? = nil) throws {
+  init(_ due: [AlertNotice], for receiver: AlertReceiver, cluster: String, dashboard: DashboardLinks? = nil) throws {
     let format = receiver.format
-    let firstLink = due.first.flatMap { dashboard?.url(of: $0.condition) }
+    let firstLink = due.first.flatMap { dashboard?.page(of: $0.condition) }
     // Discord does not follow a link inside the code block, and angle brackets keep it from fetching a preview.
     let footer = format == .discord ? firstLink.map { "\n<\($0)>" } ?? "" : ""
     let room = format.mostBytes - footer.utf8.count
     var text = ""
     for notice in due {
-      let link = dashboard.map { "\nDashboard: \($0.url(of: notice.condition))" } ?? ""
+      let link = dashboard.map { "\nDashboard: \($0.page(of: notice.condition))" } ?? ""
       let part = format.escaping("[\(receiver.name)] \(notice.text)\(link)").clipped(toBytes: room)
       let longer = text.isEmpty ? part : "\(text)\n\n\(part)"
       if longer.utf8.count > room { break }
@@ -30,7 +30,7 @@ package struct AlertMessage: Sendable {
     switch format {
     case .heartbeat: break
     case .json:
-      let entries = notices.map { Entry($0, url: dashboard?.url(of: $0.condition)) }
+      let entries = notices.map { Entry($0, url: dashboard?.page(of: $0.condition)) }
       try setJSON(Webhook(cluster: cluster, alert: receiver.name, text: text, conditions: entries))
     case .slack: try setJSON(Slack(text: text))
     // In a code block neither Markdown nor links are interpreted.

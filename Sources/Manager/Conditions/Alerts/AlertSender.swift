@@ -22,15 +22,16 @@ package struct AlertSender: Sendable {
 
   /// - Returns: the notices that fitted into the request.
   func send(
-    _ notices: [AlertNotice], to receiver: AlertReceiver, cluster: Cluster?
+    _ notices: [AlertNotice], to receiver: AlertReceiver, in view: StoreView
   ) async throws(DeliveryError) -> [AlertNotice] {
     guard let opened = try? sealer.keys().open(receiver.sealedURL, for: .alertURL(receiver.id)) else {
       throw DeliveryError("the leader's sealing keys do not open its URL")
     }
     do {
       let url = try AlertURL(String(decoding: opened, as: UTF8.self))
-      let message = try AlertMessage(
-        notices, for: receiver, cluster: cluster?.id.rawValue ?? "", dashboard: cluster?.dashboard)
+      let cluster = view.cluster?.id.rawValue ?? ""
+      let links = view.cluster?.dashboard.map { DashboardLinks($0, nodes: view.nodes) }
+      let message = try AlertMessage(notices, for: receiver, cluster: cluster, dashboard: links)
       try await withDeadline(Self.deadline, clock: clock) { try await transport.send(message, to: url) }
       return message.notices
     } catch is DeadlineExceeded {
@@ -55,7 +56,7 @@ package struct AlertSender: Sendable {
     let condition = Condition(
       "test", .warning, .alert(receiver.name), since: now, summary: "this is a test of Warren's alerts",
       nextStep: "nothing to do")
-    do { _ = try await send([AlertNotice(condition)], to: receiver, cluster: view.cluster) } catch {
+    do { _ = try await send([AlertNotice(condition)], to: receiver, in: view) } catch {
       throw WarrenError(
         .failedPrecondition,
         "alert \(receiver.name) was not delivered to \(receiver.redactedURL); \(error.reason); "

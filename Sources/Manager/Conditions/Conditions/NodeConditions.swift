@@ -68,7 +68,7 @@ enum NodeConditions {
   private static func dashboardOutage(on node: ClusterNode, in view: StoreView) -> [Condition] {
     let problem = node.reportedFaults.dashboardProblem
     guard !problem.isEmpty, node.isManager, view.cluster?.dashboard != nil else { return [] }
-    let next = "free its port on \(node.id), or choose another with 'warren dashboard enable --listen'"
+    let next = "choose a port that is free on every manager: warren dashboard enable --listen PORT"
     return [node.warning("dashboard-down", "does not serve the dashboard", next: next, detail: problem)]
   }
 

@@ -20,6 +20,12 @@ package enum DashboardCertificate {
     return (coverage.preferred(for: host) ?? coverage.preferred(for: DashboardSettings.fallbackName))?.issued
   }
 
+  /// Whether the private authority is about to issue a certificate that replaces the fallback.
+  package static func isDue(in view: StoreView) -> Bool {
+    guard let host = view.cluster?.dashboard?.host, !host.isEmpty, HostName.isPrivate(host) else { return false }
+    return CertificateCoverage(view.certificates).preferred(for: host) == nil
+  }
+
   /// Returns why the dashboard's host lacks a certificate; nil if it has one, or if no host is set.
   package static func warning(in view: StoreView) -> String? {
     guard let host = view.cluster?.dashboard?.host, !host.isEmpty, !HostName.isPrivate(host),

@@ -16,19 +16,19 @@ package enum DashboardRules {
 
   private static let refusal = "the dashboard was not changed"
 
-  /// Returns the stored settings with these options, or new settings with new keys.
-  /// - Parameter manager: the manager that was asked.
+  /// Returns the last settings with these options. A dashboard that was off gets new keys.
   package static func settings(
-    with options: Options, on manager: NodeID, sealer: SecretSealer, in view: StoreView
+    with options: Options, sealer: SecretSealer, in view: StoreView
   ) throws -> DashboardSettings {
     var settings = try view.cluster?.dashboard ?? newSettings(sealer, in: view)
     if let host = options.host { settings.host = try validated(host: host) }
     if let listen = options.listen { settings.listen = try validated(listen: listen) }
     if let url = options.proxyURL { settings.proxyURL = try validated(proxyURL: url) }
-    // A browser's login is tied to an origin, so links keep their address while any manager still has that address.
-    let hosts = view.nodes.filter(\.isManager).compactMap { HostPort($0.apiAddress)?.host }
-    if !hosts.contains(settings.managerHost) {
-      settings.managerHost = view.node(manager).flatMap { HostPort($0.apiAddress)?.host } ?? ""
+    let isOnEveryMachine = ["", "0.0.0.0", "::", "127.0.0.1", "::1"].contains(settings.listen.host)
+    guard isOnEveryMachine || view.nodes.count(where: \.isManager) == 1 else {
+      throw WarrenError.invalid(
+        refusal, "every manager listens at the same address, and only one can have \(settings.listen.host)",
+        "give --listen only a port, and restrict that with a firewall")
     }
     return settings
   }
@@ -37,13 +37,16 @@ package enum DashboardRules {
     try transaction.raiseFeatureLevel(to: .operability)
     guard var cluster = transaction.view.cluster else { throw NodeAdmission.noAuthority }
     cluster.dashboard = settings
+    cluster.disabledDashboard = nil
     try transaction.put(cluster)
   }
 
   /// - Returns: the number of logins that were revoked; nil if the dashboard was off.
   package static func disable(now: Timestamp, in transaction: inout StoreTransaction) throws -> Int? {
     guard var cluster = transaction.view.cluster, cluster.dashboard != nil else { return nil }
-    cluster.dashboard = nil
+    cluster.disabledDashboard = cluster.dashboard.take()
+    cluster.disabledDashboard?.sealedKeys = []
+    cluster.disabledDashboard?.invitations = []
     try transaction.put(cluster)
     let logins = transaction.view.contexts.filter { $0.isBrowser && $0.isValid(at: now) }
     return try ContextRules.revoke(logins, now: now, in: &transaction).count
@@ -51,7 +54,9 @@ package enum DashboardRules {
 
   private static func newSettings(_ sealer: SecretSealer, in view: StoreView) throws -> DashboardSettings {
     let keys = Array(SealingKeyring().text.utf8)
-    return DashboardSettings(sealedKeys: try sealer.keys().shared(in: view).seal(keys, for: .dashboardKeys))
+    var settings = view.cluster?.disabledDashboard ?? DashboardSettings(sealedKeys: [])
+    settings.sealedKeys = try sealer.keys().shared(in: view).seal(keys, for: .dashboardKeys)
+    return settings
   }
 
   private static func validated(host: String) throws -> String {
@@ -74,7 +79,8 @@ package enum DashboardRules {
   /// A path is refused, because every other page of the same origin could read a browser's login.
   private static func validated(proxyURL url: String) throws -> String {
     if url.isEmpty { return url }
-    guard let origin = url.wholeMatch(of: /(https:\/\/[A-Za-z0-9.:\[\]-]{1,200})\/?/)?.1 else {
+    let match = url.wholeMatch(of: /(https:\/\/(?:[A-Za-z0-9.-]{1,200}|\[[0-9A-Fa-f:]{2,45}\])(?::([0-9]+))?)\/?/)
+    guard let origin = match?.1, UInt16(match?.2 ?? "443") != nil else {
       throw WarrenError.invalid(
         refusal, "--url is not https://HOST or https://HOST:PORT", "give the dashboard a name or a port of its own")
     }

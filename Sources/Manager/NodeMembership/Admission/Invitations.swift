@@ -12,7 +12,7 @@ package enum Invitations {
   private static let mostOpen = 100
 
   /// The code is sealed, so that the dashboard's process can refuse a made-up one without asking a manager.
-  /// - Returns: the link, which has the code in its fragment. A browser sends no fragment to a server.
+  /// - Returns: the link.
   package static func add(
     _ invitation: Invitation, sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> String {
@@ -37,7 +37,7 @@ package enum Invitations {
     settings.invitations.append(invitation)
     cluster.dashboard = settings
     try transaction.put(cluster)
-    return "\(settings.url)#/login/\(code)"
+    return DashboardLinks(settings, nodes: transaction.view.nodes).login(code: code)
   }
 
   /// Removes the invitation in the transaction that adds the context, so only one of two uses can commit.

@@ -11,26 +11,10 @@ package struct DashboardSettings: Hashable, Sendable {
   package var listen = defaultListen
   /// The URL at which an owner's proxy serves the dashboard. May be empty.
   package var proxyURL = ""
-  /// The address of the manager that enabled the dashboard. Links use it if there is neither a host nor a proxy.
-  package var managerHost = ""
   /// The keyring that seals the codes of invitations and the contexts of browsers.
   package var sealedKeys: [UInt8]
   package var invitations: [Invitation] = []
   package var unknown = UnknownFields()
 
   package init(sealedKeys: [UInt8]) { self.sealedKeys = sealedKeys }
-
-  /// The URL of the overview. It ends with a slash.
-  package var url: String {
-    if !proxyURL.isEmpty { return proxyURL }
-    let hosts = [host, listen.host, managerHost].filter { !["", "0.0.0.0", "::"].contains($0) }
-    return "https://\(HostPort(host: hosts.first ?? "localhost", port: listen.port))/"
-  }
-
-  /// The URL of the page that shows the condition's cause, and has the buttons for it.
-  package func url(of condition: Condition) -> String {
-    if condition.subject.isNode { return url }
-    if condition.stacks.count == 1 { return "\(url)#/stack/\(condition.stacks[0])" }
-    return condition.subject.kind == "service" ? "\(url)#/service/\(condition.subject.name)" : url
-  }
 }

@@ -66,9 +66,8 @@ final class DashboardSupervisor: DashboardServing, Service {
       let view = store.view
       let wanted = try wantedConfiguration(in: view)
       let current = state.withLockedValue { $0 }
-      if current.configuration == wanted, current.status == (view.cluster?.dashboard == nil ? .off : .serving) {
-        return
-      }
+      let hasWantedStatus = current.status == (view.cluster?.dashboard == nil ? .off : .serving)
+      if hasWantedStatus, current.configuration == wanted, !DashboardCertificate.isDue(in: view) { return }
       try await Task.sleep(for: .milliseconds(100))
     }
     let reason = problem.isEmpty ? "its certificate or its process is not ready; see the manager's log" : problem

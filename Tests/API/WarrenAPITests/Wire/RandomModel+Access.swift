@@ -19,7 +19,6 @@ extension RandomModel {
     value.host = text()
     value.listen = HostPort(host: pick(["", "::1", "10.0.0.1"]), port: int(1...65535))
     value.proxyURL = text()
-    value.managerHost = text()
     value.invitations = list { $0.invitation() }
     value.unknown = unknown()
     return value

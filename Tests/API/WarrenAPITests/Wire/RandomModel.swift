@@ -74,6 +74,7 @@ extension RandomModel {
     value.ingress = optional { $0.ingressSettings() }
     value.hostClaims = uint64()
     value.dashboard = optional { $0.dashboardSettings() }
+    value.disabledDashboard = optional { $0.dashboardSettings() }
     value.privateAuthority = optional {
       PrivateAuthority(certificate: $0.text(), sealedKey: Array($0.text().utf8), singleLabels: $0.texts())
     }

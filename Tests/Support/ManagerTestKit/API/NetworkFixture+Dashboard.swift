@@ -15,7 +15,7 @@ extension NetworkFixture {
       var manager = transaction.view.node("m1")
       manager?.description.featureLevel = .current
       if let manager { try transaction.put(manager) }
-      let settings = try DashboardRules.settings(with: .init(), on: "m1", sealer: sealer, in: transaction.view)
+      let settings = try DashboardRules.settings(with: .init(), sealer: sealer, in: transaction.view)
       try DashboardRules.enable(settings, in: &transaction)
       var invitation = Invitation(name: name, role: role)
       invitation.stacks = stacks
