@@ -18,9 +18,9 @@ package struct ChildCommand: Sendable {
   }
 
   package enum Priority: Sendable {
-    /// The priority of this process, including its protection from the OOM killer.
+    /// The same priority as this process, including its protection from the OOM killer.
     case inherited
-    /// Less CPU and disk time, and the OOM killer's first choice. The program also ends when this process does.
+    /// Low CPU and disk priority, and the first target of the OOM killer. The program also ends when this process does.
     case background
   }
 
@@ -84,7 +84,7 @@ package struct ChildCommand: Sendable {
 
   /// Runs the program without a deadline, for work whose time grows with its data or whose caller has a deadline.
   /// - Parameter read: must read the standard output to its end, or throw.
-  /// - Throws: what `read` and the input throw, and `failedPrecondition` if the program cannot run.
+  /// - Throws: errors from `read` and from the input, and `failedPrecondition` if the program cannot run.
   package func runUntilCancelled<Value>(
     errors: ErrorReader? = nil, reading read: (Output) async throws -> Value
   ) async throws -> Exit<Value> {
@@ -95,7 +95,7 @@ package struct ChildCommand: Sendable {
         async let errorText = Self.drain(child.standardError, into: errors)
         do {
           let output = try await read(child.standardOutput.map { $0.withUnsafeBytes { Array($0) } })
-          // A cancellation looks like the end of the output.
+          // Check for cancellation, which otherwise looks like the end of the output.
           try Task.checkCancellation()
           return Exit(output: output, errors: try await errorText)
         } catch {
@@ -135,7 +135,7 @@ package struct ChildCommand: Sendable {
   /// The programs that lower the priority. Each execs the next, so all the command's children inherit the settings.
   private var wrapper: [String] {
     guard priority == .background else { return [] }
-    // The idle classes are avoided: a busy node would starve a transfer that a stopped application waits for.
+    // Avoid the idle classes: a busy node would starve a transfer while a stopped application waits for it.
     return [
       "setpriv", "--pdeathsig", needsCleanup ? "INT" : "KILL",
       "choom", "--adjust=1000", "--",

@@ -6,7 +6,7 @@ import SystemPackage
 /// Standard input that a program need not read to the end. Subprocess's own inputs end this process in that case, by
 /// SIGPIPE or a fatal error: https://github.com/swiftlang/swift-subprocess/issues/367.
 struct ChildInput: InputProtocol {
-  /// The program has closed its input. A `SubprocessError` would be blamed on any program that the source runs.
+  /// The program closed its input. Not a `SubprocessError`, which would be blamed on a program that `source` runs.
   private struct Closed: Error {}
 
   /// Ignores SIGPIPE. SwiftNIO does the same when it opens its first socket, but that may not have happened yet.

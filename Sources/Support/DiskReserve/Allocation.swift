@@ -20,7 +20,7 @@ package enum Allocation {
     return lacksInodes || Int64(clamping: status.f_bavail) * Int64(status.f_frsize) < scarceBytes
   }
 
-  /// Whether this process can create no further file in `directory`. A trial allocation decides, because the free
+  /// Whether `directory` is too full for this process to create a file. It tries an allocation, because free block
   /// counts mislead: ext4 reserves some blocks for root, and others that not even root may use.
   package static func isFull(at directory: String) -> Bool {
     guard isScarce(at: directory) else { return false }
@@ -37,7 +37,7 @@ package enum Allocation {
   /// Allocates the first `bytes` of an existing file, without changing its size or content. Does nothing if the file
   /// has that many blocks, or if the disk has no room.
   ///
-  /// This process must hold no POSIX lock on the file, because closing any descriptor of a file releases those.
+  /// This process must hold no POSIX lock on the file, because closing any descriptor of a file releases its locks.
   package static func reserve(_ bytes: Int64, in file: String) {
     var status = stat()
     guard stat(file, &status) == 0 else { return }

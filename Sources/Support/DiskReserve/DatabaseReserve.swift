@@ -17,14 +17,14 @@ package struct DatabaseReserve: Sendable {
 
   package init(of path: String) { self.path = path }
 
-  /// Whether the disk is so full that the database must not release any of its space.
+  /// Whether the disk is so full that the database must not release any of its reserved space.
   package var isNeeded: Bool { Allocation.isScarce(at: path) }
 
   /// The checkpoint mode that empties the write-ahead log. While the disk is nearly full, the file keeps its blocks.
   package var emptyingCheckpoint: Database.CheckpointMode { isNeeded ? .restart : .truncate }
 
-  /// Grows the file to twice its content, which a snapshot needs, plus one step. Writes nothing if the reserve is
-  /// complete, or if the disk has no room for it.
+  /// Grows the file to twice the size of its content (room for a snapshot), plus one step. Writes nothing if the
+  /// reserve is complete, or if the disk has no room for it.
   package func renew(_ database: Database) throws {
     guard database.sqliteConnection != nil else { return }
     retain(database)

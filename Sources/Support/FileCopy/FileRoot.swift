@@ -35,7 +35,7 @@ package struct FileRoot: Sendable {
     isContainer = false
   }
 
-  /// Whether the entry is a container's /proc or /sys, where the daemon could read more than the container can.
+  /// Whether the entry is a container's /proc or /sys, where the daemon could read more than the container may.
   func hides(_ name: RawPath, in directory: Inode) -> Bool {
     isContainer && directory === top && ["proc", "sys"].contains(name.text)
   }

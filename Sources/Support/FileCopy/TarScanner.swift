@@ -50,7 +50,7 @@ package struct TarScanner: Sendable {
   private var hasHeader = false
   /// The number of all-zero blocks since the last header.
   private var zeroBlocks = 0
-  /// The values that extended headers have set for the next member.
+  /// The values from extended headers, which apply to the next member.
   private var nextName: [UInt8]?
   private var nextLink: [UInt8]?
   private var nextSize: Int?

@@ -5,7 +5,7 @@ import SystemPackage
 /// Writes a file or a directory as a tar archive. Sockets and devices in a directory are left out.
 package struct TreeArchiver {
   private static let pieceBytes = 256 << 10
-  /// The most hard-linked files that are tracked. Links to further files are archived as copies.
+  /// The maximum number of hard-linked files to track. Beyond it, hard links are archived as copies.
   private static let mostHardLinks = 10_000
 
   private let root: FileRoot

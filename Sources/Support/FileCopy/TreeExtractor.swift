@@ -55,7 +55,7 @@ package struct TreeExtractor: Sendable {
       let location = try root.locate(destination.path, followsLink: root.isContainer)
       switch location.inode?.kind {
       case .directory: break
-      // A link is not followed: an earlier copy may have created it, and so the container chose its target.
+      // Do not follow a link: an earlier copy may have created it, with a target chosen by the container.
       case .symbolicLink:
         throw WarrenError(
           .failedPrecondition, "cannot \(action); it is a link; name its target, or add / if that is a directory")

@@ -19,7 +19,7 @@ struct TreeWriter {
 
   private let top: Inode
   private let ownership: TreeExtractor.Ownership
-  /// The open directories on the path from the top, which is not included, to the latest member.
+  /// The open directories between the top directory (excluded) and the latest member.
   private var levels: [Level] = []
   private var file: OpenFile?
   /// A directory on each device that was written to.

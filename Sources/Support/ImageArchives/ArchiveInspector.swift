@@ -8,7 +8,7 @@ import struct Crypto.SHA256
 
 /// Reads the names and digests in an administrator's archive, without containerd and without storing it.
 package struct ArchiveInspector {
-  /// These limits apply because indexes are kept in memory, and their digests go into the cluster's log.
+  /// Indexes are limited because they are kept in memory, and their digests are written to the cluster's log.
   private static let largestIndex = 1 << 20
   private static let mostDigests = 4096
 

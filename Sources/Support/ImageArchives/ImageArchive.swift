@@ -138,7 +138,7 @@ package struct ImageArchive: Sendable {
     }
   }
 
-  /// Returns the image's name from containerd's annotation, or else from OCI's unless that holds only a tag.
+  /// Returns the image's name from containerd's annotation, or else from the OCI annotation if that is more than a tag.
   static func name(of entry: Descriptor) throws -> ImageReference? {
     let annotations = entry.annotations ?? [:]
     let written =

@@ -34,7 +34,7 @@ package actor ImageRelay {
       try ImageArchive.name(of: entries[0])?.description == name,
       record?.digests.contains("\(entries[0].digest)") != false
     else { throw refusal("is not the image that was loaded") }
-    // The margin is for headers, and for the manifest that an archive of `docker save` lacks.
+    // The margin allows for tar headers, and for the manifest, which `docker save` archives do not include.
     let limit = record.map { $0.archiveBytes + Int64(ImageArchive.maximumDocument) } ?? .max
     let relay = ImageRelay(reader, index: try LayoutArchive.index(of: entries[0], as: name), limit: limit)
     return AsyncThrowingStream { try await relay.next() }
@@ -52,7 +52,7 @@ package actor ImageRelay {
       throw Self.refusal("has a file that is not a blob")
     }
     remainingBytes -= Int64(TarHeader.size)
-    // A size that overflows its field would let the rest of the blob pass for further files.
+    // If a size overflowed its header field, the rest of the blob would be parsed as further files.
     guard entry.size <= min(remainingBytes, LayoutArchive.largestFile) else { throw Self.refusal("is too large") }
     remainingBytes -= entry.size
     let header = LayoutArchive.header(ImageArchive.blobDirectory + digest.hex, size: entry.size)

@@ -13,7 +13,7 @@ struct TarHeader: Hashable, Sendable {
   var type: UInt8
 
   /// - Returns: nil for the block of zeros that ends an archive.
-  /// - Throws: `WarrenError` if this is no tar header.
+  /// - Throws: `WarrenError` if the block is not a tar header.
   init?(_ block: [UInt8]) throws {
     guard block.count == Self.size else { throw TarReader.truncated }
     guard block.contains(where: { $0 != 0 }) else { return nil }

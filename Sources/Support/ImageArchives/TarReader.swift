@@ -153,7 +153,7 @@ package actor TarReader {
       guard var iterator = source else { return false }
       source = nil
       guard let chunk = try await iterator.next(isolation: self) else {
-        // A cancelled stream looks like one that has ended.
+        // Check for cancellation, because a cancelled stream looks like one that has ended.
         try Task.checkCancellation()
         return false
       }

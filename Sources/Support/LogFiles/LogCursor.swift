@@ -96,7 +96,7 @@ actor LogCursor {
   private func join(_ record: LogRecord) -> LogLine? {
     var line = partial.removeValue(forKey: record.stream) ?? LogLine(at: record.at, stream: record.stream, bytes: [])
     line.bytes += record.bytes
-    // A line gets its last record's time, so that a reader that resumes from that time gets no line twice.
+    // Use the time of the line's last record, so that a reader resuming from that time gets no line twice.
     line.at = record.at
     newest = record.at
     guard record.isComplete || line.bytes.count >= Self.mostJoinedBytes else {

@@ -30,7 +30,7 @@ package struct LogFraming {
     }
   }
 
-  /// Writes what is left without a line feed, when the stream has ended or has paused.
+  /// Writes the unterminated rest of a line, when the stream has ended or paused.
   package mutating func flush(isComplete: Bool, time: [UInt8], to output: inout [UInt8]) {
     guard !partial.isEmpty else { return }
     write([], isComplete: isComplete, time: time, to: &output)

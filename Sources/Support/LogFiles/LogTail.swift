@@ -18,7 +18,7 @@ enum LogTail {
 
   /// Returns a consistent list of the log files, oldest first.
   static func files(_ directory: String) -> [File] {
-    // A rotation can rename a file during a scan. Indexes only grow, so two equal scans saw no rename.
+    // A rotation can rename a file during a scan. Indexes only grow, so two equal scans prove that none was renamed.
     var previous = scan(directory)
     while true {
       let current = scan(directory)
@@ -68,7 +68,7 @@ enum LogTail {
     return result
   }
 
-  /// Walks the records backwards until `missing` lines have been passed, and returns the offset of the first of them.
+  /// Walks the records backwards until `missing` lines have been passed, and returns the offset of the earliest one.
   private static func offset(_ descriptor: Int32, size: Int, missing: inout Int) -> (offset: Int, isEnough: Bool) {
     var buffer = [UInt8](repeating: 0, count: chunk)
     var following = size

@@ -59,7 +59,7 @@ package enum DaemonSocket {
 
   package static func unregister(address: String, registry: String = registry) { unlink("\(registry)/\(address)") }
 
-  /// Compares two addresses. On the same port, a wildcard matches any host, and so does a `wanted` loopback address.
+  /// Whether two addresses match. The ports must be equal; a wildcard host, or a `wanted` loopback host, matches any.
   static func matches(_ registered: String, _ wanted: String) -> Bool {
     if registered == wanted { return true }
     guard let one = split(registered), let other = split(wanted), one.port == other.port else { return false }

@@ -2,8 +2,8 @@ import Foundation
 
 /// A file that exists while restic may hold an exclusive lock on a repository, and that records the lock's host name.
 ///
-/// A note that has outlived a boot shows that the lock's owner is dead, so the lock need not age for 30 minutes. Shared
-/// locks get no note: they block no backup, and a note could be copied into a disk image while a backup runs.
+/// A note from an earlier boot proves that the lock's owner is dead, which saves the usual 30-minute wait. Shared locks
+/// get no note: they block no backup, and a note could be copied into a disk image while a backup runs.
 enum ExclusiveLockNote {
   private static let commands: Set = ["prune", "forget", "rebuild-index", "repair", "tag", "check"]
 

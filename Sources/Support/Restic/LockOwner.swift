@@ -1,6 +1,6 @@
 import Foundation
 
-/// Runs restic under a host name that no other machine, and no other boot of this one, has.
+/// Runs restic under a host name that is unique to this machine and this boot.
 ///
 /// `restic unlock` removes a lock that was not refreshed for 30 minutes. It also sends SIGHUP to the pid of each lock
 /// with its own host name, and removes the lock if there is no such process (`Lock.Stale` in restic's source). But
@@ -49,7 +49,7 @@ enum LockOwner {
   }
 
   /// Returns the arguments of `unshare` for `restic unlock`. In its empty PID namespace, restic can signal no process
-  /// and takes every lock with its host name for dead. So it gets this machine's name only while no other restic runs.
+  /// and treats every lock with its host name as stale. So it gets this machine's name only while no other restic runs.
   /// - Parameter earlierName: the name that this machine had in an earlier boot.
   static func unlocking(_ restic: [String], as earlierName: String? = nil) -> [String] {
     let script = """

@@ -9,7 +9,7 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
   private(set) var unreadablePacks: Set<String> = []
   /// The data blobs that a snapshot needs and the index lacks.
   private(set) var unindexedBlobs: Set<String> = []
-  /// Whether the index lists data that the repository lacks, which a backup would therefore not upload.
+  /// Whether the index lists data that is missing from the repository. A backup would not upload that data again.
   private(set) var lacksIndexedData = false
   private(set) var hasUnreadableIndex = false
   /// Whether a snapshot needs something that the index does not list, as after the loss of an index file.

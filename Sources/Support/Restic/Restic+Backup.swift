@@ -96,13 +96,13 @@ extension Restic {
     throw Incomplete(message: message)
   }
 
-  /// The items that the snapshot lacks, sorted.
+  /// Returns the `items` that are missing from the snapshot, sorted.
   /// - Parameter directory: restic's working directory during the backup.
   private func absent(_ items: Set<String>, from snapshot: String, savedIn directory: String) async throws -> [String] {
     struct Entry: Decodable { var path: String }
     if items.isEmpty { return [] }
     let real = URL(filePath: directory).resolvingSymlinksInPath().path
-    // An error about "/" is about the root of the parent snapshot.
+    // Skip "/": an error with that path refers to the root of the parent snapshot.
     let state = Collected((lines: LineSplitter(), rest: items.subtracting(["/"])))
     try await run(["ls", "--json", "--no-lock", snapshot]) { piece in
       state.value.withLock { state in
@@ -122,7 +122,7 @@ extension Restic {
     return try await backUp(try files.write(bytes, as: name), as: snapshot, rereadsAll: true)
   }
 
-  /// - Parameter name: an entry of the working directory. A backup of `.` would lose the top's owner and attributes.
+  /// - Parameter name: an entry of the working directory. A backup of `.` would lose its owner and attributes.
   func backupArguments(_ name: String, as snapshot: BackupSnapshot) -> [String] {
     let staging = ".warren-restore-" + String(repeating: "?", count: VolumeID.randomLength)
     let options = ["--host=\(snapshot.name)", "--time=\(snapshot.time.resticText)", "--exclude=\(staging)"]

@@ -43,11 +43,11 @@ extension Restic {
     }
   }
 
-  /// Checks that every pack in the index exists. A backup skips the data that the index lists, so it depends on that.
+  /// Checks that every pack in the index exists. This matters because a backup does not upload data that is indexed.
   package func requireIndexedPacks() async throws {
     let arguments = ["check", "--no-lock", "--with-cache"]
     var exit = try await runUnlocked(arguments, timeout: Self.longTimeout)
-    // Check again, because a concurrent prune may have caused the finding.
+    // Check again, because a concurrent prune can make packs appear to be missing.
     if exit.messages.damage.lacksIndexedData { exit = try await runUnlocked(arguments, timeout: Self.longTimeout) }
     if exit.status == 0 { return }
     let error = exit.messages.error(status: exit.status, of: self)
@@ -55,7 +55,7 @@ extension Restic {
     if error.code != .dataLoss || exit.messages.damage.lacksIndexedData { throw error }
   }
 
-  /// The snapshots that need a blob which the index lacks, or which is a placeholder.
+  /// Returns the snapshots that need a blob that is missing from the index or is only a placeholder.
   func damagedSnapshots(among ids: [String], placeholderPacks: [String]) async throws -> [String] {
     let unindexed = Set(try await uncached.snapshotsWithUnindexedBlobs(among: ids[...]))
     let others = ids.filter { !unindexed.contains($0) }

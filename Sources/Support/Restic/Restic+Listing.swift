@@ -5,15 +5,15 @@ extension Restic {
   package struct Listing: Sendable {
     /// Warren's snapshots, oldest first.
     package var snapshots: [BackupSnapshot]
-    /// The ids of the snapshots whose own files cannot be read. Nothing else is known about them.
+    /// The ids of the snapshots whose metadata file cannot be read. Nothing else is known about them.
     package var unreadable: [String] = []
-    /// The IDs of all readable snapshots, including other programs', but without the snapshots that hold the marks.
+    /// The IDs of all readable snapshots, even those of other programs, except the snapshots that hold damage marks.
     var readable: [String] = []
     var marks = DamageMarks()
 
     package init(_ snapshots: [BackupSnapshot]) { self.snapshots = snapshots }
 
-    /// The IDs of the snapshots that are marked as damaged, including other programs'.
+    /// The IDs of the snapshots that are marked as damaged, even those made by other programs.
     package var damaged: [String] { readable.filter { marks.time(of: $0) != nil } }
     var undamaged: [String] { readable.filter { marks.time(of: $0) == nil } }
     /// Whether the repository has marks, even if their snapshots are gone.

@@ -2,7 +2,7 @@ import ChildProcess
 import ClusterModel
 import Foundation
 
-/// Restores a snapshot that needs blobs which the index lacks. restic on its own would write none of its files.
+/// Restores a snapshot whose blobs are partly missing from the index. restic alone would restore none of its files.
 extension Restic {
   /// - Parameter lost: the plaintext length of each lost blob, by its id.
   /// - Returns: the exit of the restore, and the paths of the files that it has left out.
@@ -21,7 +21,7 @@ extension Restic {
   private func restoreFromPrivateCopy(
     _ id: String, into directory: String, without lost: [String: UInt32]
   ) async throws -> Exit? {
-    // The copy is as large as the snapshot, so it is put with the restored files, on their disk and in their cleanup.
+    // The copy is as large as the snapshot, so keep it beside the restored files, where it is cleaned up with them.
     let path = "\(directory)/repository-\(UUID())"
     let local = Restic(BackupAccess(repository: path, password: access.password), part)
     var source = self

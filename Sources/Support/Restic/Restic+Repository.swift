@@ -82,8 +82,8 @@ extension Restic {
     }
   }
 
-  /// Derives the nodes' password from the master key, so it reveals nothing about the owner's password. The result is
-  /// always the same, because restic tries at most 20 keys.
+  /// Derives the nodes' password from the master key, so it reveals nothing about the owner's password. The password
+  /// must be stable, because restic tries at most 20 keys.
   package func derivedPassword() async throws -> String {
     let key = try await masterKey()
     let code = HMAC<SHA256>.authenticationCode(for: Data("warren nodes".utf8), using: SymmetricKey(data: key.encrypt))

@@ -21,7 +21,7 @@ extension Restic {
     var leftOut: Set<String> = []
     if exit.messages.damage.concernsIndex || !exit.messages.hasFinishedRestore {
       let marks = try await listing().marks
-      // Give up no data until a repair has marked the snapshot, because a repair may restore the missing index entries.
+      // Accept data loss only in a snapshot that a repair has marked: a repair may restore the missing index entries.
       if marks.time(of: snapshot.id) == nil { throw error }
       if !exit.messages.hasFinishedRestore {
         (exit, leftOut) = try await restore(snapshot.id, into: directory, without: lostBlobs(knownFrom: marks))

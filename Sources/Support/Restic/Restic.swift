@@ -20,7 +20,7 @@ package struct Restic: Sendable {
   package static let shortTimeout = Duration.seconds(40)
   package static let longTimeout = Duration.seconds(48 * 3600)
   private static let lockInterval = Duration.seconds(3)
-  /// The file that ssh logs to, because restic may exit before it has passed on why ssh failed.
+  /// The file that ssh logs to. It is needed because restic may exit without reporting why ssh failed.
   private static let sshLog = "ssh.log"
 
   let access: BackupAccess
@@ -128,7 +128,7 @@ package struct Restic: Sendable {
     command.environment = environment
     command.directory = directory
     command.input = input.map { .stream($0) }
-    // This priority also ends restic with the daemon. Otherwise it could read a copy that the next daemon changes.
+    // Background priority also ends restic with the daemon, or it could read a copy while the next daemon changes it.
     command.priority = .background
     // restic 0.14 removes its lock only after SIGINT.
     command.needsCleanup = true

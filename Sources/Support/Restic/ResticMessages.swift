@@ -16,7 +16,7 @@ struct ResticMessages {
   private(set) var backupErrors: BackupErrors
   /// The paths in the snapshot that a restore has failed on.
   private(set) var unrestoredFiles: Set<String> = []
-  /// Whether another program removed restic's lock. restic notices when it refreshes or releases it, but exits with 0.
+  /// Whether another program removed restic's lock. restic notices on a refresh or release, but still exits with 0.
   private(set) var hasLostLock = false
   private(set) var damage = RepositoryDamage()
   private let repository: String
@@ -68,7 +68,7 @@ struct ResticMessages {
     return (match.1[..<end], match.2)
   }
 
-  /// Removes the repository's location, quoted names and absolute paths, so that their words are not taken for errors.
+  /// Removes the repository's location, quoted names and absolute paths, so that words in them match no error pattern.
   private func withoutNames(_ line: Substring) -> String {
     line.replacing(repository, with: "/").replacing(#/"(?:[^"\\]|\\.)*"| /\S*/#, with: "").lowercased()
   }

@@ -12,7 +12,7 @@ package enum ClusterResolver {
   /// The first argument; `main` looks for it before anything else, to keep the process small.
   package static let argument = "names"
   package static let domain = "warren.internal"
-  /// The resolver's address in each container: 127.0.0.11, as in Docker, because configurations name it.
+  /// The resolver's address in each container: 127.0.0.11, as in Docker, because users' configurations hard-code it.
   package static let address = IPv4Address(rawValue: 0x7f00_000b)
   /// The resolver's port, above the ephemeral ones. Port 53 is redirected here, so the container can still bind 53.
   package static let port: UInt16 = 61053
@@ -98,7 +98,7 @@ package enum ClusterResolver {
     }
   }
 
-  /// Takes no more queries, and finishes those that are under way.
+  /// Stops accepting queries, and exits after answering those in progress.
   private static func retire(_ server: ResolverServer) -> Never {
     server.changeClients { $0 = [:] }
     for _ in 0..<50 {

@@ -17,7 +17,7 @@ struct DNSQuery {
     static let pointer: UInt16 = 12
     static let options: UInt16 = 41
     static let any: UInt16 = 255
-    /// The types that lead a client to a host: A, ANY, CNAME, MX, AAAA, SVCB and HTTPS.
+    /// The record types that clients use to locate a host: A, ANY, CNAME, MX, AAAA, SVCB and HTTPS.
     static let locatingHost: Set<UInt16> = [address, any, 5, 15, 28, 64, 65]
   }
 
@@ -86,7 +86,7 @@ struct DNSQuery {
       let end = offset + 1 + Int(bytes[offset])
       guard bytes[offset] < 64, end < bytes.count, end - Self.headerSize < 255 else { return false }
       if !text.isEmpty { text.append(UInt8(ascii: ".")) }
-      // A dot inside a label must not pass for a separator.
+      // A dot inside a label must not be mistaken for a separator.
       for byte in bytes[offset + 1..<end] {
         text.append(byte == UInt8(ascii: ".") ? 0 : (65...90).contains(byte) ? byte + 32 : byte)
       }
@@ -135,7 +135,7 @@ struct DNSQuery {
       }
       data.append(0)
     }
-    // The owner is a pointer to the question's name.
+    // The record's name is a compression pointer to the name in the question.
     return [0xc0, UInt8(headerSize), 0, UInt8(type), 0, 1, 0, 0, 0, timeToLive] + bytes(UInt16(data.count)) + data
   }
 }

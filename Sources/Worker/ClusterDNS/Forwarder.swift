@@ -3,13 +3,13 @@ import FoundationEssentials
 import Glibc
 import Sockets
 
-/// Asks the node's DNS servers from the node's network, or a container's own from its network. Each query has a random
-/// port.
+/// Forwards queries to the node's DNS servers from the node's network, or to a container's own servers from the
+/// container's network. Each query uses a random source port.
 struct Forwarder {
   /// How long to wait for a server, as in Docker.
   private static let timeoutSeconds = 4
-  /// How long a server has before the next one is asked too. Two silent servers then still leave time for a reply
-  /// within the 5 s that glibc and musl wait.
+  /// How long to wait for a server before also asking the next one. Two silent servers then still leave time for a
+  /// reply within the 5 s that glibc and musl wait.
   private static let headStartSeconds = 2
   /// SERVFAIL, NOTIMP and REFUSED: another server may do better.
   private static let failures: Set<UInt8> = [2, 4, 5]
@@ -76,7 +76,7 @@ struct Forwarder {
   }
 }
 
-/// Over TCP a message follows its length: RFC 1035 section 4.2.2.
+/// Over TCP, each message is preceded by its length: RFC 1035 section 4.2.2.
 extension Socket {
   func send(framed message: [UInt8]) throws { try send(DNSQuery.bytes(UInt16(clamping: message.count)) + message) }
 

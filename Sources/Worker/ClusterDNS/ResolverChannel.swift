@@ -31,8 +31,8 @@ package struct ResolverSockets: Sendable {
 
 /// The connection between the daemon and the resolver: frames of a length and a JSON message.
 package struct ResolverChannel: Sendable {
-  /// A daemon of a later version sends `handOver` to a resolver of this one, and reads `serve` and `handedOver`. So
-  /// those three must stay as they are.
+  /// A newer daemon sends `handOver` to an older resolver, and reads its `serve` and `handedOver` replies. So these
+  /// three messages must never change.
   package enum Message: Sendable, Codable {
     /// - Parameter servers: the upstream DNS servers; if empty, those of `/etc/resolv.conf`.
     case configure(range: String, servers: [String])
@@ -42,7 +42,7 @@ package struct ResolverChannel: Sendable {
     case close(container: String)
     /// Carries two unbound sockets from which to ask a container's own DNS servers. Sent repeatedly before `serve`.
     case forward(container: String, servers: [String])
-    /// Asks for all sockets. The resolver ends when this connection does.
+    /// Asks the resolver to send all its sockets. It exits when this connection closes.
     case handOver
     case handedOver
     /// The number of queries since the previous `counts` message, by outcome.

@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// The cluster's names. What a name means depends on the networks of the task that asks.
+/// The cluster's DNS names. The answer for a name depends on the networks of the task that asks.
 struct Zone {
   enum Answer: Equatable {
-    /// The records; empty if the name has only other types. NXDOMAIN then would make musl drop the addresses too.
+    /// The records; empty if the name has only other types, since NXDOMAIN would make musl drop its addresses too.
     case records([DNSQuery.Record])
     case noSuchName
     case forward
@@ -34,12 +34,12 @@ struct Zone {
     for key in service.map(Self.keys) ?? [] { index[key, default: []].insert(id) }
   }
 
-  /// - Parameter hasOwnServers: always allows forwarding: those servers are asked from the task's firewalled network.
+  /// - Parameter hasOwnServers: always allows forwarding, as the queries leave from the task's firewalled network.
   func answer(_ name: String, type: UInt16, from address: IPv4Address, hasOwnServers: Bool = false) -> Answer {
     let service = matches(.address(address)).first { $0.tasks.contains { $0.address == address } }
     let asker = service?.tasks.first { $0.address == address }
     let networks = asker?.networks ?? []
-    // An unknown asker counts as internal, except on a node that has lost its journal and so knows no task or range.
+    // An unknown client counts as internal, unless the node has lost its journal and so knows no tasks or range.
     let isInternal = asker?.isInternal ?? (range != nil)
     let mayForward = hasOwnServers || !isInternal
     func asks(for wanted: UInt16) -> Bool { type == wanted || type == DNSQuery.RecordType.any }
@@ -57,7 +57,7 @@ struct Zone {
       let found = addresses(of: shortName, in: networks, for: asker, of: service)
         ?? addresses(ofQualified: shortName, for: asker, of: service)
     {
-      // An alias such as `example.com` replaces the name's addresses, not its zone: ACME clients look for its SOA.
+      // An alias such as `example.com` overrides only address records, because ACME clients need the domain's real SOA.
       let isDomainAlias = !isOurs && name.contains(".") && index[.name(name)] != nil
       if isDomainAlias, mayForward, !DNSQuery.RecordType.locatingHost.contains(type) { return .forward }
       // Put the asker's own address first, because a program that binds to a name takes the first address.

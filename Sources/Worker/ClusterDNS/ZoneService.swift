@@ -8,14 +8,14 @@ package struct ZoneService: Hashable, Sendable, Codable {
     package var label: String
     package var hostname: String
     package var networks: [String]
-    /// Whether the service's virtual IP leads to this task.
+    /// Whether this task is a backend of the service's virtual IP.
     package var isBackend = false
     /// A slot's name resolves to its tasks of the highest rank. A task of rank 0 has no name.
     package var rank = 1
-    /// Whether the task's queries are kept from the node's servers: it is in internal networks only, or has its own.
+    /// Whether the task may not use the node's DNS servers: it has only internal networks, or its own servers.
     package var isInternal = false
     package var isInStack = false
-    /// The address that the task gets when it resolves its own names; nil for the same answer as others get.
+    /// The address that the task gets when it resolves its own names; nil to give it the same answer as other tasks.
     package var ownAddress: IPv4Address?
 
     package init(address: IPv4Address, label: String, hostname: String, networks: [String]) {

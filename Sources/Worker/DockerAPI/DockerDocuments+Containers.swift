@@ -141,7 +141,7 @@ extension DockerDocuments {
     return (published + exposed.subtracting(published.map(\.port)).map { ($0, nil) }).sorted(on: \.port.number)
   }
 
-  /// The container's `HostConfig`. Its network mode is never `host`, which a client would take for its own node.
+  /// The container's `HostConfig`. Its network mode is never `host`, which would point a client at its own node.
   private func hostConfig(of task: ClusterTask, _ networks: [String: ClusterNetwork]) -> [String: String] {
     ["NetworkMode": task.spec.memberships.first.flatMap { networks[$0.name] }?.name ?? "none"]
   }

@@ -5,8 +5,8 @@ import Foundation
 struct DockerDocuments {
   let catalog: Catalog
 
-  /// Whether a task is shown as running. A task on a node that is down is not, since nothing reaches it. Nor is one on
-  /// a rebooting node once its service has another serving task, so that a proxy moves away in time.
+  /// Whether a task is shown as running. False if its node is down. Also false if its node is rebooting and its service
+  /// has another serving task, so that a proxy switches to that task in time.
   func isRunning(_ task: ClusterTask) -> Bool {
     guard task.status.state == .running, let node = task.nodeID.flatMap(catalog.node), node.state == .ready else {
       return false
@@ -143,7 +143,7 @@ struct DockerDocuments {
     Dictionary(catalog.networks.map { ($0.name.lowercased(), $0) }) { $1 }
   }
 
-  /// A task's labels. They use its service's current labels, as a proxy drops a route that two containers disagree on.
+  /// A task's labels, taken from its service's current spec: a proxy drops a route if two containers disagree on it.
   func labels(of task: ClusterTask) -> [String: String] {
     let own = catalog.service(task.serviceID)?.spec.labels ?? [:]
     let stack = own[ServiceSpec.stackLabel]
@@ -151,7 +151,7 @@ struct DockerDocuments {
       "com.docker.swarm.service.id": task.serviceID.rawValue, "com.docker.swarm.service.name": task.serviceName,
       "com.docker.swarm.task.id": task.id.rawValue, "com.docker.swarm.node.id": task.nodeID?.rawValue ?? "",
     ]
-    // Traefik joins the replicas of a service by Compose's labels for project and service.
+    // Traefik groups the replicas of a service by the Compose labels for project and service.
     let given = task.composeLabels(project: stack ?? "warren").merging(swarm) { $1 }
     return given.merging(task.spec.container.labels) { $1 }.merging(own) { $1 }
   }

@@ -32,7 +32,7 @@ package struct DockerRoutes: Sendable {
     var parts = path.split(separator: "/").map { $0.removingPercentEncoding ?? String($0) }
     if parts.first?.wholeMatch(of: /v[0-9.]+/) != nil { parts.removeFirst() }
     if parts == ["_ping"] { return .ping }
-    // Fail rather than answer with an empty list: a proxy keeps its routes after an error, but erases them otherwise.
+    // Fail rather than return an empty list: a proxy keeps its routes after an error, but an empty list erases them.
     guard let catalog else {
       return .failure(status: 503, message: "this node has not heard from a manager yet; try again")
     }
@@ -101,12 +101,11 @@ package struct DockerRoutes: Sendable {
       ? answer(matches[0]) : .failure(status: 404, message: "no such container: \(name.prefix(200))")
   }
 
-  /// Finds a task by id, name or host name. In Docker the host name is the short id, so programs look themselves up by
-  /// it.
+  /// Finds a task by id, name or host name. Programs look themselves up by host name, which in Docker is the short id.
   private func task(named name: String, in catalog: Catalog) -> ClusterTask? {
     let id = TaskID(String(name.split(separator: ".").last ?? ""))
     if let task = catalog.task(id), name == id.rawValue || name == task.swarmName { return task }
-    // Tasks can share a host name. A program asks when it starts, so prefer the newest task on this node.
+    // Tasks can share a host name. Programs look themselves up at startup, so prefer the newest task on this node.
     let live = catalog.tasks(withHostname: name).filter { !$0.status.state.isTerminal }
     let local = live.filter { $0.nodeID == node }
     // A search by `container_name` reads the whole catalog, so it comes last.

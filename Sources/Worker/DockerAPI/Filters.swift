@@ -30,7 +30,7 @@ struct Filters: Sendable {
     return documents.filter(matches)
   }
 
-  /// Every label must match, and one value of each other key.
+  /// Whether the document matches all label filters, and at least one value of every other filter.
   func matches(_ document: DockerDocument) -> Bool {
     values.allSatisfy { key, wanted in
       switch key {
@@ -44,7 +44,7 @@ struct Filters: Sendable {
   }
 }
 
-/// An object of the API, with what filters look at.
+/// An API object, with the attributes that filters match against.
 struct DockerDocument {
   let id: String
   let name: String

@@ -6,9 +6,9 @@ import Listeners
 
 /// The listening socket that containers have mounted.
 ///
-/// A mount is of one inode, so a new socket at the same path would not reach them. A sleeping process therefore holds
-/// the socket while no daemon runs, connections wait in its backlog, and the next daemon takes it from that process
-/// with pidfd_getfd(2).
+/// A bind mount refers to an inode, so containers would not see a new socket at the same path. A sleeping process
+/// therefore holds the socket while no daemon runs, connections wait in its backlog, and the next daemon takes it from
+/// that process with pidfd_getfd(2).
 package struct KeptSocket: Sendable {
   package let directory: String
 
@@ -23,7 +23,7 @@ package struct KeptSocket: Sendable {
   package func create() async throws -> CInt {
     remove()
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-    // Any user of a container may connect. On the node only root gets to the socket.
+    // Any user in a container may connect. On the node, the directory's mode limits the socket to root.
     guard chmod(directory, 0o700) == 0 else {
       throw WarrenError(.internalError, "cannot protect \(directory); check its file system")
     }

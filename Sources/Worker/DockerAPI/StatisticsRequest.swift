@@ -33,8 +33,8 @@ struct StatisticsRequest: Sendable {
     ]
   }
 
-  /// Clients divide the difference of `total_usage` by that of `system_cpu_usage`, and multiply by `online_cpus`. With
-  /// the clock as the time of one CPU, that gives the share of one core, as with Docker.
+  /// Clients divide the difference of `total_usage` by that of `system_cpu_usage`, and multiply by `online_cpus`.
+  /// Reporting the wall clock and one CPU makes the result a fraction of one core, as with Docker.
   private static func cpu(_ usage: ResourceUsage) -> [String: Any] {
     [
       "cpu_usage": ["total_usage": Int64(usage.cpuSeconds * 1e9)], "system_cpu_usage": usage.at.nanosecondsSinceEpoch,

@@ -21,7 +21,7 @@ struct Exchange: Sendable {
     }
     progress.withLockedValue { $0 = "no answer" }
     let answer = loop.makePromise(of: ProbeOutcome.self)
-    // An answer closes the connection, and a closed connection ends the wait for an answer.
+    // Close the connection once there is an answer, and stop waiting for an answer once the connection closes.
     let closed = ClientBootstrap(group: loop)
       .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 4096))
       .channelInitializer { channel in

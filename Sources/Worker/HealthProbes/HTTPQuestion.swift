@@ -3,7 +3,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 
-/// One HTTP GET, which follows no redirects. A success's body is ignored; the start of a failure's body is kept.
+/// One HTTP GET, without redirects. The body is ignored on success, and its beginning is kept on failure.
 final class HTTPQuestion: ChannelInboundHandler {
   typealias InboundIn = HTTPClientResponsePart
   typealias OutboundOut = HTTPClientRequestPart

@@ -1,19 +1,19 @@
 package import ClusterModel
 import Foundation
 
-/// What a running daemon knows of its network, left in /run for `warren doctor`, which works without a manager.
+/// The daemon's network status, written to /run so that `warren doctor` can read it without a manager.
 package struct NetworkReport: Codable, Equatable, Sendable {
   package var range: String?
   /// Whether the node has a block of the range.
   package var isMember = false
   /// WireGuard's port; nil while the node is alone.
   package var port: UInt16?
-  /// Why there is no mesh, though one is needed.
+  /// Why the mesh is down although the node needs it.
   package var problem: String?
   /// The ids of the peers that are reached through a relay.
   package var relayed: [String] = []
   package var unreachable: [String] = []
-  /// Peers that are reached, but whose firewall drops probes. Nil from a daemon of 0.2.0.
+  /// The peers that are reachable, but whose firewall drops probes. Nil in a report from Warren 0.2.0.
   package var droppingProbes: [String]?
 
   package init() {}

@@ -13,7 +13,7 @@ package actor NodeFirewall {
   private var published: [String: PublishedTask] = [:]
   /// The backends of mesh ports that are on other nodes.
   private var remote: [ServiceID: [PublishedTask]] = [:]
-  /// The local tasks that take their service's ports although they are not ready, because no task is.
+  /// The local tasks that are not ready, but get their service's published ports because it has no ready task.
   private var unready: [ServiceID: [PublishedTask]] = [:]
   /// The containers that have ports or the host's network, whether they serve or not.
   private var portUsers: [String: ClusterTask] = [:]
@@ -54,7 +54,7 @@ package actor NodeFirewall {
     if new?.spec.network == .host { await lastRelayUpdate?.value }
   }
 
-  /// Reserves the ports that another program had when they were last tried.
+  /// Retries reserving the ports that another program was using at the last attempt.
   package func retryReservations() {
     if reservations.failures.isEmpty { updateRelay() } else { updateReservations() }
   }
@@ -74,7 +74,7 @@ package actor NodeFirewall {
     let local = tasks.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task) } }
     let remotePorts = remote.filter { !exempt.contains($0.key) }.values.joined().flatMap(\.ports)
     let meshed = remotePorts.compactMap { RelayedPort($0, of: nil) }
-    // Prefer ports without a header: while the proxy is updated, only its new task may understand one.
+    // Prefer ports without a PROXY header: during an update of the proxy, its old task may not understand the header.
     let ports = Set(
       (local.sorted { !$0.sendsHeader && $1.sendsHeader } + meshed).distinct { "\($0.address) \($0.port) \($0.isUDP)" })
     lastRelayUpdate = Task { [previous = lastRelayUpdate, logger, isRemoved] in
@@ -113,7 +113,7 @@ package actor NodeFirewall {
     return true
   }
 
-  /// Leads the ports to the task. Tasks that publish the same port take new connections in turn.
+  /// Routes the ports to the task. Tasks that publish the same port get new connections in turn.
   package func publish(_ id: String, address: String, ports: [PublishedPort]) async throws {
     guard !ports.isEmpty else { return }
     let known = udpPorts
@@ -132,15 +132,15 @@ package actor NodeFirewall {
   package func withdraw(_ id: String) async throws -> Bool {
     guard let task = published.removeValue(forKey: id) else { return false }
     do { try await write(ports: true) } catch {
-      // The rules still lead to the task, so keep it for a retry.
+      // The rules still route to the task, so keep its entry for a retry.
       if published[id] == nil { published[id] = task }
       throw error
     }
     return true
   }
 
-  /// Makes the cluster network's rules those of this update.
-  /// - Parameter isDeferred: leaves the writing to `restore`, before which the published ports are not known.
+  /// Applies the update to the cluster network's rules.
+  /// - Parameter isDeferred: delays the write until `restore`, when the published ports are known.
   package func apply(_ update: RoutingUpdate, isDeferred: Bool = false) async throws {
     let remoteBefore = remote
     let before = targets
@@ -159,10 +159,10 @@ package actor NodeFirewall {
     await UDPFlows.forget(departed, of: update.range.virtualIPs)
   }
 
-  /// Resets the connections to and from the tasks of dead nodes. The rules must no longer lead there.
+  /// Resets the connections to and from the tasks of dead nodes. Remove those tasks from the rules first.
   package func resetConnections(of blocks: [IPv4Subnet]) async { await recover { FlowRecovery($0, lost: blocks) } }
 
-  /// Resets those connections to and from these blocks that their other end has forgotten.
+  /// Checks the connections to and from these blocks, and resets any that the other end no longer knows.
   package func checkConnections(of blocks: [IPv4Subnet]) async {
     if !blocks.isEmpty { await recover { FlowRecovery($0, suspect: blocks) } }
   }
@@ -184,7 +184,7 @@ package actor NodeFirewall {
     try await Tool.run("nft", ["list", "chain", "ip", configuration.table, "forward"]).succeeded
   }
 
-  /// The local tasks that take their ports although not ready. The ingress proxy is left out: it has no routes yet.
+  /// The local tasks that get their ports although not ready. An unready ingress proxy has no routes, so it is omitted.
   private func unreadyTargets(of route: ServiceRoute, node: NodeID) -> [PublishedTask]? {
     let tasks = route.fallback.filter { $0.node == node }.compactMap { endpoint -> PublishedTask? in
       let task = portUsers.values.first { $0.id == endpoint.id }
@@ -211,8 +211,8 @@ package actor NodeFirewall {
       ? nil : backends.map { PublishedTask(address: $0.address.description, ports: $0.meshPorts.filter(open.contains)) }
   }
 
-  /// Each port leads to the first of these that has it: local tasks that serve, local tasks that are not ready, and
-  /// tasks on other nodes. A local task sees the client's address.
+  /// Each port is routed to the first of these groups that publishes it: local tasks that serve, local tasks that are
+  /// not ready, and tasks on other nodes. A local task sees the client's address.
   private var targets: [PublishedTask] {
     var targets = published.sorted(on: \.key).map(\.value)
     for others in [unready, remote] where !others.isEmpty {
@@ -244,7 +244,7 @@ package actor NodeFirewall {
     updateRelay()
   }
 
-  /// Writes the table of ports anew, and turns forwarding on.
+  /// Rewrites the table of published ports, and turns forwarding on.
   func rewrite(without orphans: Set<String> = []) async throws {
     if isRemoved { return }
     for id in orphans { published[id] = nil }
@@ -359,7 +359,7 @@ package actor NodeFirewall {
       isStale = true
       throw error
     }
-    // Answers from a container to the node's loopback are routed only with this; see the guard chain in PortRules.
+    // Replies from a container to the node's loopback need this setting. See the guard chain in `PortRules`.
     if !published.isEmpty || !unready.isEmpty {
       try? KernelFile.set("net/ipv4/conf/\(configuration.bridge)/route_localnet", to: "1")
     }

@@ -3,7 +3,7 @@ import Foundation
 import Logging
 
 extension NodeNetwork {
-  /// What is attached at one moment.
+  /// The containers, links and addresses that are attached to the network at one moment.
   package struct Inventory: Sendable {
     /// The ids of the containers that have a namespace or an address.
     package var ids: Set<String>
@@ -14,7 +14,7 @@ extension NodeNetwork {
   }
 
   package func inventory() -> Inventory {
-    // List links first. A namespace exists before its link, so a listed link without a namespace is a stray, not new.
+    // List links first. Namespaces are created before their links, so a listed link without a namespace is a stray.
     let links = directoryNames(in: "/sys/class/net/\(configuration.bridge)/brif")
     let all = directoryNames(in: "/sys/class/net")
     let routed = all.compactMap(configuration.links.address(ofTaskLink:))
@@ -33,8 +33,8 @@ extension NodeNetwork {
     var id: Int?
   }
 
-  /// Takes away links whose other end is in a namespace that lost its name while a process still held it. Links that
-  /// others put on the bridge lead into namespaces with names, and stay.
+  /// Removes links whose other end is in a namespace that was deleted while a process still held it. Links that other
+  /// programs put on the bridge end in named namespaces, and are kept.
   func removeStrayLinks(of found: Inventory) async throws {
     let reserved = Set(reservations.all.map(\.address))
     for address in found.routed where !reserved.contains(address) {

@@ -4,8 +4,8 @@ package import Logging
 
 /// The network namespaces, links and addresses of a node's containers, and the firewall around them.
 ///
-/// What exists is read back from the kernel and from the reservations, so a crash at any
-/// step leaves nothing that `sweep` does not find.
+/// The state is read back from the kernel and from the address reservations, so `sweep` finds everything that a crash
+/// at any step leaves behind.
 package final class NodeNetwork: Sendable {
   package let configuration: NetworkConfiguration
   package let firewall: NodeFirewall
@@ -29,7 +29,7 @@ package final class NodeNetwork: Sendable {
   // The bridge's name keeps the namespaces of two daemons on one machine apart.
   private func namespaceName(_ id: String) -> String { "\(configuration.bridge)-\(id)" }
 
-  /// Makes the namespace, with its loopback up. What an earlier, interrupted attempt left is removed first.
+  /// Creates the namespace, with its loopback up. First removes any leftovers of an interrupted attempt.
   @discardableResult
   package func makeNamespace(_ id: String) async throws -> String {
     if isAttached(id) { try await detach(id) }
@@ -47,7 +47,7 @@ package final class NodeNetwork: Sendable {
   ) async throws -> IPv4Address {
     let (links, namespace) = (links, namespacePath(id))
     do {
-      // The address may still belong to a stopping container that the managers gave up on while the node was cut off.
+      // The address may still belong to a stopping container whose task was replaced while this node was unreachable.
       while let wanted, try !reservations.reserve(wanted, for: id) { try await Task.sleep(for: .milliseconds(100)) }
       let address = try wanted ?? reservations.reserve(in: configuration.subnet, for: id)
       try await offloaded {
@@ -126,8 +126,8 @@ package final class NodeNetwork: Sendable {
     try await firewall.rewrite(without: orphans)
   }
 
-  /// Removes whatever is attached, the node's rules and its bridge: for taking Warren off a machine, and for changing
-  /// its network.
+  /// Removes all attachments, the node's rules and its bridge. Used when Warren is taken off a machine, or the node's
+  /// network is changed.
   package func remove() async throws {
     await keeper.leave()
     for id in list() { try await detach(id) }

@@ -25,7 +25,7 @@ struct MountCall: Equatable, Sendable {
   init(_ options: VolumeOptions, resolve: (String) throws -> String) rethrows {
     (device, type) = (options.device, options.type)
     shownDevice = options.withoutPasswords.device
-    // Empty parts stay: a doubled comma is part of a CIFS password.
+    // Keep empty fields: a doubled comma is an escaped comma in a CIFS password.
     for option in options.values["o"]?.fields(separator: ",").map(String.init) ?? [] {
       if let known = Self.flagNames[option] {
         flags = known.isOn ? flags | known.flag : flags & ~known.flag

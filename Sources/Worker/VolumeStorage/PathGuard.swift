@@ -3,7 +3,7 @@ import Foundation
 
 /// Remembers the paths that held data on this node, so that no task starts on an empty directory in their place.
 package struct PathGuard: Sendable {
-  /// Limits a survey, because each path takes a thread.
+  /// The maximum number of paths in a survey, because each path takes a thread.
   private static let mostSurveyedPaths = 1024
   private static let mostMeasuredEntries = 2000
   private static let mostHashedBytes = 1 << 20
@@ -44,7 +44,7 @@ package struct PathGuard: Sendable {
     }
   }
 
-  /// Notes that the binding's path is in use, if it has one that exists.
+  /// Records that the binding's host path is in use, if it has a path and that path exists.
   package func note(_ binding: VolumeBinding) async throws {
     guard let path = binding.hostPath else { return }
     let found = try await calls.run(path, "the file system of \(path)") {
@@ -74,7 +74,7 @@ package struct PathGuard: Sendable {
     var data = NodeData()
     data.copies = all.filter { $0.value.isDevice != true || $0.value.keys != nil }.map { $1.copy($0) }.sorted(
       on: \.dataID)
-    // A path that was made again has several notes. The latest counts.
+    // A path that was recreated has several notes. Use the latest.
     var lastMountPoints: [String: String] = [:]
     for note in all.values.sorted(by: { $0.usedAt ?? 0 < $1.usedAt ?? 0 }) {
       if let path = note.path { lastMountPoints[path] = note.mountPoint }

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Synchronization
 
-/// The files `ID.path`, a `StoredRecord` for each path that the node has mounted. All calls block.
+/// The `ID.path` files, which hold a `StoredRecord` for each path that the node has mounted. All calls block.
 struct PathNotes: Sendable {
   private static let suffix = ".path"
   /// Serialises updates, because several tasks may mount one path at once.

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// Hides the pipes and sockets below a drill's bind mounts, since a read-only mount does not disable those.
+/// Hides the pipes and sockets below a drill's bind mounts, since they stay usable on a read-only mount.
 package enum PipeMasks {
   private static let mostMasks = 100
 

@@ -9,7 +9,7 @@ enum Program {
 
   /// - Parameters:
   ///   - what: completes "cannot …" in the error: `copy volume data`.
-  ///   - tolerated: an exit status besides 0 that is no failure.
+  ///   - tolerated: an exit status besides 0 that also means success.
   ///   - package: what to install when the program is missing.
   ///   - failure: makes the error from the program's own message.
   static func run(

@@ -4,7 +4,7 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// A file or directory in a volume, whose other users may replace any part of its path with a symbolic link at any time
+/// A file or directory in a volume. Other containers may replace any part of its path with a symbolic link at any time
 /// (CVE-2017-1002101). So it is opened beneath the volume, and the descriptor is mounted. All methods block.
 ///
 /// Links are resolved first, and the result is opened one name at a time without following any. Unlike openat2(2) with
@@ -83,7 +83,7 @@ struct Subpath: Sendable {
       let parent = try open(try resolve(Array(names[..<index])))
       defer { close(parent) }
       guard mkdirat(parent, name.cString, 0o755) == 0 else {
-        // A link that leads out of the volume is refused by the next step.
+        // If the existing entry is a link out of the volume, the next step refuses it.
         if errno == EEXIST { continue }
         throw failure("make", advice: "create it there first")
       }

@@ -7,7 +7,7 @@ extension Tar {
   private static let magicBytes = 4
 
   /// Unpacks into a directory, which must be new. Then nothing is written outside it: tar refuses names with `..`,
-  /// makes absolute ones relative, and makes links that could lead out only at the very end.
+  /// makes absolute names relative, and delays creating links that point outside until the end.
   /// https://www.gnu.org/software/tar/manual/html_node/Integrity.html
   /// - Throws: `invalidArgument` unless the archive is whole.
   static func extract(_ archive: @escaping ArchiveSource, into directory: String) async throws -> TarScanner.Summary {

@@ -2,7 +2,7 @@ import CLinux
 import Foundation
 import Synchronization
 
-/// How much processor and disk time blocking work gets when others want them too.
+/// The CPU and disk priority of blocking work.
 package enum ThreadPriority: Sendable {
   case normal
   /// The priority of rsync and restic. The work still proceeds on a busy node.
@@ -12,8 +12,8 @@ package enum ThreadPriority: Sendable {
 
   /// Blocks until the work has ended.
   ///
-  /// A lower priority gets a thread that does nothing else. A thread that resumes a task may start a worker of Swift's
-  /// pool, which would inherit its priority.
+  /// Low-priority work runs on a dedicated thread that never resumes a task. Resuming one may start a new thread in
+  /// Swift's pool, which would inherit the low priority.
   func run<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) throws -> Value {
     if self == .normal { return try work() }
     let outcome = Mutex<Result<Value, any Error>>(.failure(CancellationError()))

@@ -19,7 +19,7 @@ package enum TreeSizes {
 
   private static let entriesPerTurn = 2000
 
-  /// Returns the items in the order of `trees`. A tree ends at the file systems that are mounted in it.
+  /// Returns the items in the order of `trees`. File systems mounted inside a tree are not counted.
   package static func measure(_ trees: [Tree], within limit: Duration) async -> [DiskItem] {
     let progress = Progress(trees.map(\.item))
     let deadline = ContinuousClock.now + limit
@@ -63,7 +63,7 @@ package enum TreeSizes {
       let inode: UInt64
     }
 
-    /// The most hard-linked files to remember, which bounds the memory. Further ones count once for each link.
+    /// The maximum number of hard-linked files to remember, to bound memory. Further files count once per link.
     private static let mostLinked = 500_000
 
     private(set) var item: DiskItem

@@ -3,12 +3,12 @@ import ClusterModel
 import FileCopy
 import Foundation
 
-/// A directory that tar has just filled, on its way to become a volume's data.
+/// A directory that tar has just unpacked into, before it becomes a volume's data.
 struct UnpackedArchive {
   let directory: String
   let summary: TarScanner.Summary
 
-  /// Strips leading directories, and gives the top its owner and mode.
+  /// Strips leading directories, and sets the top directory's owner and mode.
   /// - Parameters:
   ///   - count: as for tar's `--strip-components`, which counts `./` as a component.
   ///   - replaced: the directory that this one replaces.
@@ -46,7 +46,7 @@ struct UnpackedArchive {
     return chain
   }
 
-  /// Strips one level by renaming. tar's option silently drops files, merges directories, and loses the top's owner.
+  /// Strips one level by renaming. tar's option silently drops files, merges directories, and loses the root's owner.
   private func stripTop(_ count: Int) throws {
     let names = try firstNames(2, in: directory).sorted()
     guard let name = names.first else { throw Self.nothingLeft(count) }

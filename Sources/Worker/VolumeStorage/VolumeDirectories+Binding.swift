@@ -27,7 +27,7 @@ extension VolumeDirectories {
         "the data of volume \(binding.name) is in this node's trash; "
           + "'warren volume undelete \(binding.dataID)' brings it back")
     }
-    // A restart can find a new image under the same name, with a `VOLUME` that the task has not had.
+    // After a restart, the image name may refer to a new image, with a `VOLUME` that this task never mounted.
     let wasMounted =
       task.status.hasMountedVolumes && (!binding.isAnonymous || task.status.anonymousVolumes.contains(binding.target))
     if binding.isNew, !wasMounted { return }

@@ -22,8 +22,8 @@ package struct VolumeDirectories: Sendable {
   /// The unfinished directories that a crash left. They are listed once, before any new work begins.
   private let leftovers: [String]
 
-  /// - Parameter notesRoot: nil for `root`. A node keeps the notes apart, because they have to tell it that a data disk
-  ///   is missing, and `root` may be on that disk.
+  /// - Parameter notesRoot: nil for `root`. A node stores the notes elsewhere, because they are used to detect a
+  ///   missing data disk, and `root` may be on that disk.
   package init(root: String, notesRoot: String? = nil) {
     self.root = root
     self.notesRoot = notesRoot ?? root
@@ -36,7 +36,7 @@ package struct VolumeDirectories: Sendable {
     for name in leftovers { try await Program.removeTree("\(root)/\(name)") }
   }
 
-  /// - Throws: `invalidArgument` for an id that is no plain file name.
+  /// - Throws: `invalidArgument` for an id that is not a plain file name.
   func path(_ id: String) throws(WarrenError) -> String {
     guard !id.isEmpty, id.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") }) else {
       throw WarrenError(.invalidArgument, "\(id.quoted) is not the id of a volume; see: warren volume list")
@@ -81,7 +81,7 @@ package struct VolumeDirectories: Sendable {
     await Task { [record] in try? await onOwnThread { try record.write(to: file) } }.value
   }
 
-  /// Returns the copies with their sizes, unless measuring takes too long. `suffix` ends their directories' names.
+  /// Returns the copies with their sizes, unless measuring takes too long. Their directory names end in `suffix`.
   func measure(_ copies: [VolumeCopy], suffix: String = "") async -> [VolumeCopy] {
     if copies.isEmpty { return [] }
     let paths = copies.map { "\(root)/\($0.dataID)\(suffix)/data" }

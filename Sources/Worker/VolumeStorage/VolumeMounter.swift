@@ -10,7 +10,7 @@ package actor VolumeMounter {
   static let mountTimeout = Duration.seconds(30)
 
   package nonisolated let directories: VolumeDirectories
-  /// The directory for mount points. It is outside the data directory, where `rm -r` would reach into a file server.
+  /// The directory for mount points. It is outside the data directory, so `rm -r` there cannot wipe a file server.
   private let runDirectory: String
   private let calls: TimedCalls
   /// The volumes that are being prepared, each with the callers that wait for their turn.
@@ -20,7 +20,7 @@ package actor VolumeMounter {
     self.directories = directories
     self.runDirectory = runDirectory
     calls = TimedCalls(timeout: timeout ?? Self.mountTimeout)
-    // Unmount what a daemon left if it was killed while it created a container.
+    // Unmount the leftovers of a daemon that was killed while creating a container.
     for name in VolumeDirectories.names(in: runDirectory) where name.contains(".") {
       // A separate thread, because unmounting hangs if the server is gone.
       Thread.detachNewThread { Self.detach("\(runDirectory)/\(name)") }
@@ -87,7 +87,7 @@ package actor VolumeMounter {
     return try outcome.get()
   }
 
-  /// Mounts the source on `point`, unless no container can change where the source leads. Returns whether it did.
+  /// Mounts the source on `point` if a container could redirect the source's path. Returns whether it mounted.
   private func pin(_ source: String, on point: String, written: [String]) async throws -> Bool {
     try await calls.run(source, "the file system of \(source)", abandoned: { Self.detach(point) }) { [writable] in
       let found = try writable.resolve(source, to: "mount", alsoWritable: written)
@@ -162,7 +162,7 @@ package actor VolumeMounter {
     let asked = task.spec.container.mount(at: binding.target)
     var source = path
     if binding.createsSubpath, let asked, asked.readOnly {
-      // The runtime cannot make a mount point in a read-only mount.
+      // Create the mount points of nested mounts now, because the runtime cannot create them in a read-only mount.
       let inner = task.spec.container.mounts.filter {
         $0.kind == .volume && $0.subpath.isEmpty && $0.target.hasPrefix("\(asked.target)/")
       }
@@ -200,7 +200,7 @@ package actor VolumeMounter {
     }
   }
 
-  /// As Docker does, an empty volume gets the image's files, owner and mode.
+  /// Copies the image's files, owner and mode into an empty volume, as Docker does.
   private func fill(_ binding: VolumeBinding, at path: String, from image: ImageDirectory, copies: Bool) async throws {
     let marker = "\(try directories.path(binding.dataID)).filling"
     let isEmpty = try await calls.run(binding.dataID, "the server of volume \(binding.name)") { Self.isEmpty(path) }
@@ -222,7 +222,7 @@ package actor VolumeMounter {
         if hasFiles { try await VolumeDirectories.syncFileSystem(of: path) }
       }
     }
-    // Remove the marker before any container writes, or a later start would copy over what it wrote.
+    // Remove the marker before any container writes, or a later start would overwrite the container's files.
     if unlink(marker) == 0 { try await VolumeDirectories.sync([directories.root]) }
   }
 

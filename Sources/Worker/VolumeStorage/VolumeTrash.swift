@@ -5,7 +5,7 @@ import Foundation
 package struct VolumeTrash: Sendable {
   package struct Entry: Equatable, Sendable {
     package var volume: VolumeCopy
-    /// For how long the daemon has run since the volume was deleted.
+    /// The daemon's total running time since the volume was deleted.
     package var age: Duration
 
     package init(_ volume: VolumeCopy, age: Duration) {
@@ -49,7 +49,7 @@ package struct VolumeTrash: Sendable {
       var record = StoredRecord(volume)
       record.noteUse(at: VolumeDirectories.describe(id, at: live).usedAt)
       await directories.update(id) { [record] in $0 = record }
-      // Remove the age of an earlier stay in the trash.
+      // Reset the age, in case the volume has been in the trash before.
       unlink("\(live)/age")
       utimes(live, nil)
       try move(live, to: try path(id))
@@ -78,7 +78,7 @@ package struct VolumeTrash: Sendable {
     try await VolumeDirectories.syncFileSystem(of: root)
   }
 
-  /// Adds running time to the entries. A new entry starts at zero, because it came at some point during that time.
+  /// Adds running time to the entries' ages. A new entry starts at zero, because it was added during that time.
   package func advanceAges(by elapsed: Duration) async {
     for path in ids.compactMap({ try? path($0) }) {
       let age = Self.age(at: path).map { $0 + elapsed } ?? .zero
@@ -87,7 +87,7 @@ package struct VolumeTrash: Sendable {
     }
   }
 
-  /// What to add to an error about a full disk; nil when the trash holds nothing that would help.
+  /// Advice to append to an error about a full disk; nil when emptying the trash would not help.
   func advice() async -> String? {
     let copies = await list(withSizes: true).filter { !$0.isEmpty }
     guard let largest = copies.max(by: { $0.sizeBytes ?? 0 < $1.sizeBytes ?? 0 }) else { return nil }

@@ -11,14 +11,14 @@ struct WritablePaths: Sendable {
   private struct Stored: Codable, Equatable {
     /// The writable directories with their links resolved, the oldest first.
     var directories: [String] = []
-    /// For each mount source that goes through links, where it led before a container could have made those links. That
-    /// target stays allowed after a directory around the link has become writable.
+    /// The target of each mount source with links, as resolved before any container could have created those links.
+    /// That target stays allowed after a directory around the link has become writable.
     var targets: [String: String] = [:]
   }
 
   /// The limit of `directories`, and of `targets`. Only an administrator can add an entry.
   private static let mostEntries = 4096
-  /// Directories that are never listed: the system's links lead out of them, and a writer there is root anyway.
+  /// Directories that are never listed: system links point out of them, and whoever writes there is root anyway.
   private static let systemDirectories = [
     "/", "/bin", "/etc", "/home", "/lib", "/root", "/run", "/sbin", "/usr", "/var",
   ]
@@ -62,7 +62,7 @@ struct WritablePaths: Sendable {
   /// - Parameters:
   ///   - verb: for the error, such as `mount`.
   ///   - others: further writable directories, with their links resolved.
-  /// - Returns: the path without links, and whether a container could change where the given one leads.
+  /// - Returns: the path without links, and whether a container could redirect the given path.
   /// - Throws: `failedPrecondition` if a link leads out of a writable directory.
   func resolve(
     _ path: String, to verb: String, alsoWritable others: [String] = []
@@ -75,7 +75,7 @@ struct WritablePaths: Sendable {
     let roots = (stored.directories + others).map { FilePath($0) }
     let isExposed = resolved.searched.contains { directory in roots.contains(where: directory.starts(with:)) }
     let target = resolved.path
-    // As a `String` the target would name another file, which was not checked.
+    // Refuse a target that is not UTF-8: converted to a `String`, it would name another, unchecked file.
     if isExposed, String(validating: target) == nil {
       throw WarrenError(
         .failedPrecondition, "cannot \(verb) \(path); it leads to a name that is not UTF-8; rename that")

@@ -24,7 +24,7 @@ package struct DockerContainer: Sendable {
     /// The container has no health check, or does not run.
     case unknown
     case starting, healthy, unhealthy
-    /// The container exits again and again.
+    /// The container keeps crashing and restarting.
     case restarting
 
     package var isFailing: Bool { self == .unhealthy || self == .restarting }
@@ -155,7 +155,7 @@ package struct DockerContainer: Sendable {
   private static func health(of document: Document) -> Health {
     let state = document.State
     guard state.Running else { return .unknown }
-    // Between two crashes a container is running like any other. Docker counts a start as good after ten seconds.
+    // A crash-looping container is often seen running. Docker counts a start as successful after ten seconds.
     let age = (try? Date("\(state.StartedAt.prefix(19))Z", strategy: .iso8601)).map { -$0.timeIntervalSinceNow }
     let hasJustCrashed = document.RestartCount ?? 0 >= 3 && age ?? .infinity < 10
     let checked = Health(rawValue: state.Health?.Status ?? "") ?? .unknown

@@ -37,7 +37,7 @@ package struct DockerInstallation: Sendable {
   /// correct because of `live-restore`.
   package var storedContainers: [DockerContainer] { containers { _ in true } }
 
-  /// Empty unless the daemon runs. Stopped containers are not decoded, because a node asks every few seconds.
+  /// The running containers; empty if the daemon is stopped. Others are not decoded, as a node asks every few seconds.
   package var runningContainers: [DockerContainer] {
     if socket == nil { return [] }
     return containers { $0.firstRange(of: Data(#""Running":true"#.utf8)) != nil }.filter(\.isRunning)

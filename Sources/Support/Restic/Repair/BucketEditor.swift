@@ -33,7 +33,7 @@ struct BucketEditor: RepositoryEditor {
     return true
   }
 
-  /// Runs `restic repair packs`, which deletes the packs even if their download has failed. So a local copy of each
+  /// Runs `restic repair packs`, which deletes the packs even if it failed to download them. So a local copy of each
   /// pack is kept until the index lists all its intact blobs again.
   func salvage(_ packs: [DamagedPack]) async throws -> [String: Set<String>] {
     if packs.isEmpty { return [:] }
@@ -62,7 +62,7 @@ struct BucketEditor: RepositoryEditor {
     return [:]
   }
 
-  /// Packs are already deleted by `salvage`. restic can delete an unreadable index file, but no unreadable snapshot.
+  /// `salvage` has already deleted the packs. restic can delete an unreadable index file, but not such a snapshot.
   func delete(_ kind: RepositoryFileKind, _ id: String) async throws {
     if kind == .index { try await restic.rebuildIndex() }
     guard try await restic.ids(of: kind == .pack ? "packs" : kind.rawValue).contains(id) else { return }

@@ -9,7 +9,7 @@ struct DamageMarks: Sendable {
 
   /// The ids of the snapshots that hold the marks.
   private(set) var records: [String] = []
-  /// Whether the marks were written by Warren 0.5.0, which also left placeholder packs.
+  /// Whether the marks were written by Warren 0.5.0, whose repairs also left placeholder packs.
   private(set) var namesPlaceholders = false
   /// When each damaged snapshot was marked, keyed by its ID prefix.
   private var times: [String: Timestamp] = [:]

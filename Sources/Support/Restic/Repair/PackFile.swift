@@ -35,7 +35,7 @@ struct Blob: Decodable, Sendable {
 /// A new pack: sealed blobs, a sealed header that lists them, and the length of that header.
 /// See "Pack Format" in https://restic.readthedocs.io/en/stable/100_references.html.
 struct PackFile: Sendable {
-  /// restic reads no header over 16 MiB.
+  /// The limit of blobs in one pack, because restic rejects a header larger than 16 MiB.
   private static let mostBlobs = 100_000
 
   let bytes: [UInt8]

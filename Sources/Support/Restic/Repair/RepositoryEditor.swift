@@ -20,15 +20,15 @@ struct DamagedPack: Sendable {
 
 /// The operations that a repair performs on single files of a repository. IDs have 64 hexadecimal digits.
 protocol RepositoryEditor: Sendable {
-  /// Throws if a later repair would fail here. Changes nothing.
+  /// A dry run: throws if a repair of this repository would fail, and changes nothing.
   func tryOut() async throws
   /// Throws if the repository does not allow deletions, or this editor cannot delete these packs.
   func requireDeletion(of packs: [String]) async throws
   func readPack(_ id: String) async throws -> [UInt8]
-  /// Whether two readings agree that the file is damaged.
+  /// Whether two separate reads both find the file damaged.
   func isCorrupt(_ kind: RepositoryFileKind, _ id: String) async throws -> Bool
   /// Stores the intact blobs of the packs in new ones.
-  /// - Returns: the ids of the blobs that the index has yet to list, by the id of their new pack.
+  /// - Returns: the ids of the blobs that are not yet in the index, keyed by the id of their new pack.
   func salvage(_ packs: [DamagedPack]) async throws -> [String: Set<String>]
   func delete(_ kind: RepositoryFileKind, _ id: String) async throws
 }

@@ -19,7 +19,7 @@ struct RepositoryFiles: RepositoryEditor {
 
   func tryOut() async throws { _ = try await read("config") }
 
-  /// Detects an append-only REST server, which refuses to delete even a pack that does not exist.
+  /// Detects an append-only REST server, which refuses every deletion, even of a pack that does not exist.
   func requireDeletion(of packs: [String]) async throws {
     guard restic.repository.hasPrefix("rest:") else { return }
     let scratch = PrivateDirectory(for: "restic")

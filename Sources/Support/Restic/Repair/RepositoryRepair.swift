@@ -6,7 +6,7 @@ import Foundation
 /// 1. `init` reads all data, and changes nothing.
 /// 2. `dropDamage` takes the unreadable blobs out of the index. A damaged pack is deleted only after its other blobs
 ///    are in a new pack that has been read back and is in the index.
-/// 3. The caller backs up the live data, which stores again what that data still has of the dropped blobs.
+/// 3. The caller backs up the live data, which uploads the dropped blobs that this data still contains.
 /// 4. `markRemainingDamage` marks the snapshots that stay damaged. No snapshot that can be read is removed.
 package struct RepositoryRepair: Sendable {
   private let restic: Restic
@@ -159,12 +159,12 @@ package struct RepositoryRepair: Sendable {
   /// Sorts a pack's blobs into intact and lost ones.
   private func examine(_ id: String, _ blobs: [Blob], _ key: MasterKey) async throws -> DamagedPack {
     var pack = DamagedPack(id: id, digest: PackFile.id(of: try await editor.readPack(id)))
-    // Read the pack twice, because one reading could be wrong although the file is intact.
+    // Read the pack twice, because one read may return wrong data although the file is intact.
     let contents = try await editor.contents(of: pack, in: restic)
     for blob in blobs {
       if try key.authenticates(blob.bytes(in: contents)) { pack.intact.append(blob) } else { pack.lost.append(blob) }
     }
-    // The pack is intact, so restic's own reading was wrong, as after an interrupted download.
+    // The pack is intact, so restic must have misread it, for example after an interrupted download.
     if pack.digest == id, pack.lost.isEmpty { throw restic.unstable("pack \(id.prefix(8))") }
     return pack
   }

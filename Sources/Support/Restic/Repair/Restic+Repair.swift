@@ -21,7 +21,7 @@ extension Restic {
     var nonce = UUID()
   }
 
-  /// Adds the packs that the index lacks, and removes those that the repository lacks.
+  /// Adds unlisted packs to the index, and removes the entries of packs that no longer exist.
   func rebuildIndex() async throws {
     // Newer versions call it "repair index", and still accept this name.
     try await run(["rebuild-index"])

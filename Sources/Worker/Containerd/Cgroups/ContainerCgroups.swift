@@ -4,8 +4,8 @@ import Glibc
 
 /// The cgroups of the containers of one containerd namespace: `/<namespace>/<id>` in each hierarchy.
 ///
-/// The runtime removes them with the container, unless it was killed before it had recorded them, or the kernel still
-/// reported one as busy on the fifth try.
+/// The runtime normally removes them with the container. They remain if the runtime was killed before it recorded them,
+/// or if the kernel still reported one as busy on the fifth try.
 struct ContainerCgroups: Sendable {
   let namespace: String
   var root = "/sys/fs/cgroup"
@@ -19,7 +19,7 @@ struct ContainerCgroups: Sendable {
     hierarchies().map { Self.remove("\($0)/\(namespace)/\(id)", killing: killing) }.allSatisfy { $0 }
   }
 
-  /// Kills a process group of the container, and its session: shells and timeout(1) make groups of their own.
+  /// Kills a process group of the container and its whole session, because shells and timeout(1) start new groups.
   ///
   /// - Parameter group: the pid of the group's leader. Once the group has ended, a process outside the container may
   ///   have that number.

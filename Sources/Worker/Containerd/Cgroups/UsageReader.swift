@@ -1,7 +1,7 @@
 package import ClusterModel
 import Glibc
 
-/// Reads what containers and the machine use from the kernel's files. A figure whose controller is off is 0.
+/// Reads the resource usage of containers and the machine from kernel files. A disabled controller reads as 0.
 ///
 /// https://docs.kernel.org/admin-guide/cgroup-v2.html, https://docs.kernel.org/admin-guide/cgroup-v1/ and proc(5).
 package struct UsageReader: Sendable {
@@ -30,7 +30,7 @@ package struct UsageReader: Sendable {
   package func machine() -> ResourceUsage {
     var usage = ResourceUsage()
     let ticks = lines("/proc/stat").first?.compactMap { Double($0) } ?? []
-    // user, nice, system, irq and softirq; not idle, iowait and steal.
+    // Sum user, nice, system, irq and softirq, and leave out idle, iowait and steal.
     if ticks.count > 6 {
       usage.cpuSeconds = [0, 1, 2, 5, 6].reduce(0) { $0 + ticks[$1] } / Double(sysconf(Int32(_SC_CLK_TCK)))
     }

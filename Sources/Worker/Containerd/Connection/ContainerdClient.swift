@@ -20,7 +20,7 @@ package final class ContainerdClient: Sendable {
   /// The connection for generated clients: `Containerd_Services_Tasks_V1_Tasks.Client(wrapping: client.grpc)`.
   package let grpc: GRPCClient<Transport>
 
-  /// containerd's own limit on a message, each way.
+  /// containerd's limit on the size of a message, in either direction.
   private static let messageLimit = 16 << 20
   private static let shutdownGrace = Duration.milliseconds(500)
 
@@ -38,7 +38,7 @@ package final class ContainerdClient: Sendable {
         config.channelDebuggingCallbacks.onCreateHTTP2Stream = ClosedStreamGuard.install
         config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
           channel.eventLoop.makeCompletedFuture {
-            // Each container holds a call to Wait for as long as it runs.
+            // Allow unlimited streams, because each running container keeps one `Wait` call open.
             try channel.pipeline.syncOperations.addHandlers([UnlimitedStreams(), PingShield()], position: .first)
           }
         }
@@ -54,7 +54,7 @@ package final class ContainerdClient: Sendable {
       await connections.value
     } onCancel: {
       grpc.beginGracefulShutdown()
-      // A graceful shutdown has no deadline, and a node that stops or changes its role waits for this one.
+      // Cancel after a grace period: a graceful shutdown has no deadline, and could hold up a stop or a role change.
       Task {
         try await Task.sleep(for: Self.shutdownGrace)
         connections.cancel()

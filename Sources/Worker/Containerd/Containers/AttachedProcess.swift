@@ -5,9 +5,9 @@ import NIOConcurrencyHelpers
 import NIOCore
 import SwiftProtobuf
 
-/// A container's first process, with its input and output led to one client instead of the log driver.
+/// A container's first process, with its input and output connected to one client instead of the log driver.
 ///
-/// The pipes are open before the process is made, and it starts only when the client is there, so no byte is lost.
+/// The pipes are opened first, and the process starts only after the client has attached, so no output is lost.
 package final class AttachedProcess: Sendable {
   private typealias Outputs = ExecProcess.Outputs
 
@@ -51,7 +51,7 @@ package final class AttachedProcess: Sendable {
     }
     if process.hasTerminal, let size { try? await process.resize(size) }
     let outputs = Outputs()
-    // The copying ends with the container, whether or not the client stays.
+    // Copy until the container ends, even if the client disconnects.
     Task { await copy(input, to: outputs) }
     attached.continuation.finish()
     let client = ExecProcess.Reading(outputs) {
@@ -97,13 +97,13 @@ package final class AttachedProcess: Sendable {
     delivered.continuation.finish()
   }
 
-  /// Forwards the client's input. If the input breaks off, stdin stays open, so half a file does not pass as whole.
+  /// Forwards the client's input. If the input breaks off, stdin stays open, so a partial file does not look complete.
   private func feed(_ input: AsyncStream<ExecInput>) async {
     for await event in input {
       switch event {
       case .stdin(let bytes): try? await streams.stdin.writeAndFlush(ByteBuffer(bytes: bytes))
       case .resize(let size): try? await process.resize(size)
-      // containerd would close a terminal's output too.
+      // Leave a terminal's stdin open, because containerd would close its output too.
       case .stdinClosed: if !process.hasTerminal { try? await closeInput() }
       }
     }

@@ -1,4 +1,4 @@
-/// One container of ours, as containerd knows it.
+/// One of Warren's containers, as containerd reports it.
 package struct ContainerInfo: Hashable, Sendable, Identifiable {
   package enum State: Hashable, Sendable {
     /// The container exists, and its first process waits to be started.
@@ -6,7 +6,7 @@ package struct ContainerInfo: Hashable, Sendable, Identifiable {
     case running
     case paused
     case stopped
-    /// The container is recorded, but has no process or exit code: its creation broke off, or its machine or shim died.
+    /// The container has a record but no process or exit code: creation was interrupted, or its machine or shim died.
     case lost
     /// The container's shim did not answer containerd in time.
     case unknown

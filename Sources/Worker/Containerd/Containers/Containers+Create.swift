@@ -13,8 +13,8 @@ extension Containers {
     let hasTerminal: Bool
   }
 
-  /// Checks that the sources of bind mounts exist. A file system whose server is gone makes this wait, so call it
-  /// before `prepare`, where it delays no other task.
+  /// Checks that the sources of bind mounts exist. It can hang on an unreachable file server, so call it before
+  /// `prepare`, when no other task has to wait for it.
   /// - Throws: `WarrenError(.failedPrecondition)` naming what is missing or does not answer.
   package func checkMounts(_ spec: ContainerSpec) async throws {
     for mount in spec.mounts where mount.kind == .bind {

@@ -43,7 +43,7 @@ extension Containers {
     }
   }
 
-  /// - Parameter handle: called for this subscription's own mark.
+  /// - Parameter handle: called when this subscription's own marker event arrives.
   private func receive(mark: UInt64, _ handle: @escaping @Sendable () -> Void) async throws {
     let namespace = client.namespace
     let request = Containerd_Services_Events_V1_SubscribeRequest.with {

@@ -2,8 +2,8 @@ import ClusterModel
 import Foundation
 
 extension Containers {
-  /// Runs `body` with the node's path of a directory of the recipe's image, or with nil if the image has none there.
-  /// Call it before `prepare`: it uses the container's snapshot, so that a crash leaves only what `delete` finds.
+  /// Runs `body` with the host path of a directory in the recipe's image, or with nil if there is no such directory.
+  /// Call it before `prepare`. It uses the container's snapshot, so that `delete` can clean up after a crash.
   package func withImageDirectory(_ path: String, of recipe: ContainerRecipe, _ body: (String?) async throws -> Void)
     async throws
   {

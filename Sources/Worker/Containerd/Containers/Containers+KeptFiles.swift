@@ -1,9 +1,9 @@
 import ClusterModel
 import SwiftProtobuf
 
-/// Writable layers that outlive their container, so that the next one continues with its files.
+/// Writable layers that outlive their container, so that the next container starts with the same files.
 extension Containers {
-  /// Labels a kept snapshot. `containerLabel` would make it count as a leftover once its container is gone.
+  /// The label of a kept snapshot. With `containerLabel`, the snapshot would count as a leftover after its container.
   static let keptFilesLabel = "warren.kept-files"
 
   /// The labels of each kept snapshot, by its name (`ContainerRecipe.keptFiles`).
@@ -11,8 +11,8 @@ extension Containers {
     Dictionary(try await snapshots(labelled: Self.keptFilesLabel).map { ($0.name, $0.labels) }) { $1 }
   }
 
-  /// The directory with what the containers of `name` have written; nil if they have none. With the native snapshotter
-  /// it also holds a copy of the image.
+  /// The directory that holds the files written to the kept snapshot `name`; nil if there is none. With the native
+  /// snapshotter it also holds a copy of the image.
   package func keptFilesDirectory(_ name: String) async throws -> String? {
     for snapshotter in Self.snapshotters {
       do {
@@ -36,7 +36,7 @@ extension Containers {
       }.info
     }
     if kept?.parent == recipe.image.chainID { return try await mounts(of: name, in: recipe.image.snapshotter) }
-    // Before 0.6.0 a task could lose its image. One image's files must not run with another's settings.
+    // Before 0.6.0 a task's image could change. Files from the old image must not run with the new image's settings.
     if kept != nil { try await deleteSnapshot(name) }
     return try await prepareSnapshot(recipe, named: name, label: Self.keptFilesLabel)
   }

@@ -31,7 +31,7 @@ extension Containers {
   }
 
   private func livePID(_ id: String) async throws -> Int32 {
-    // A process loses its namespace before containerd hears of its end.
+    // An exiting process loses its namespace before containerd learns of the exit.
     guard let process = try await process(id), process.status != .stopped,
       access("/proc/\(process.pid)/ns/mnt", F_OK) == 0
     else {

@@ -6,8 +6,8 @@ extension Containers {
   /// Waits until the container's first process has ended, across restarts of containerd.
   ///
   /// Call this before `start`, so that an early exit is not missed. A container that had ended already answers at once.
-  /// - Throws: `WarrenError(.notFound)` when the container does not exist, or its shim died and took the exit code with
-  ///   it.
+  /// - Throws: `WarrenError(.notFound)` when the container does not exist, or its exit code was lost when its shim
+  ///   died.
   package func wait(_ id: String) async throws -> ExitStatus {
     var backoff = ExponentialBackoff(.milliseconds(50)...(.seconds(1)))
     while true {

@@ -22,7 +22,7 @@ package struct Containers: Sendable {
   static let memoKey = "warren.memo"
   /// The snapshotters that images may be unpacked with (see `PreparedImage.snapshotter`).
   static let snapshotters = ["overlayfs", "native"]
-  /// Keeps a snapshot from containerd's garbage collection while it belongs to no container yet.
+  /// Protects a snapshot from containerd's garbage collection until it belongs to a container.
   static let rootLabel = "containerd.io/gc.root"
 
   package init(client: ContainerdClient, configuration: ContainerConfiguration) {
@@ -32,7 +32,7 @@ package struct Containers: Sendable {
     freezer = ContainerFreezer(cgroups: ContainerCgroups(namespace: client.namespace), clock: .continuous)
   }
 
-  /// Every container, including those of which only a part is left.
+  /// Lists all containers, including partly created or partly removed ones.
   package func list() async throws -> [ContainerInfo] {
     do { return try await listOnce() } catch let error as WarrenError where error.code == .unavailable {
       // A restart of containerd breaks only the calls that are under way. The next call waits for the socket.
@@ -60,7 +60,7 @@ package struct Containers: Sendable {
 
   /// Sends the stop signal, and SIGKILL to everything in the container when it still runs after `grace`.
   ///
-  /// - Parameter signal: nil means the one the container was made with.
+  /// - Parameter signal: nil for the container's configured stop signal.
   /// - Returns: the container's exit; nil when there was nothing to stop.
   package func stop(_ id: String, signal: Signal? = nil, grace: Duration) async throws -> ExitStatus? {
     guard try await process(id) != nil else { return nil }
@@ -105,7 +105,7 @@ package struct Containers: Sendable {
     return label.flatMap { try? Signal($0) } ?? .terminate
   }
 
-  /// The snapshots that carry `label`. Images' layers have none of Warren's labels.
+  /// The snapshots that carry `label`. Image layers never have Warren's labels.
   func snapshots(labelled label: String) async throws -> [Containerd_Services_Snapshots_V1_Info] {
     var result: [Containerd_Services_Snapshots_V1_Info] = []
     for snapshotter in Self.snapshotters {

@@ -65,7 +65,7 @@ extension ExecProcess {
     }
   }
 
-  /// Ends the command if it still runs, and removes its traces. Not cut short by cancellation.
+  /// Kills the command if it still runs, and cleans up after it. Cancellation does not interrupt this.
   func remove() async {
     await Task {
       _ = try? await call("kill the command", timeout: .seconds(5), client.tasks.kill) {

@@ -104,7 +104,7 @@ struct ExecProcess: Sendable {
   func abort(_ pid: Int32) async {
     // A frozen process neither dies nor reaps its children. Wait in a new task, as the current one may be cancelled.
     await Task { try? await containers.freezer.whileThawed(containerID) {} }.value
-    // containerd's signal reaches the command alone, and not what it has started.
+    // containerd signals only the command itself, not its descendants.
     let cgroups = ContainerCgroups(namespace: containers.client.namespace)
     if leavesNoZombies, cgroups.contains(pid, in: containerID) { await ProcessTree.kill(pid) }
     cgroups.endGroup(pid, of: containerID)
@@ -153,7 +153,7 @@ struct ExecProcess: Sendable {
       // The command has ended, so a pending write to its stdin would wait for ever.
       streams.stdin.close(promise: nil)
       if execID == Containers.dumpID, result == 0 {
-        // A dump that was cut short must not pass as complete.
+        // A truncated dump must not be reported as complete.
         try await drained
         return result
       }

@@ -3,8 +3,8 @@ import Glibc
 
 /// Kills a process and its descendants from the leaves up, so that each is reaped by its own parent.
 ///
-/// Killing a parent first hands its children to the container's process 1, which may never reap them. The price is that
-/// a parent runs for a moment after its child was killed. Files: proc_pid_stat(5), proc_tid_children(5).
+/// Killing a parent first hands its children to the container's process 1, which may never reap them. The drawback is
+/// that a parent runs for a moment after its child was killed. Files: proc_pid_stat(5), proc_tid_children(5).
 struct ProcessTree {
   private let deadline: ContinuousClock.Instant
 

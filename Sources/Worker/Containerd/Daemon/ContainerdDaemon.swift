@@ -2,11 +2,11 @@ import ClusterModel
 import FoundationEssentials
 package import Logging
 
-/// The containerd this node uses: the system's when it answers, else one of Warren's own.
+/// The containerd that this node uses: the system's instance if it answers, or else a private one that Warren starts.
 ///
-/// Warren's own runs in a session of its own and is never tied to the life of Warren: containers belong to their shims,
-/// so they outlive both. When Warren was killed, the containerd it left behind is taken over. Under systemd, Warren's
-/// unit needs `KillMode=process`.
+/// The private instance runs in a separate session, so it survives if Warren is killed, and the next daemon adopts it.
+/// Containers belong to their shims, so they outlive both Warren and containerd. Under systemd, Warren's unit needs
+/// `KillMode=process`.
 package struct ContainerdDaemon: Sendable {
   package struct Configuration: Sendable {
     /// A socket to use unconditionally. With nil, `systemSocket` is tried first, and then Warren's own containerd.
@@ -21,7 +21,7 @@ package struct ContainerdDaemon: Sendable {
     package var searchPath: [String]
     /// Further plugins to disable in Warren's own containerd, such as `io.containerd.snapshotter.v1.overlayfs`.
     package var withoutPlugins: [String] = []
-    /// Times the pauses between restarts of Warren's own containerd.
+    /// The clock for the pauses between restarts of Warren's own containerd.
     package var clock: any Clock<Duration> = .continuous
 
     package init(directory: String, searchPath: [String]) {
@@ -37,9 +37,9 @@ package struct ContainerdDaemon: Sendable {
   package let choice: Choice
   private let own: OwnContainerd?
 
-  /// Decides which containerd to use. A node that has decided once stays with it: its containers are there.
+  /// Decides which containerd to use. The choice is permanent, because the node's containers live there.
   ///
-  /// - Throws: `WarrenError` when there is none and none can be started.
+  /// - Throws: `WarrenError` when no containerd is running and none can be started.
   package static func find(_ configuration: Configuration, logger: Logger) async throws -> ContainerdDaemon {
     if let socketPath = configuration.socketPath {
       return ContainerdDaemon(socketPath: socketPath, choice: .system, own: nil)
@@ -64,7 +64,7 @@ package struct ContainerdDaemon: Sendable {
     return chosen
   }
 
-  /// The socket of the node's own containerd; nil when the node uses the system's, or has not chosen yet.
+  /// The socket of Warren's own containerd; nil when the node uses the system's containerd, or has not chosen yet.
   package static func ownSocket(in directory: String) -> String? {
     choice(in: directory) == .own ? OwnContainerd.socketPath(in: directory) : nil
   }

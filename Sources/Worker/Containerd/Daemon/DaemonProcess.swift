@@ -1,7 +1,7 @@
 import ClusterModel
 import Glibc
 
-/// A process that does not end with this one: started in a session of its own, or found running.
+/// A process that outlives this one. It was either started in a separate session or found running.
 struct DaemonProcess: Sendable {
   let pid: Int32
 
@@ -24,8 +24,8 @@ struct DaemonProcess: Sendable {
   var isRunning: Bool {
     var status: Int32 = 0
     let ended = waitpid(pid, &status, WNOHANG)
-    // An adopted process can be a child too, if it was started before this process called execv(2). `waitpid` fails
-    // only for a process that is not a child.
+    // An adopted process is still a child if it was started before this process called execv(2). For any other adopted
+    // process `waitpid` fails, so probe it with signal 0.
     return ended == 0 || (ended < 0 && kill(pid, 0) == 0)
   }
 

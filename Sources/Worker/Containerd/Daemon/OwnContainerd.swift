@@ -4,7 +4,7 @@ import FoundationEssentials
 import Glibc
 import Logging
 
-/// A containerd that Warren starts, watches and starts again.
+/// A containerd that Warren starts, monitors and restarts.
 struct OwnContainerd: Sendable {
   let socketPath: String
   private let directory: String
@@ -89,7 +89,7 @@ struct OwnContainerd: Sendable {
         await process.stop(within: Self.stopLimit)
         return nil
       }
-      // containerd does not signal that it has loaded. The probe usually waits, but can fail at once, so pause.
+      // containerd does not signal that it has loaded, so poll. Pause, because the probe can fail immediately.
       try? await Task.sleep(for: Self.watchInterval)
     }
     return nil
@@ -114,14 +114,14 @@ struct OwnContainerd: Sendable {
     let process = try DaemonProcess(
       launching: [program, "--config", configFile], output: logFile, environment: environment)
     do { try Self.keep("\(process.pid)", in: pidFile) } catch {
-      // containerd is running even without a pid file, and must be watched.
+      // Only log the failure: containerd is running even without a pid file, and must be monitored.
       logger.warning("containerd.pid-not-kept", metadata: ["pid": "\(process.pid)", "error": "\(error)"])
     }
     logger.info("containerd.started", metadata: ["pid": "\(process.pid)", "socket": "\(socketPath)"])
     return process
   }
 
-  /// Earlier versions kept the state on the disk. It moves when no shim works in it any more, as after a reboot.
+  /// The state directory. Earlier versions kept it on disk; it moves to memory once no shim uses it, as after a reboot.
   private var stateDirectory: String {
     let onDisk = directory + "/state"
     guard let runDirectory else { return onDisk }
@@ -132,7 +132,7 @@ struct OwnContainerd: Sendable {
     return isInUse ? onDisk : runDirectory + "/state"
   }
 
-  /// Moves the socket into memory, behind a link. Each start creates it anew, which fails on a disk without inodes.
+  /// Moves the socket to a tmpfs and links to it. Each start recreates the socket, which fails on a disk out of inodes.
   /// - Returns: the path on which containerd is to listen.
   private func linkSocket() -> String {
     guard let target = runDirectory.map(Self.socketPath(in:)) else { return socketPath }
@@ -180,8 +180,8 @@ struct OwnContainerd: Sendable {
   }
 
   /// containerd's `config.toml`, in version 2, which 1.6, 1.7 and 2.x read. It disables Kubernetes' plugins and the
-  /// snapshotters that need set-up. A starting containerd kills the container of a shim that does not answer in time,
-  /// and the default of 5 s is too short on a busy machine.
+  /// snapshotters that need set-up. It extends the shim timeout, as 5 s is too short on a busy machine, and a starting
+  /// containerd kills the container of a shim that times out.
   private func configuration(state: String, address: String) -> String {
     """
     # Written by Warren at each start.

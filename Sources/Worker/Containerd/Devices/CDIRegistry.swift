@@ -10,7 +10,7 @@ struct CDIRegistry {
     let device: CDISpec.Device
   }
 
-  /// A device of a later directory replaces one of the same name.
+  /// The CDI directories. A device in a later directory overrides an earlier one of the same name.
   static let directories = ["/etc/cdi", "/var/run/cdi"]
   private static let mostFileBytes = 4 << 20
 

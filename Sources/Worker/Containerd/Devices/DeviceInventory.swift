@@ -45,7 +45,7 @@ package actor DeviceInventory {
 
   private func watch(_ path: String) {
     let changed = Self.changeTime(of: path)
-    // A second change within the same second would leave the time as it is.
+    // The ctime is in whole seconds, so do not trust a recent one: another change might not move it.
     stamps.updateValue(abs(time(nil) - changed) < 2 ? nil : changed, forKey: path)
   }
 

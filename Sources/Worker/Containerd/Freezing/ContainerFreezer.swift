@@ -1,7 +1,7 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Freezes containers for a bounded time, and keeps the runtime away from them meanwhile.
+/// Freezes containers for a bounded time, and holds back runtime calls to them meanwhile.
 ///
 /// runc refuses to start a process in a frozen container, and thaws one in order to kill it.
 package struct ContainerFreezer: Sendable {

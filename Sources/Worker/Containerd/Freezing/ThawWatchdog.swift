@@ -4,7 +4,7 @@ import Foundation
 
 /// A process that thaws cgroups when the daemon dies, or stalls beyond the limit of a freeze.
 struct ThawWatchdog {
-  /// The script's stdin ends when the daemon dies. It thaws twice, as a stalled daemon may freeze after the limit.
+  /// The script's stdin ends when the daemon dies. It thaws twice, as a stalled daemon may freeze a cgroup late.
   private static let script = """
     trap '' HUP INT TERM
     limit=$1 word=$2
@@ -41,7 +41,7 @@ struct ThawWatchdog {
     lifeline = ends[1]
   }
 
-  /// Lets the watchdog thaw and exit, and waits for that, so that it cannot thaw the next freeze.
+  /// Tells the watchdog to thaw and exit, and waits for its exit, so that it cannot undo the next freeze.
   func finish() async {
     close(lifeline)
     await withCheckedContinuation { continuation in

@@ -19,7 +19,7 @@ struct ContentSink: BlobSink {
     try await turns.enter(descriptor.digest)
     defer { turns.leave(descriptor.digest) }
     do { try await receive(body) } catch let error as WarrenError where error.code == .dataLoss {
-      // The part left by an earlier attempt may have been the damaged one, so try once more from the start.
+      // The bytes kept from an earlier attempt may be the damaged ones, so retry once from the start.
       try await receive(body)
     }
   }
@@ -31,7 +31,7 @@ struct ContentSink: BlobSink {
     do {
       try await ingest.run { session in
         do { try await body(await session.offset) { try await session.write($0) } } catch let error as WarrenError {
-          // Wrap the download's own error, so that the handlers below do not take it for containerd's.
+          // Wrap the download's error, so that the handlers below do not mistake it for a containerd error.
           throw RegistryFailure(error: error, isTransient: false)
         }
         // Commit on the same stream: on a new one, containerd would reread the blob and block other changes meanwhile.

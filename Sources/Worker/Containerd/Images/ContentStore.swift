@@ -6,7 +6,7 @@ import NIOCore
 import OCI
 import SwiftProtobuf
 
-/// containerd's content-addressed store: blobs by digest, with labels that keep what they point to from garbage
+/// containerd's content-addressed store of blobs. A blob's labels protect the blobs that it references from garbage
 /// collection.
 struct ContentStore: Sendable {
   let client: ContainerdClient
@@ -84,12 +84,12 @@ struct ContentStore: Sendable {
     }
   }
 
-  /// Protects a blob by a lease, whether it is there already or comes later.
+  /// Adds a blob to a lease. The blob need not exist yet.
   func keep(_ digest: Digest, in lease: String) async throws {
     try await Leases.add(resource: "\(digest)", type: "content", to: lease, client: client)
   }
 
-  /// Throws away what was written under `ref`. Best effort: containerd drops it by itself a day later.
+  /// Discards the partial blob under `ref`. Best effort: containerd drops it by itself a day later.
   func abort(_ ref: String) async {
     _ = try? await client.unary("drop the unfinished content \(ref)", client.content.abort) { $0.ref = ref }
   }

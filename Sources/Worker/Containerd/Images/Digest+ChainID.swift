@@ -2,8 +2,7 @@ import ImageArchives
 package import OCI
 
 extension Digest {
-  /// The name of the file system made by applying layers in order: each layer hashed with the name of what lies below
-  /// it.
+  /// Returns each layer's chain ID: the hash of its diff ID together with the chain ID of the layer below.
   /// https://github.com/opencontainers/image-spec/blob/main/config.md#layer-chainid
   package static func chainIDs(of diffIDs: [Digest]) -> [Digest] {
     var chain: [Digest] = []

@@ -8,7 +8,7 @@ import OCI
 /// containerd refuses a second writer at once, and retrying in a loop would starve its other work.
 final class DownloadTurns: Sendable {
   private struct Turn {
-    /// The limit is 0 because the first download does not pass the gate.
+    /// The gate at which later downloads wait. Its limit is 0, because the first download bypasses it.
     let gate = Gate(limit: 0)
     /// The number of downloads that write the blob or wait for it.
     var users = 1

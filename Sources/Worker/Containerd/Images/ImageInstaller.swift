@@ -1,8 +1,7 @@
 import ClusterModel
 import OCI
 
-/// Makes an image out of content that is in containerd: chooses the platform, ties the content together, unpacks,
-/// names.
+/// Installs an image whose content is in containerd: selects the platform, links the blobs, unpacks and names it.
 struct ImageInstaller: Sendable {
   let client: ContainerdClient
   let leases: Leases
@@ -24,8 +23,8 @@ struct ImageInstaller: Sendable {
   }
 
   /// Reads the manifest and configuration of `target` for this platform.
-  /// - Throws: `WarrenError`: `.notFound` if a part is not in containerd, `.failedPrecondition` if there is none for
-  ///   this platform.
+  /// - Throws: `WarrenError`: `.notFound` if a part is not in containerd, `.failedPrecondition` if the image does not
+  ///   support this platform.
   func parts(of target: Descriptor, name: String) async throws -> Parts {
     try check(target, name: name)
     var current = target
@@ -116,7 +115,7 @@ struct ImageInstaller: Sendable {
     return prepared(parts, name: entry.name, target: entry.target, top: top)
   }
 
-  /// Whether the snapshots of an image that was prepared before are still here.
+  /// Whether the snapshots of a previously prepared image still exist.
   func isUnpacked(_ image: PreparedImage) async throws -> Bool {
     try await Unpacker(client: client, snapshotter: image.snapshotter).exists(image.chainID)
   }

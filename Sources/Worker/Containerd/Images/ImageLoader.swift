@@ -34,7 +34,7 @@ struct ImageLoader: Sendable {
     }
   }
 
-  /// Looks up an image of this node by digest. The archive of `docker tag` gives neither its type nor its size.
+  /// Looks up a local image by digest, because the archive from `docker tag` has no media type or size for it.
   private func storedTarget(_ digest: Digest) async throws -> Descriptor {
     let targets = try await ImageNames(client: installer.client).all().map(\.target)
     if let target = targets.first(where: { $0.digest == digest }) { return target }
@@ -47,7 +47,7 @@ struct ImageLoader: Sendable {
   {
     let expected = ImageArchive.digest(ofBlobAt: entry.path)
     var head = try await reader.read() ?? ByteBuffer()
-    // The manifest's digest depends on the compression, and must not depend on where a chunk ends.
+    // Read enough to detect the compression. It affects the manifest's digest, so it must not depend on chunk sizes.
     while head.readableBytes < Decompression.magicBytes, let more = try await reader.read() {
       head.writeImmutableBuffer(more)
     }

@@ -3,7 +3,7 @@ import GRPCCore
 import OCI
 import SwiftProtobuf
 
-/// The names images have in containerd's namespace, and what each points to. A name is what keeps an image's content.
+/// The image names in containerd's namespace, and their targets. A name protects its content from garbage collection.
 struct ImageNames: Sendable {
   let client: ContainerdClient
 
@@ -33,7 +33,7 @@ struct ImageNames: Sendable {
   func touch(_ name: String) async throws {
     try await client.unary("note the use of image \(name)", client.images.update) {
       $0.image.name = name
-      // containerd 1.7 panics on an image without a target. The mask keeps this one from being stored.
+      // containerd 1.7 panics on an image without a target. The update mask keeps this empty target from being stored.
       $0.image.target = .init()
       $0.image.labels = [Self.usedLabel: "true"]
       $0.updateMask.paths = ["labels.\(Self.usedLabel)"]
@@ -79,7 +79,7 @@ struct ImageNames: Sendable {
     try await set(name, to: entry.target, from: try await isPulled(entry) ? .registry : .archive, lease: lease)
   }
 
-  /// Removes a name, and waits until the content that only it kept is gone.
+  /// Removes a name, and waits until the content that no other name references is deleted.
   /// - Returns: whether the name existed.
   func remove(_ name: String) async throws -> Bool {
     let removed = try await unlessMissing {

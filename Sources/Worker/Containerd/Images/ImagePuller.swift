@@ -107,7 +107,7 @@ struct ImagePuller: Sendable {
     try await client.download(blob, of: reference, into: sink, progress: progress)
   }
 
-  /// containerd's label for the origin of content. No repository name reaches the limit of 4096 bytes for a label.
+  /// containerd's label for the origin of content. It always fits the 4096-byte limit of a label.
   private func source(_ reference: ImageReference) -> [String: String] {
     ["containerd.io/distribution.source.\(reference.registry)": reference.repository]
   }

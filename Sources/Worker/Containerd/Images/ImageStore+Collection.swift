@@ -4,7 +4,7 @@ import Logging
 
 // Removing images under disk pressure.
 extension ImageStore {
-  /// Records when images cease to be used, which orders their removal. Writes nothing while the set stays the same.
+  /// Records when images stop being used, which decides their removal order. Writes nothing while the set is unchanged.
   package func noteUse(of references: Set<String>) async {
     let before = used
     used = Self.normalize(references)
@@ -25,7 +25,7 @@ extension ImageStore {
     }
   }
 
-  /// containerd's root directory, found by the database that it holds open. That works on a full disk, too.
+  /// containerd's root directory, found from the database file that containerd has open. This works on a full disk too.
   package func directory() throws -> String {
     if let containerdRoot { return containerdRoot }
     let database = "/io.containerd.metadata.v1.bolt/meta.db"

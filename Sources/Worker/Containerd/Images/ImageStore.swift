@@ -15,7 +15,7 @@ package actor ImageStore {
   /// A cache of prepared images by name, which saves rereading their documents while the name has the same digest.
   private var known: [String: PreparedImage] = [:]
   private static let mostKnown = 256
-  /// Names that were in use at the last `noteUse`, or asked for since.
+  /// The names that were in use at the last `noteUse`, or have been requested since.
   var used: Set<String> = []
   var containerdRoot: String?
   var names: ImageNames { ImageNames(client: client) }
@@ -34,9 +34,9 @@ package actor ImageStore {
   /// Returns the image from this node if it is here, and otherwise from its registry. Callers that ask for the same
   /// image share one pull, which goes on if one of them is cancelled.
   /// - Parameters:
-  ///   - digest: what the tag is pinned to; empty when it is not.
-  ///   - refresh: whether to ask the registry what an unpinned tag means now. Without an answer, this node's copy is
-  ///     used.
+  ///   - digest: the digest that the tag is pinned to; empty if it is not pinned.
+  ///   - refresh: whether to ask the registry for an unpinned tag's current digest. Without an answer, this node's copy
+  ///     is used.
   ///   - fromPeer: copies the image from a node that loaded it from an archive, and returns whether this node's loaded
   ///     image may now be used. Peers come before the registry, where the same name may be another image.
   package func ensure(
@@ -66,7 +66,7 @@ package actor ImageStore {
         "no node that can be reached has the image \(reference) on record, and its pull policy is never; "
           + "use 'warren image load', or build it again")
     }
-    // Podman and buildah give local builds this name. Port 80 of the node may lead to a task on any worker.
+    // Podman and buildah name local builds `localhost/…`. Do not pull: the node's port 80 may be routed to any task.
     if copy == nil, reference.registry == "localhost", reference.digest == nil {
       throw WarrenError(
         .notFound,
@@ -168,7 +168,7 @@ package actor ImageStore {
   ) async throws -> Answer {
     let installer = try await installer()
     var registry = configuration(with: login)
-    // A user may be waiting for the answers about many images.
+    // Retry only a few times, because a user may be waiting for the answers about many images.
     registry.retry.attempts = 3
     registry.retry.longestRetryAfter = .seconds(10)
     return try await RegistryClient.withClient(for: reference.registry, registry) { @Sendable client in
@@ -244,7 +244,7 @@ package actor ImageStore {
     logger.info("image.removed", metadata: ["image": "\(reference)"])
   }
 
-  /// Removes every image that is neither in use nor being pulled, and the content and snapshots that only they used.
+  /// Removes every image that is neither in use nor being pulled, with any content and snapshots no longer needed.
   /// - Parameter inUse: references that must stay. Asked before each removal, because a removal waits for containerd's
   ///   garbage collection and tasks arrive meanwhile.
   /// - Returns: the names removed, and the bytes of content and unpacked layers that were freed.
@@ -291,8 +291,8 @@ package actor ImageStore {
     }
   }
 
-  /// The image if this node has it. A reference with a tag and a digest also matches the bare tag at that digest,
-  /// because images loaded from archives have no digest in their name.
+  /// Returns the local image, if there is one. A reference with a tag and a digest also matches the bare tag at that
+  /// digest, because images loaded from archives have no digest in their name.
   private func local(_ reference: ImageReference) async throws -> PreparedImage? {
     let installer = try await installer()
     let tagged = reference.digest == nil ? nil : reference.tag.map { "\(reference.name):\($0)" }

@@ -19,7 +19,7 @@ struct Ingest: Sendable {
   /// An unfinished blob is deleted with this lease. Without a lease, containerd keeps it for a day.
   var lease: String?
 
-  /// The `ref` of a blob. containerd's own clients use the same name, so a download can be shared with them.
+  /// The `ref` of a blob. containerd's own clients use the same name, so they can share a download with Warren.
   static func reference(for descriptor: Descriptor) -> String {
     let kind =
       if MediaType.isIndex(descriptor.mediaType) { "index" } else if MediaType.isManifest(descriptor.mediaType) {
@@ -82,7 +82,7 @@ struct Ingest: Sendable {
           })
       } catch {
         feed.finish(throwing: error)
-        // If this task was not cancelled, the stream's end cancelled the body, and the stream's error says why.
+        // Unless this task was cancelled, the stream's end cancelled the body, so report the stream's error instead.
         if case .failure(let original)? = outcome.withLockedValue({ $0 }),
           !(original is CancellationError) || Task.isCancelled
         {

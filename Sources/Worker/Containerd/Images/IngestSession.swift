@@ -28,8 +28,8 @@ actor IngestSession {
     bytesToSkip = offset
   }
 
-  /// Writes from a source that starts at the blob's first byte. containerd may have the beginning already, or all of
-  /// the blob if another namespace has it, such as Docker's.
+  /// Writes from a source that starts at the blob's first byte. It skips the bytes that containerd already has, which
+  /// is all of them if another namespace, such as `moby`, has the blob.
   func writeSkippingStored(_ chunk: ByteBuffer) async throws {
     var rest = chunk
     let skipped = min(bytesToSkip, Int64(rest.readableBytes))

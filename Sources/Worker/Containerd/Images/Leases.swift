@@ -4,10 +4,10 @@ import GRPCCore
 import NIOConcurrencyHelpers
 import SwiftProtobuf
 
-/// Leases keep what a pull or a load has written so far from containerd's garbage collection.
+/// Leases protect the content of an unfinished pull or load from containerd's garbage collection.
 struct Leases: Sendable {
   let client: ContainerdClient
-  /// Labels the leases, because several nodes may share a containerd.
+  /// The owner label of these leases. It is needed because several nodes may share a containerd.
   let owner: String
   /// The leases in use. Any other lease of this owner in containerd is a leftover.
   private let active = NIOLockedValueBox<Set<String>>([])
@@ -16,7 +16,7 @@ struct Leases: Sendable {
   private static let ownerLabel = "warren.owner"
   private static let purpose = "image"
 
-  /// Runs `body` under a fresh lease, which goes away with it, also when the task is cancelled.
+  /// Runs `body` under a new lease, and deletes the lease afterwards, even if the task is cancelled.
   /// - Parameter collect: whether unreferenced content is removed at once, rather than at a later collection.
   func with<R: Sendable>(collect: Bool, _ body: (String) async throws -> R) async throws -> R {
     let id = "warren-image-" + String(UInt64.random(in: .min ... .max), radix: 36)
@@ -45,7 +45,7 @@ struct Leases: Sendable {
     }
   }
 
-  /// Removes the leases of a process that was killed, and those that could not be removed.
+  /// Removes the leases left by a killed process, and those whose earlier removal failed.
   func removeLeftovers() async throws {
     let leases = try await client.unary("list leases", client.leases.list).leases
     // containerd does not keep a label without a value.

@@ -1,4 +1,4 @@
-/// The cause of errors about images that are built for other machines than this one.
+/// The cause of errors about images that are built for another platform.
 package struct PlatformMismatch: Error, CustomStringConvertible {
   package init() {}
 

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Lets all callers that want the same image share one pull. The pull is cancelled when its last caller is.
+/// Lets all callers that want the same image share one pull. The pull is cancelled only when all its callers are.
 actor SharedPulls {
   typealias Progress = @Sendable (PullProgress) -> Void
 

@@ -2,15 +2,15 @@ import ClusterModel
 import FoundationEssentials
 import OCI
 
-/// Asks a registry what a tag has for this node's platform, without pulling it.
+/// Asks a registry which image a tag points to on this node's platform, without pulling it.
 struct TagLookup: Sendable {
-  /// The fields of an index or a manifest that lead to an image.
+  /// The fields of an index or a manifest that identify an image.
   private struct Document: Decodable {
     var manifests: [Descriptor]?
     var config: Descriptor?
   }
 
-  /// The image that a digest has for this node's platform.
+  /// The image that a digest resolves to on this node's platform.
   private struct Image {
     var manifest: Digest
     /// Nil until the manifest has been read.
@@ -19,7 +19,7 @@ struct TagLookup: Sendable {
 
   /// How many newer major versions are examined. Each costs requests, which registries count.
   private static let mostMajors = 4
-  /// Maintained versions are rebuilt at different times, so only a much older image is no successor.
+  /// How many months older a successor's image may be, since maintained versions are rebuilt at different times.
   private static let toleratedMonths = 3
 
   let reference: ImageReference
@@ -50,7 +50,7 @@ struct TagLookup: Sendable {
     return answer
   }
 
-  /// Returns those of `digests` that are another image than `digest`. Only the configuration identifies an image: an
+  /// Returns the `digests` whose image differs from that of `digest`. Only the configuration identifies an image: an
   /// index changes when any platform is rebuilt, and `docker save` writes its own manifest.
   private func differing(_ digests: [String], from digest: Digest) async throws -> [String] {
     let others = digests.filter { $0 != digest.description }
@@ -82,7 +82,7 @@ struct TagLookup: Sendable {
   {
     guard let newer = version.successors(among: try await client.tags(of: reference)) else { return answer }
     let running = try? await monthBuilt(try Digest(query.runningDigests.first ?? answer.digest))
-    // A repository that has changed its numbering keeps old images under higher numbers.
+    // Skip much older images: a repository that has changed its numbering keeps them under higher numbers.
     func first(of candidates: some Sequence<VersionTag>) async -> String {
       for tag in candidates.map(\.text) {
         guard let running, !query.comparedTags.contains(tag),

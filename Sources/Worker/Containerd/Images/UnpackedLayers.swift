@@ -2,7 +2,7 @@ import ClusterModel
 import GRPCCore
 import SwiftProtobuf
 
-/// The snapshots that layers of images were unpacked into.
+/// The snapshots that hold unpacked image layers.
 struct UnpackedLayers: Sendable {
   let client: ContainerdClient
 

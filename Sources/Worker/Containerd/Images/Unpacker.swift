@@ -44,7 +44,7 @@ struct Unpacker: Sendable {
     }.mounts
     let root = mounts.first?.source ?? ""
     var works = true
-    // If the directories cannot be made, containerd has mounts that this process does not see.
+    // Creating the directories fails if containerd has mounts that this process cannot see. Then assume success.
     if root.hasPrefix("/"), ["lower", "upper", "work", "merged"].allSatisfy({ mkdir("\(root)/\($0)", 0o700) == 0 }) {
       let options = "lowerdir=\(root)/lower,upperdir=\(root)/upper,workdir=\(root)/work"
       works = options.withCString {
@@ -66,7 +66,7 @@ struct Unpacker: Sendable {
     return found != nil
   }
 
-  /// Unpacks what is not unpacked yet, under `lease`.
+  /// Unpacks the missing layers, under `lease`.
   /// - Returns: the top of the chain.
   func unpack(_ manifest: Manifest, _ config: ImageConfig, lease: String, progress: (_ layer: Int) -> Void) async throws
     -> Digest

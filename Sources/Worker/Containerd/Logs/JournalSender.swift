@@ -4,7 +4,7 @@ import LogFiles
 
 /// Sends a container's lines to journald, and never waits for it: https://systemd.io/JOURNAL_NATIVE_PROTOCOL/
 ///
-/// What journald does not take at once is queued. When the queue is full, lines are left out and counted.
+/// Lines that journald does not accept at once are queued. When the queue is full, lines are dropped and counted.
 package struct JournalSender {
   package static let socketPath = "/run/systemd/journal/socket"
   /// The limit of the queue, which absorbs bursts that the pipe and journald's own queue cannot hold.
@@ -23,7 +23,7 @@ package struct JournalSender {
     self.path = path
   }
 
-  /// What to poll before the next `send`. Its descriptor is negative while nothing waits.
+  /// The descriptor to poll before the next `send`. It is negative while the queue is empty.
   var readiness: pollfd { pollfd(fd: queue.isEmpty ? -1 : descriptor, events: Int16(POLLOUT), revents: 0) }
   var isIdle: Bool { queue.isEmpty }
 
@@ -32,19 +32,19 @@ package struct JournalSender {
     var start = 0
     while let end = records[start...].firstIndex(of: UInt8(ascii: "\n")) {
       defer { start = end + 1 }
-      // After an overflow the queue first drains, so that one entry reports one gap.
+      // After an overflow, keep dropping lines until the queue is empty, so that one entry can report the whole gap.
       guard dropped == 0, queuedBytes < Self.mostQueuedBytes, let record = LogRecord(records[start..<end]) else {
         dropped += 1
         continue
       }
       let partial = record.isComplete ? "" : "CONTAINER_PARTIAL_MESSAGE=true\n"
-      // A terminal ends lines with a carriage return too, for which journalctl would take the line for binary.
+      // Strip a terminal's carriage return, which would make journalctl treat the line as binary.
       let text = record.bytes.last == UInt8(ascii: "\r") ? record.bytes.dropLast() : record.bytes[...]
       enqueue(Array(text), priority: record.stream == .stdout ? LOG_INFO : LOG_ERR, extra: partial)
     }
   }
 
-  /// Sends as much as journald takes now.
+  /// Sends as many queued entries as journald accepts without blocking.
   mutating func send() {
     while let entry = queue.first, transmit(entry) {
       queue[queue.startIndex] = []

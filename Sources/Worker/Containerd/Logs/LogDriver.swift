@@ -3,7 +3,7 @@ import ClusterModel
 import Glibc
 import LogFiles
 
-/// The process that writes a container's output to its log files, and to the journal if it is given fields for that.
+/// The process that writes a container's output to its log files, and to journald if it is given journal fields.
 ///
 /// containerd's shim starts it, one per container, as `warren warren-log-driver <limits and folder>`, with the
 /// container's stdout as descriptor 3, its stderr as 4, and 5 to be closed when it is ready. The driver is the shim's
@@ -40,7 +40,7 @@ package enum LogDriver {
     for number in [SIGTERM, SIGINT, SIGHUP, SIGPIPE] { signal(number, SIG_IGN) }
     chdir("/")
     var file = LogFile(directory: directory, limits: limits)
-    // The container writes to these same pipes. A process that drops its privileges opens them anew as /dev/stdout.
+    // Open the pipes to all users: a container process that has dropped its privileges may reopen them as /dev/stdout.
     for pipe: Int32 in [3, 4] { fchmod(pipe, 0o666) }
     close(5)
     copy(to: &file, &journal)

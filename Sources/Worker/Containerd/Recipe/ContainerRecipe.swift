@@ -22,11 +22,11 @@ package struct ContainerRecipe: Sendable {
   package var pidsLimit = 0
   package var hostname: String
   package var network: Network
-  /// Files on the node mounted over the container's own; nil leaves the image's.
+  /// Files on the node to mount over the container's files; nil keeps the file from the image.
   package var hostsFile: String?
   package var resolvConfFile: String?
   package var hostnameFile: String?
-  /// An empty file for `/.dockerenv`, by which programs tell that they are in a container.
+  /// An empty file to mount as `/.dockerenv`, which programs check to detect that they are in a container.
   package var markerFile: String?
   /// Files on the node whose owner is changed to the container's user.
   package var filesOfUser: [String] = []
@@ -34,7 +34,7 @@ package struct ContainerRecipe: Sendable {
   package var labels: [String: String] = [:]
   /// Data that is stored with the container and is too large for labels: at most a few hundred kilobytes.
   package var memo: [UInt8] = []
-  /// Where the container's output is kept: see `LogReader`. Made when missing.
+  /// The directory for the container's output, created if missing. See `LogReader`.
   package var logDirectory: String
   /// `NAME=VALUE` fields for the container's entries in journald. If empty, no output is sent to journald.
   package var journalFields: [String] = []

@@ -9,7 +9,7 @@ package struct PreparedImage: Sendable, Hashable {
   package var config: ImageConfig
   /// The snapshot to prepare a container's file system on.
   package var chainID: String
-  /// `overlayfs`, or `native` where the kernel or the disk cannot do that.
+  /// `overlayfs`, or `native` where the kernel or the file system does not support overlays.
   package var snapshotter: String
   /// Whether the image came from a registry rather than an archive, so that other nodes can pull it by digest.
   package var isPulled = false

@@ -6,7 +6,7 @@ struct AuthChallenge: Hashable, Sendable {
   /// The parameters, by name in lower case.
   var parameters: [String: String] = [:]
 
-  /// All challenges of one header value. What cannot be understood is left out.
+  /// Parses all challenges of one header value, and skips malformed ones.
   static func parse(_ header: String) -> [AuthChallenge] {
     var scanner = Scanner(bytes: Array(header.utf8))
     var challenges: [AuthChallenge] = []

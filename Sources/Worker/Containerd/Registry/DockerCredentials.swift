@@ -35,7 +35,7 @@ package struct DockerCredentials: Sendable {
 
   /// - Parameters:
   ///   - path: the path of `config.json`. A missing file means no credentials.
-  ///   - helperLimit: how long a helper program may take: one may wait for a person or for a server.
+  ///   - helperLimit: how long a helper program may take: it may be waiting for a person or a server.
   package init(path: String?, helperPath: String? = nil, helperLimit: Duration = .seconds(30)) {
     self.path = path
     self.helperPath = helperPath

@@ -41,8 +41,8 @@ enum HostsFile {
     return endpoints
   }
 
-  /// Sorts hosts as the file lists them, since TOML tables have no order. A host's place is its first mention that
-  /// defines it: the file up to the end of that line either parses to contain the host, or ends inside a value.
+  /// Sorts hosts as the file lists them, since TOML tables have no order. A host's position is the first line naming it
+  /// such that the file up to there either defines the host, or ends inside a value.
   private static func inWrittenOrder(_ hosts: [String], _ text: String) -> [String] {
     func place(_ host: String) -> String.Index {
       let definition = text.ranges(of: host).first { mention in

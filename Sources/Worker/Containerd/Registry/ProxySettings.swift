@@ -39,10 +39,10 @@ package struct ProxySettings: Sendable, Hashable {
     }
   }
 
-  /// The proxy for a URL; nil for a direct connection, which a loopback address always gets.
+  /// The proxy for a URL; nil for a direct connection, which is always used for loopback addresses.
   ///
   /// - Parameter url: an http or https URL.
-  /// - Throws: `WarrenError` naming the variable whose value is no proxy's address.
+  /// - Throws: `WarrenError` naming the variable whose value is not a valid proxy address.
   package func proxy(for url: String) throws(WarrenError) -> Proxy? {
     let isTLS = url.hasPrefix("https://")
     guard let setting = isTLS ? https : http else { return nil }

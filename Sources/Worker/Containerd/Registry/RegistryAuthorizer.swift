@@ -31,8 +31,8 @@ actor RegistryAuthorizer {
     answers[Key(origin: origin, repository: repository)]
   }
 
-  /// Answers a server's challenges with that server's own credentials. The registry's must not go to a realm that the
-  /// target of a redirect names.
+  /// Answers a server's challenges with that server's own credentials. The registry's credentials must never go to a
+  /// realm named by the target of a redirect.
   /// - Parameters:
   ///   - origin: the server that asks: `endpoint`, or one that it redirected to.
   ///   - rejected: the Authorization header the server has just refused, nil if none was sent.

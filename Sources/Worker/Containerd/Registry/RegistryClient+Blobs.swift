@@ -49,7 +49,7 @@ extension RegistryClient {
       "blobs/\(descriptor.digest)", of: reference.repository, subject: subject, capability: .pull, headers: headers
     ) {
       response, endpoint in
-      // A server that does not know Range sends everything: skip what is there already.
+      // A server that does not support Range sends the whole blob, so skip the bytes that are already stored.
       var skip = response.status == .partialContent ? 0 : Int(offset)
       var remaining = descriptor.size - offset
       var isPartial = false

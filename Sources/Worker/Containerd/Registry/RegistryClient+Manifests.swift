@@ -13,7 +13,7 @@ package struct FetchedManifest: Sendable {
 }
 
 extension RegistryClient {
-  /// Larger manifests are refused, as registries do themselves.
+  /// The size limit of a manifest, which is the same limit that registries apply.
   package static let maximumManifest = 4 << 20
 
   private static var manifestHeaders: HTTPHeaders {

@@ -32,7 +32,7 @@ package struct RegistryClient: Sendable {
     onRetry = configuration.onRetry
   }
 
-  /// Opens connections as needed and closes them all when `body` is done: between pulls nothing is kept.
+  /// Runs `body` with a client, and then closes all its connections. Nothing is kept between pulls.
   package static func withClient<R: Sendable>(
     for registry: String, _ configuration: RegistryConfiguration,
     pause: @escaping Pause = { try await Task.sleep(for: $0) },
@@ -70,7 +70,7 @@ package struct RegistryClient: Sendable {
     }
   }
 
-  /// Asks each server that has `capability`, in order, until `body` succeeds with one's answer.
+  /// Asks each server that has `capability`, in order, until `body` succeeds on a response.
   func get<R: Sendable>(
     _ resource: String, of repository: String, subject: String, capability: RegistryEndpoint.Capability,
     headers: HTTPHeaders,
@@ -101,7 +101,7 @@ package struct RegistryClient: Sendable {
         "no server is configured to \(capability.rawValue) images of \(registry): "
           + "correct certs.d/\(registry)/hosts.toml.")
     }
-    // The registry itself comes last: when it has answered, no mirror is worth waiting for.
+    // The registry itself is asked last. Retry for a mirror's transient failure only if the registry did not answer.
     if failures.last?.isUnanswered == true { failure.isTransient = failures.contains { $0.isTransient } }
     throw failure
   }
@@ -112,7 +112,7 @@ package struct RegistryClient: Sendable {
     var request = HTTPClientRequest(url: endpoint.url(repository: repository, resource))
     request.headers = headers
     request.method = method
-    // Twice for the registry, whose token may have expired, and twice for a server that it redirects to.
+    // Up to two attempts for the registry, whose token may have expired, and two for a server that it redirects to.
     var attempt = 0
     while true {
       attempt += 1

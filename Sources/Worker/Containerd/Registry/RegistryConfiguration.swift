@@ -2,12 +2,12 @@ import ClusterModel
 
 /// The machine's settings for registries. The files are read for each pull, so that a change needs no restart.
 package struct RegistryConfiguration: Sendable {
-  /// Directories with a folder for each registry, which holds `hosts.toml` (containerd's form) or `*.crt`, `*.cert` and
-  /// `*.key` (Docker's). The first directory with settings for a registry wins.
+  /// Directories with a folder for each registry, which holds `hosts.toml` (as for containerd) or `*.crt`, `*.cert` and
+  /// `*.key` (as for Docker). The first directory with settings for a registry wins.
   package var hostDirectories: [String]
   /// Docker's `config.json` with credentials; nil for none.
   package var dockerConfigPath: String?
-  /// The cluster's login for the registry of this pull. It takes precedence over Docker's, and is not sent to mirrors.
+  /// The cluster's login for this pull's registry. It overrides Docker's credentials, and is not sent to mirrors.
   package var login: RegistryCredential?
   package var proxies = ProxySettings()
   package var retry = RetryPolicy()

@@ -44,7 +44,7 @@ struct RegistryFailure: Error {
     }
     let (code, advice): (WarrenError.Code, String) =
       switch status.code {
-      // Docker Hub and others answer for an image that does not exist as they do for a private one.
+      // Docker Hub and other registries return the same status for a missing image as for a private one.
       case 401:
         (.unauthenticated, "Check the image's name. If it is private, log in with warren registry login \(endpoint).")
       case 403: (.permissionDenied, "Check the image's name, and that this account may read it.")

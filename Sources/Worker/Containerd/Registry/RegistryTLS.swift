@@ -8,7 +8,7 @@ package struct RegistryTLS: Hashable, Sendable {
     package var key: String
   }
 
-  /// PEM files of authorities to trust besides the system's.
+  /// PEM files of certificate authorities to trust in addition to those of the system.
   package var authorities: [String] = []
   package var clients: [ClientCertificate] = []
   package var skipsVerification = false

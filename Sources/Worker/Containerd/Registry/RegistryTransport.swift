@@ -61,8 +61,8 @@ struct RegistryTransport: Sendable {
 
   /// One request without redirects. Failures to connect and broken connections become `RegistryFailure`.
   func execute(_ request: HTTPClientRequest, name: String) async throws -> HTTPClientResponse {
-    // The registry chooses the URLs of redirects and tokens, and NIO crashes on a port that is out of range. `URL`
-    // parses them as the HTTP client does, which takes a slash with a combining accent for a slash.
+    // Check the port: the registry supplies redirect and token URLs, and NIO crashes on one that is out of range. Parse
+    // with `URL`, which like the HTTP client treats a slash with a combining accent as a slash.
     guard URL(string: request.url)?.port ?? 0 <= UInt16.max else {
       let authority = Self.authority(of: request.url)
       throw RegistryFailure(

@@ -4,7 +4,7 @@ package struct RetryPolicy: Sendable, Equatable {
   package var attempts = 6
   package var base: Duration = .milliseconds(500)
   package var limit: Duration = .seconds(20)
-  /// A registry that asks for a longer pause than this is reported instead of waited for.
+  /// The longest `Retry-After` to wait for. If a registry asks for more, the request fails.
   package var longestRetryAfter: Duration = .seconds(60)
 
   package init() {}

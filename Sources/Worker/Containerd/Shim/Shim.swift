@@ -62,7 +62,7 @@ struct Shim: Sendable, Equatable {
 
   /// Waits until the container's first process has ended.
   func wait(_ id: String) async throws -> (code: Int32, at: Timestamp) {
-    // The shim's own messages have the same fields with the same numbers.
+    // Reuse containerd's message types: the shim's messages have the same fields and field numbers.
     let request = try Containerd_Services_Tasks_V1_WaitRequest.with { $0.containerID = id }.serializedBytes() as [UInt8]
     let call = TTRPCCall(service: "containerd.task.v\(version).Task", method: "Wait", payload: request)
     let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connect(

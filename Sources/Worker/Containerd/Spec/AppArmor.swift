@@ -9,7 +9,7 @@ actor AppArmor {
   /// The kernel may stack the profile with others, and sorts a stack by name: `unconfined//&warren-default`.
   private static let ownLabels = "{,**//&}\(name){,//&**}"
 
-  /// Capabilities and seccomp decide what a container may do, so a capability that is added must work here too. `file`
+  /// The profile allows all capabilities, because the capability set and seccomp decide what a container may do. `file`
   /// makes every program inherit the profile. Syntax: apparmor.d(5).
   static let profile = """
     profile \(name) flags=(attach_disconnected, mediate_deleted) {
@@ -38,7 +38,7 @@ actor AppArmor {
   /// The profile's name, or nil where it cannot be used. The first call replaces the profile of an earlier version.
   func ensureLoaded(logger: Logger) async -> String? {
     guard kernelText("/sys/module/apparmor/parameters/enabled").hasPrefix("Y") else { return nil }
-    // A guest of LXC sees that the module is on, but cannot load a profile. Its own profile confines its containers.
+    // An LXC guest sees AppArmor as enabled, but cannot load a profile. The guest's profile confines its containers.
     let isGuest = !IDMap(kernelText("/proc/self/uid_map")).isComplete
     if isGuest, access("/sys/kernel/security/apparmor", F_OK) != 0 { return nil }
     if let loading {
@@ -57,7 +57,7 @@ actor AppArmor {
     parser.remedy = "install the apparmor package and restart warren"
     let reason: String
     do {
-      // Generous, because a failure lasts until the daemon restarts.
+      // The timeout is generous, because a failed load is not retried until the daemon restarts.
       let exit = try await parser.text(timeout: .seconds(300), limit: 1 << 20)
       if exit.succeeded { return true }
       reason = exit.errors

@@ -70,7 +70,7 @@ struct LayeredFiles {
         case S_IFLNK: return Self.followed(path, components, at: index)
         case S_IFDIR: hidesBelow = hidesBelow || Self.isOpaque(path)
         case S_IFREG where index == components.count - 1: return .file(path)
-        // A deleted file, or a device or pipe, whose read might never end.
+        // Treat a deleted file as missing, and also a device or a pipe, since reading those might never end.
         default: return .missing
         }
       }

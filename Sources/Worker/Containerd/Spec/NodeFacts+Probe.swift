@@ -55,7 +55,7 @@ extension NodeFacts {
     case S_IFCHR: type = "c"
     case S_IFBLK: type = "b"
     case S_IFDIR:
-      // A link to a folder, such as /dev/fd, may lead anywhere, and also back here.
+      // Skip links to folders, such as /dev/fd, which may point anywhere or form a loop.
       return fileNames(in: path).sorted().map { "\(path)/\($0)" }.filter { !isLinkToFolder($0) }.flatMap(devices(at:))
     default: return []
     }
@@ -72,7 +72,7 @@ extension NodeFacts {
     return clinux_stat(path, &file) && file.mode & S_IFMT == S_IFDIR
   }
 
-  /// The node's devices, without links and without those that each container gets its own instance of.
+  /// The node's devices, except links and the devices that are created separately for each container.
   static func allDevices(in folder: String = "/dev") -> [RuntimeSpec.Device] {
     let names = fileNames(in: folder).sorted()
     return names.filter { !["pts", "ptmx", "console", "shm", "mqueue"].contains($0) }.flatMap {
@@ -83,7 +83,7 @@ extension NodeFacts {
     }
   }
 
-  /// The process that listens on the socket: containerd, whose children the containers are.
+  /// The pid of the process that listens on the socket: containerd, from which the containers descend.
   static func peerPID(_ socketPath: String) -> Int32? {
     guard let socket = try? Socket(AF_UNIX, .stream) else { return nil }
     do { try socket.connect(to: RawAddress(path: socketPath)) } catch { return nil }

@@ -10,13 +10,13 @@ struct NodeFacts: Sendable {
   var swapAccounting: Bool
   /// The highest hard limit containerd's children may set, by rlimit name (`RLIMIT_NOFILE`).
   var hardLimits: [String: UInt64]
-  /// The capabilities containerd itself may hand on.
+  /// The capabilities that containerd can pass on to containers.
   var capabilities: Set<String>
   /// The lowest `oom_score_adj` containerd's children may set.
   var minimumOOMScoreAdjust: Int
   /// Absolute path of a static init program; nil when none is installed.
   var initProgram: String?
-  /// Whether the kernel can make a mount read-only together with those below it.
+  /// Whether the kernel supports recursive read-only mounts.
   var hasRecursiveReadOnly = false
   /// The highest group id that `ping_group_range` accepts, which is lower in a user namespace.
   var highestGroupID = Int(Int32.max)
@@ -24,7 +24,7 @@ struct NodeFacts: Sendable {
   var appArmorProfile: String?
   /// The devices at each `--device` path, by path on the node. A folder's devices are listed one by one.
   var devices: [String: [RuntimeSpec.Device]] = [:]
-  /// The changes that the container's CDI devices ask for. `devices` has their device files.
+  /// The edits that the container's CDI devices require. Their device files are in `devices`.
   var cdiEdits: [CDISpec.Edits] = []
   /// The node's devices; filled in only for a privileged container.
   var allDevices: [RuntimeSpec.Device] = []

@@ -1,6 +1,6 @@
 extension SeccompProfile {
   /// The system calls that are allowed with any arguments and capabilities, because they are namespaced or harmless.
-  /// This is the list of Docker and containerd, plus the calls that Linux has added since. Like theirs, it omits
+  /// This is the list of Docker and containerd, plus the calls that Linux has added since. Like their lists, it omits
   /// io_uring.
   static let allowed = """
     _llseek _newselect accept accept4 access adjtimex alarm bind brk cachestat capget capset chdir chmod chown chown32 clock_adjtime

@@ -2,8 +2,8 @@ import OCI
 
 /// The system calls a container may make. Everything else fails with EPERM.
 ///
-/// Docker's default profile, https://docs.docker.com/engine/security/seccomp: calls that only matter with a capability
-/// are allowed when the container has it.
+/// This is Docker's default profile (https://docs.docker.com/engine/security/seccomp). A call that needs a capability
+/// is allowed only when the container has that capability.
 enum SeccompProfile {
   private typealias Rule = RuntimeSpec.Seccomp.Rule
   private typealias Argument = RuntimeSpec.Seccomp.Argument

@@ -9,8 +9,8 @@ extension SpecBuilder {
       ? "/.warren-init" : "/dev/init"
   }
 
-  /// All mounts, parents first, so that none hides an earlier one. A user's mount replaces Warren's at the same path. A
-  /// bind mount also replaces all of Warren's below it, which would otherwise create files in the node's folder.
+  /// All mounts, parents first, so that none hides another. A user's mount replaces a default mount at the same path. A
+  /// bind mount also replaces all default mounts below it, which would otherwise create files in the node's folder.
   func mounts() throws(WarrenError) -> [RuntimeSpec.Mount] {
     let given = recipe.spec.mounts
     var ours = Self.kernelMounts.map(adjusted)
@@ -51,7 +51,7 @@ extension SpecBuilder {
     return mount
   }
 
-  /// Mounts propagate only as far as the container's root lets them.
+  /// The propagation mode of the container's root, which limits the propagation of all its mounts.
   var rootPropagation: String? {
     let asked = recipe.spec.mounts.map(\.propagation)
     return asked.contains { $0.hasSuffix("shared") }
@@ -75,7 +75,7 @@ extension SpecBuilder {
     switch mount.kind {
     case .bind:
       var bind = Self.bind(mount.source, mount.target, readOnly: mount.readOnly, propagation: mount.propagation)
-      // `ro` stays beside it, for a runtime that ignores `rro`: runc before 1.1.
+      // Keep `ro` as well, for runtimes that ignore `rro`, such as runc before 1.1.
       if try isRecursivelyReadOnly(mount) { bind.options.append("rro") }
       return bind
     case .volume:
@@ -114,7 +114,7 @@ extension SpecBuilder {
 
   private static func parts(_ path: String) -> [Substring] { path.split(separator: "/").filter { $0 != "." } }
 
-  /// `/run` is left to the image, as Docker does: programs keep folders there that a tmpfs would hide.
+  /// The default mounts. As in Docker, `/run` is not one of them: a tmpfs would hide the image's folders there.
   private static let kernelMounts: [RuntimeSpec.Mount] = [
     .init("/proc", type: "proc", source: "proc", options: ["nosuid", "noexec", "nodev"]),
     .init("/dev", type: "tmpfs", source: "tmpfs", options: ["nosuid", "strictatime", "mode=755", "size=65536k"]),

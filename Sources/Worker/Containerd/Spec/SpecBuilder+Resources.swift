@@ -2,14 +2,14 @@ import ClusterModel
 import OCI
 
 extension SpecBuilder {
-  /// A device of the node that the container gets, and what it may do with it.
+  /// A device of the node that the container may use, with its permissions.
   struct GrantedDevice {
     var node: RuntimeSpec.Device
     var access: String
   }
 
   private static let cpuPeriod: Int64 = 100_000
-  /// The kernel refuses less than 1 ms in a period.
+  /// The kernel's minimum CPU quota, which is 1 ms per period.
   private static let minimumQuota: Int64 = 1000
   /// The largest reservation that adds weight, because `cpu.weight` ends at 10,000.
   private static let mostWeightedNanoCPUs: Int64 = 99_000_000_000
@@ -43,7 +43,7 @@ extension SpecBuilder {
       cpu.quota = max(Self.minimumQuota, Self.scaled(recipe.limits.nanoCPUs, by: Self.cpuPeriod))
       cpu.period = UInt64(Self.cpuPeriod)
     }
-    // A reservation adds the default weight for each core, so it never gives less than no reservation does.
+    // Each reserved core adds the default weight, so a reservation never yields less weight than having none.
     let reserved = min(recipe.reservations.nanoCPUs, Self.mostWeightedNanoCPUs)
     if options.cpuShares > 0, facts.cgroupV2 {
       result.unified = ["cpu.weight": "\(min(max(options.cpuShares * 100 / 1024, 1), 10_000))"]
@@ -64,7 +64,7 @@ extension SpecBuilder {
     return overflow ? .max : product / 1_000_000_000
   }
 
-  /// The service's ulimits and a roomy number of open files, none above what containerd may set.
+  /// The service's ulimits and a generous limit of open files, each capped at the most that containerd may set.
   func resourceLimits() throws(WarrenError) -> [RuntimeSpec.ResourceLimit] {
     var wanted = ["RLIMIT_NOFILE": (soft: Self.defaultOpenFiles, hard: Self.defaultOpenFiles)]
     for limit in recipe.spec.ulimits {

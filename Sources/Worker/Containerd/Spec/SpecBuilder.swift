@@ -47,7 +47,7 @@ struct SpecBuilder {
       noNewPrivileges: !recipe.spec.allowNewPrivileges && !options.isPrivileged)
     if options.needsTerminal { process.terminal = true }
     process.capabilities = RuntimeSpec.Capabilities(capabilities)
-    // Otherwise the container would inherit containerd's own, which systemd's unit sets to -999.
+    // Always set this, or the container would inherit containerd's value, which its systemd unit sets to -999.
     process.oomScoreAdj = max(options.oomScoreAdjust, facts.minimumOOMScoreAdjust)
     if facts.appArmorProfile != nil, !options.isUnconfined(by: "apparmor") {
       process.apparmorProfile =
@@ -63,7 +63,7 @@ struct SpecBuilder {
     return chosen.isEmpty ? "/" : chosen
   }
 
-  /// The command line, by Docker's rules: an explicit entrypoint drops the image's command; arguments replace only it.
+  /// The command line, by Docker's rules: an explicit entrypoint drops the image's command, and arguments replace it.
   private func arguments() throws(WarrenError) -> [String] {
     let image = recipe.image.config
     let entrypoint = recipe.spec.entrypoint ?? image.entrypoint
@@ -80,7 +80,7 @@ struct SpecBuilder {
     return [initPath, "--"] + arguments
   }
 
-  /// The image's variables, then the service's. A later variable replaces an earlier one of the same name in place.
+  /// The image's variables, then those of the service. A later variable replaces an earlier one of the same name.
   private func environment(home: String?) -> [String] {
     let inherited = recipe.image.config.env.filter { !options.unsetEnv.contains($0.keyAndValue.key) }
     var result = ["PATH=" + Self.defaultPath, "HOSTNAME=" + recipe.hostname].merged(

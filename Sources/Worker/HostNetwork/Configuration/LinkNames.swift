@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// The names of a daemon's interfaces. They follow from its bridge's, which keeps two daemons on one machine apart.
+/// The names of a daemon's interfaces. They derive from its bridge name, so two daemons on one machine do not collide.
 package struct LinkNames: Sendable, Equatable {
   package let bridge: String
   /// The prefix of the name of each task's link, at the node's end.
@@ -22,7 +22,7 @@ package struct LinkNames: Sendable, Equatable {
   /// The label of the floating address. getifaddrs(3) gives it as the interface's name.
   var floatingLabel: String { bridge == "warren0" ? "warren-float" : "wfloat\(Self.tag(bridge))" }
 
-  /// The node's end of the link of the IPv6 relay.
+  /// The node's end of the veth pair to the IPv6 relay.
   package var ipv6: String { bridge == "warren0" ? "warren-ipv6" : "wipv6\(Self.tag(bridge))" }
 
   /// Matches the links of all tasks, in nftables.

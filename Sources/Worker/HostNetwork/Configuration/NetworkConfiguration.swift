@@ -5,11 +5,11 @@ package struct NetworkConfiguration: Sendable, Equatable {
   /// Name of the bridge; also the prefix of the network namespaces and the name of the nftables table, so at most 15
   /// characters.
   package var bridge: String
-  /// For tasks outside the cluster network. Its first address is the bridge's.
+  /// The subnet for tasks outside the cluster network. The bridge has its first address.
   package var subnet: IPv4Subnet
   /// Where the addresses of containers, and the endpoints of peers, are kept.
   package var stateDirectory: String
-  /// The IPv4 addresses of the tasks' name servers; if empty, the node's are used.
+  /// The IPv4 addresses of the tasks' name servers; if empty, the node's name servers are used.
   package var nameServers: [String]
 
   package init(
@@ -24,7 +24,7 @@ package struct NetworkConfiguration: Sendable, Equatable {
 
   package var links: LinkNames { LinkNames(bridge: bridge) }
 
-  /// A file of this network that lasts until the machine stops.
+  /// The path of a file of this network under /run, which lasts until the machine stops.
   package func runPath(_ ending: String) -> String { "/run/warren/\(table).\(ending)" }
 
   /// The table of `ClusterRules`.

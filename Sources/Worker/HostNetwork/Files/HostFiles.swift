@@ -6,12 +6,12 @@ package struct HostFiles: Sendable, Equatable {
   package var hosts: String
   package var hostname: String
   package var resolver: String
-  /// The service has DNS settings of its own, so its `resolv.conf` does not follow the node's.
+  /// Whether the service has its own DNS settings, so that its `resolv.conf` ignores changes on the node.
   private var isResolverFixed = false
 
   /// - Parameters:
   ///   - address: the task's address on the bridge; nil until it has one, and with the node's own network.
-  ///   - nodeHosts: the node's `/etc/hosts`, to include in the task's; nil for none.
+  ///   - nodeHosts: the node's `/etc/hosts`, to include in the task's file; nil for none.
   ///   - domain: makes `NAME.DOMAIN` the canonical name, which `hostname -f` prints.
   package init(
     hostname name: String, address: String?, resolver: String, nodeHosts: String? = nil, domain: String = ""
@@ -36,7 +36,7 @@ package struct HostFiles: Sendable, Equatable {
     return files
   }
 
-  /// A `resolv.conf` with those of the node's name servers that a task can reach, or with `chosen` if there are any.
+  /// Returns a `resolv.conf` with the `chosen` name servers, or else with the node's servers that a task can reach.
   package static func resolver(chosen: [String]) -> String {
     let upstream = try? String(contentsOfFile: "/run/systemd/resolve/resolv.conf", encoding: .utf8)
     return ResolverConfiguration.text(host: nodeResolver(), upstream: upstream, chosen: chosen)
@@ -77,7 +77,7 @@ package struct HostFiles: Sendable, Equatable {
     let (path, copy, new) = ("\(folder)/resolv.conf", "\(folder)/\(Self.memory)", Data(text.utf8))
     guard let written = FileManager.default.contents(atPath: copy), written != new,
       let current = FileManager.default.contents(atPath: path),
-      // The file is already new if the daemon crashed between the two writes below.
+      // The file already has the new text if the daemon crashed between the two writes below.
       current == written || current == new
     else { return false }
     for file in [path, copy] { try overwrite(file, with: new) }

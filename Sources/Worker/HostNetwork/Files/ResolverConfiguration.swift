@@ -1,11 +1,11 @@
 import ClusterDNS
 import ClusterModel
 
-/// A task's `/etc/resolv.conf`, made from the node's.
+/// A task's `/etc/resolv.conf`, derived from the node's file.
 package enum ResolverConfiguration {
   /// Leaves out the node's loopback and IPv6 name servers, which a task cannot reach from its IPv4-only namespace. If
   /// none is left, the servers of `upstream` (those that systemd-resolved asks) are used. There is no public fallback,
-  /// so that names which an administrator keeps on the machine are not sent to strangers.
+  /// so that private names are never sent to a third party.
   ///
   /// - Parameter chosen: the administrator's name servers for this node's tasks. If there are any, no others are used.
   package static func text(host: String, upstream: String?, chosen: [String] = []) -> String {
@@ -28,7 +28,7 @@ package enum ResolverConfiguration {
     return (own + lines.filter { $0.first == "options" }).map { $0.joined(separator: " ") + "\n" }.joined()
   }
 
-  /// Applies a service's DNS settings. On the cluster network, the cluster's domain and resolver keep their place.
+  /// Applies a service's DNS settings. A task on the cluster network keeps the cluster's search domain and resolver.
   static func text(_ usual: String, with options: ContainerOptions) -> String {
     if options.dns.isEmpty, options.dnsSearch.isEmpty, options.dnsOptions.isEmpty { return usual }
     let lines = words(in: usual)

@@ -24,7 +24,7 @@ struct ForwardPolicy: Sendable {
 
   func commands(opening tables: IPTables) -> [[String]] {
     if case .finalRule = tables.ending(of: "FORWARD"), isAllowList(tables) {
-      // Rules from before the list was written would go on admitting every client.
+      // Remove Warren's rules if they predate the allow list, because they would keep admitting every client.
       return tables.commands(removing: rules, from: "FORWARD")
     }
     return tables.commands(adding: rules, to: "FORWARD")

@@ -6,16 +6,16 @@ import Foundation
 /// The kernel has one switch for all interfaces. If it is already on, that is taken as intended and nothing is added.
 /// If Warren turns it on, packets between the machine's own interfaces are still dropped: those that existed at that
 /// moment, and hardware added later. Bridges of containers and virtual machines (Docker, libvirt) and later tunnels are
-/// left alone, since their owners rely on forwarding. For the same reason Docker sets the policy of iptables' FORWARD
-/// chain, which affects the whole machine.
+/// left alone, since their owners rely on forwarding. Docker solves the same problem with the policy of iptables'
+/// FORWARD chain, which affects the whole machine.
 struct Forwarding: Sendable {
-  /// The file that lists the uplinks at the time Warren turned forwarding on. Like the switch, it ends with a reboot.
+  /// The file that lists the uplinks from when Warren turned forwarding on. A reboot resets both it and the setting.
   var record = "/run/warren/forwarding"
   var setting = "/proc/sys/net/ipv4/ip_forward"
   var interfaces = "/sys/class/net"
   var own = LinkNames(bridge: "warren0")
 
-  /// The rules to load before `turnOn`; empty when they are not called for.
+  /// The rules to load before `turnOn`; empty when none are needed.
   func rules() throws -> String {
     if !isOn { try write(uplinks().joined(separator: "\n"), to: record) }
     guard let recorded = FileManager.default.contents(atPath: record) else { return "" }

@@ -1,6 +1,6 @@
 import ChildProcess
 
-/// A table as `iptables -S` lists it, and the rules that Warren adds to chains of it that drop by default.
+/// A table as `iptables -S` lists it. Also builds the commands that add Warren's rules to chains that drop by default.
 struct IPTables {
   /// How a chain treats the packets that no rule has matched.
   enum Ending: Equatable {
@@ -14,7 +14,7 @@ struct IPTables {
 
   init(listing: String) { lines = listing.split(separator: "\n") }
 
-  /// The kernel applies the rules of both backends, and `iptables` shows those of one.
+  /// The programs for both backends: the kernel applies the rules of both, but `iptables` shows only one.
   static var programs: [String] {
     ["iptables"] + (KernelFile.text("/proc/net/ip_tables_names").isEmpty ? [] : ["iptables-legacy"])
   }
@@ -69,7 +69,7 @@ struct IPTables {
   }
 
   /// Whether a rule drops every packet. A jump counts only if its chain does nothing else, as with ufw's policy
-  /// "reject". A longer chain is the administrator's list of clients, which must not be bypassed.
+  /// "reject". A longer chain is an administrator's allow list, which must not be bypassed.
   private func dropsAll(_ rule: Substring) -> Bool {
     guard let target = Self.unconditionalTarget(of: rule) else { return false }
     let verdict = rules(of: target).first.flatMap(Self.unconditionalTarget) ?? target

@@ -32,7 +32,7 @@ struct RulesetMonitor {
       close(netlink)
       return nil
     }
-    // A port range sends thousands of notifications. After an overflow, Warren's own transaction would look foreign.
+    // Use a large buffer: a port range sends thousands of messages, and an overflow looks like a foreign change.
     var size: Int32 = 16 << 20
     setsockopt(netlink, SOL_SOCKET, SO_RCVBUFFORCE, &size, 4)
     let (events, sink) = AsyncStream.makeStream(of: Event.self)

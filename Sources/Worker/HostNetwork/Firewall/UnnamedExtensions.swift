@@ -1,6 +1,6 @@
 import Foundation
 
-/// nftables 1.0.2 lists each iptables extension as `"xt": null`, and iptables 1.8.7 keeps even a rule's ports in one.
+/// nftables 1.0.2 lists each iptables extension as `"xt": null`, and iptables 1.8.7 uses an extension even for ports.
 /// This type fills in the details from `iptables -S`, in the form that later versions of both programs print.
 enum UnnamedExtensions {
   private typealias Object = Ruleset.Object
@@ -8,7 +8,7 @@ enum UnnamedExtensions {
 
   static func occur(in json: String) -> Bool { json.contains(#""xt": null"#) }
 
-  /// Fills in the unnamed extensions from iptables' table `filter`. Both programs list a chain's rules in one order.
+  /// Fills in the unnamed extensions from iptables' table `filter`. Both list a chain's rules in the same order.
   static func describing(_ json: String, from filter: IPTables) -> String {
     let root = (try? JSONSerialization.jsonObject(with: Data(json.utf8))) as? Object
     var objects = root?["nftables"] as? [Object] ?? []

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// A rule that drops IPv4 clients of published ports by the interface on which they arrive, or by the node's address.
-/// IPv6 clients pass it, since their connections arrive on the relay's link and for its gateway.
+/// IPv6 clients bypass it, since their connections arrive on the relay's link, addressed to the relay's gateway.
 package struct IPv4OnlyFilter: Sendable, Hashable {
   /// The rule as `iptables -S` lists it, or a description of its place in nftables.
   package var rule: String
@@ -27,7 +27,7 @@ package struct IPv4OnlyFilter: Sendable, Hashable {
     return await Ruleset.json().flatMap { entrances.filter(in: Ruleset($0)) }
   }
 
-  /// Where IPv4 clients reach the node.
+  /// The interfaces and addresses at which IPv4 clients reach the node.
   struct Entrances {
     var interfaces: [String]
     var addresses: [String]

@@ -26,7 +26,7 @@ package struct ProbeFilter: Sendable, Hashable {
       }
     }
     let chain = Ruleset(json).chains(hook: "input").first { chain in
-      // Warren's own chain drops only what internal tasks send.
+      // Skip Warren's own chain, which drops only packets from internal tasks.
       if chain.table.hasSuffix(".cluster") { return false }
       let accepting = (chain.reachedRules + chain.calledRules).filter { $0.contains { $0.keys.contains("accept") } }
       return (chain.hasDropPolicy || chain.endsInDrop) && !admits(accepting.filter { !isForTCP($0) })

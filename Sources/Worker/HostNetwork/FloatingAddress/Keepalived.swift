@@ -51,7 +51,7 @@ package struct Keepalived: VRRPHost {
   }
 
   package func stop() async throws {
-    // The parent passes the signal on.
+    // Signal only the parent process, which forwards the signal to its children.
     if let first = processes.first { kill(first, SIGTERM) }
     if try await !wait(.seconds(3), until: { processes.isEmpty }) {
       for pid in processes { kill(pid, SIGKILL) }
@@ -72,7 +72,7 @@ package struct Keepalived: VRRPHost {
     try await lan.resolve(ip, clock: clock)
   }
 
-  /// The file that marks the node as fit. It is outside `directory`, which keepalived's script user cannot enter.
+  /// The file that marks the node as fit for traffic. It is outside `directory`, which is closed to the check script.
   private var fitMark: String { "\(directory).fit" }
   private var configurationFile: String { "\(directory)/keepalived.conf" }
   private var instanceFile: String { "\(directory)/instance.json" }

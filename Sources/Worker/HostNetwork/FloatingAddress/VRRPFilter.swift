@@ -13,11 +13,11 @@ package struct VRRPFilter: Sendable, Hashable {
     await Ruleset.json().flatMap { parse($0, instance: instance) }
   }
 
-  /// The first rule that selects an advertisement decides; without one, the chain's default does.
+  /// The first rule that matches a VRRP advertisement decides. If none matches, the chain's policy applies.
   static func parse(_ json: String, instance: VRRPInstance?) -> Self? {
     let ruleset = Ruleset(json)
     let chain = ["prerouting", "input", "output"].flatMap(ruleset.chains).first { chain in
-      // Warren's own chains drop only what tasks send.
+      // Skip Warren's own chains, which drop only packets from tasks.
       if chain.table.hasSuffix(".cluster") { return false }
       let rules = (chain.reachedRules + chain.calledRules).filter { selects($0, instance) }
       return rules.compactMap(drops).first ?? (chain.hasDropPolicy || chain.endsInDrop)

@@ -11,9 +11,9 @@ package protocol VRRPHost: Sendable {
   var running: VRRPInstance? { get }
 
   func start(_ instance: VRRPInstance) async throws
-  /// Changes the peers, and keeps the address where it is.
+  /// Changes the peers without moving the floating address.
   func reload(_ instance: VRRPInstance) throws
-  /// Hands the address over, and removes what a killed process has left.
+  /// Stops VRRP so that another node takes the address, and cleans up after a killed process.
   func stop() async throws
   /// Raises this node's VRRP priority for `AddressFitness.lifetime`, or ends the raise if `isFit` is false.
   func mark(isFit: Bool)

@@ -8,8 +8,8 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   package let interface: String
   package let source: IPv4Address
   package let peers: [IPv4Address]
-  /// Suppresses the periodic gratuitous ARP while an unheard rival may hold the address, so that clients follow the
-  /// rival. Optional, because earlier releases did not store it.
+  /// Suppresses the periodic gratuitous ARP while an unreachable node may also hold the address, so that clients use
+  /// that node. Optional, because earlier releases did not store it.
   package var isQuiet: Bool?
 
   package init(_ plan: AddressPlan, on lan: LANInterface) {
@@ -19,7 +19,7 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
     peers = plan.peers.filter { $0 != lan.address }
   }
 
-  /// The virtual router id. It avoids the low ids of examples, as another keepalived here does see the advertisements.
+  /// The virtual router id. It avoids the low ids common in examples, as another local keepalived sees the packets too.
   var routerID: UInt32 { 128 + ip.rawValue % 127 }
 
   /// The base priority, which differs by node: VRRP backups of equal priority would all take the address at once.
@@ -29,7 +29,7 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   }
 
   /// The proxy's health check in bash, which works without Warren and has no character that keepalived would expand. It
-  /// accepts the same answers as the proxy's readiness check, so that a successful update never takes the address away.
+  /// accepts the same answers as the proxy's readiness check, so that a successful update never moves the address.
   private static let check =
     "exec 3<>/dev/tcp/127.0.0.1/80 && (echo GET \(IngressProxy.healthPath) HTTP/1.0; echo Host: localhost; echo) >&3"
     + " && grep -q -e ^HTTP/1...2 -e ^HTTP/1...3 <&3"
@@ -37,7 +37,7 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   /// See keepalived.conf(5). The address is a /32, so the kernel does not choose it as the source of a connection.
   /// - Parameter fitMark: a file that the daemon keeps touching while the node is fit.
   func configuration(label: String, fitMark: String) -> String {
-    // Without a peer, keepalived would use multicast. Advertisements to the held address stay on this machine.
+    // Without a peer, keepalived would use multicast, so target the floating address, which stays on this machine.
     let targets = peers.isEmpty ? [ip] : peers
     let lifetime = AddressFitness.lifetime.components.seconds
     return """

@@ -9,7 +9,7 @@ struct FlowRecovery {
   private(set) var deletions: Set<[String]> = []
   private(set) var tickles: [TrackedFlow.Direction] = []
 
-  /// Plans for a dead node. Once its entry is deleted, a connection's next packet is refused or reaches another
+  /// Plans the recovery from a dead node. Once a flow is deleted, its next packet is refused or reaches another
   /// backend.
   init(_ flows: [TrackedFlow], lost blocks: [IPv4Subnet]) {
     for flow in flows {
@@ -23,14 +23,14 @@ struct FlowRecovery {
     }
   }
 
-  /// Plans for a node that may have rebooted. Connections that the node still knows are not affected.
+  /// Plans the recovery from a possible reboot of a node. Connections that the node still knows are not affected.
   init(_ flows: [TrackedFlow], suspect blocks: [IPv4Subnet]) {
     self.init(flows, lost: blocks)
     deletions = []
   }
 
-  /// Plans for a time in which the rules were missing. A server that sent meanwhile was reset, and its client was not
-  /// told. A flow that began meanwhile stays untranslated for as long as its client retries.
+  /// Plans the recovery after the rules were missing. A server that sent data in that time was reset without its client
+  /// noticing. A flow that began in that time stays untranslated for as long as its client retries.
   /// - Parameter subnets: the subnets of containers.
   /// - Parameter udpPorts: the published UDP ports.
   init(_ flows: [TrackedFlow], afterFlushOf subnets: Set<IPv4Subnet>, udpPorts: Set<UInt16>) {

@@ -11,7 +11,7 @@ enum TickleACK {
   /// Exempts tickle ACKs from connection tracking, which would take them for new connections and change their ports.
   static let rule = "tcp flags == ack tcp sequence 0 tcp ackseq 0 notrack"
 
-  /// Sends a tickle ACK to the source of each direction, in the name of its destination.
+  /// Sends a tickle ACK to the source of each direction, with the destination's address as the sender.
   static func send(to directions: [TrackedFlow.Direction]) throws(SystemError) {
     let socket = try Socket(AF_INET, .raw(protocol: Int32(IPPROTO_RAW)))
     socket.set(SO_SNDBUFFORCE, to: Int32(16 << 20))

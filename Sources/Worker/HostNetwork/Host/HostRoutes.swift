@@ -13,9 +13,9 @@ package enum HostRoutes {
     var isSpecific: Bool { subnet.prefixLength >= 8 }
   }
 
-  /// The default subnets of the bridge. Podman and buildah take 10.88.0.0/16 and what follows, and CRI-O 10.85.0.0/16.
-  /// The small ones are for machines that route all of 10.0.0.0/8. They lie at the end of their ranges, which Docker
-  /// and home networks fill from the start.
+  /// The default subnets of the bridge. Podman and buildah use 10.88.0.0/16 and up, and CRI-O uses 10.85.0.0/16. The
+  /// small subnets are for machines that route all of 10.0.0.0/8. They lie at the end of their ranges, which Docker and
+  /// home networks fill from the start.
   package static let bridgeSubnets = [
     "10.87.0.0/16", "10.86.0.0/16", "10.84.0.0/16", "10.71.0.0/16", "192.168.252.0/22", "172.31.252.0/22",
     "100.127.252.0/22",

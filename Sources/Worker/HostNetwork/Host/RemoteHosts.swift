@@ -24,7 +24,7 @@ package enum RemoteHosts {
       isPrivate(host) && !specific.contains { $0.contains(host) }
         && seen.insert(IPv4Subnet(address: host, prefixLength: 24)).inserted
     }
-    // The list is bounded, so the hosts that are most likely to clash come first.
+    // The list is truncated, so put first the hosts that are most likely to overlap the cluster's range.
     let likely = remote.filter { host in ClusterRange.defaults.contains { $0.subnet.contains(host) } }
     return Array((likely + remote.filter { !likely.contains($0) }).prefix(Underlay.maximumRemoteHosts))
   }

@@ -2,9 +2,9 @@ import Glibc
 
 /// A change to the fence of a network namespace, which drops all but loopback traffic unless a kernel timer runs.
 ///
-/// The rules are inside the namespace. So they cover every path to it, and a firewall reload on the host leaves them.
-/// A timer is started before the lease is asked for, and chosen after the grant. However long the daemon or `nft` is
-/// held up at any point, the fence closes no later than the lease ends.
+/// The rules are inside the namespace. So they cover every path to it, and a firewall reload on the host leaves them. A
+/// timer starts before the lease is requested, and the fence switches to it after the grant. However long the daemon or
+/// `nft` is held up at any point, the fence closes no later than the lease ends.
 package enum FenceRules: Hashable, Sendable {
   /// Starts a numbered kernel timer, which does not affect traffic until `open` names it.
   case startTimer(UInt32, Duration)

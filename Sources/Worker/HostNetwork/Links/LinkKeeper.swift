@@ -1,7 +1,7 @@
 package import ClusterModel
 import Logging
 
-/// Knows which links, addresses and routes the node should have, and puts back what another program has removed.
+/// Tracks the links, addresses and routes that the node should have, and restores any that another program removes.
 ///
 /// No method suspends, so a repair cannot bring back the link of a container that was forgotten.
 package actor LinkKeeper {
@@ -17,7 +17,7 @@ package actor LinkKeeper {
   private var routes: NodeRoutes?
   /// The connected containers, by the path of their network namespace.
   private var containers: [String: Container] = [:]
-  /// What the last pass could not repair. Each is logged once.
+  /// The repairs that failed in the last pass. Each is logged once.
   private var failed: Set<String> = []
 
   init(links: TaskLinks, logger: Logger) {
@@ -37,7 +37,7 @@ package actor LinkKeeper {
     containers[namespace] = Container(address: address, fixed: fixed)
   }
 
-  /// Lets the node fragment what a kept container sends to the cluster. Call it after `join`.
+  /// Lets the node fragment the datagrams that a registered container sends to the cluster. Call it after `join`.
   package func allowFragments(in namespace: String) throws {
     guard let range = routes?.range, let address = containers[namespace]?.address else { return }
     try links.allowFragments(from: address, to: range, in: namespace)

@@ -17,7 +17,7 @@ package struct NamespaceRules {
     let script = "table ip warren_task {\n\(chains)}\n"
     try await Ruleset.load(script, in: namespace)
     if spec.fixedAddresses.isEmpty { return }
-    // A `TickleACK` is outside the window, and would not be translated otherwise.
+    // Accept segments outside the TCP window, or conntrack would not translate a `TickleACK`.
     let setting = "/proc/sys/net/netfilter/nf_conntrack_tcp_be_liberal"
     _ = try await Tool.run("nsenter", ["--net=\(namespace)", "tee", setting], input: "1")
   }
@@ -25,7 +25,7 @@ package struct NamespaceRules {
   /// The chains that translate between the task's cluster address, which the node uses, and its fixed addresses, which
   /// its programs use. A connection goes to the first fixed address, unless `socket` finds a socket bound to another.
   ///
-  /// By their priorities, a VPN container's own port forwarding comes before these rules, and its masquerading after.
+  /// The priorities place these rules after a VPN container's own port forwarding, and before its masquerading.
   private var translation: String {
     guard let first = spec.fixedAddresses.first else { return "" }
     let others = spec.fixedAddresses.dropFirst().map {

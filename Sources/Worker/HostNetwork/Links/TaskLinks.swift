@@ -22,14 +22,14 @@ struct TaskLinks: Sendable {
     let (node, name) = (try RoutingSocket(), names.task(address))
     let gateway = IPv4Subnet(address: address, prefixLength: 24).gateway
     try addVeth(name, to: namespace, hardwareAddress: Self.gatewayHardwareAddress, bridge: nil, node)
-    // The container must not reach the node past the IPv4 rules, or advertise routes to it.
+    // Disable IPv6, so that the container can neither bypass the IPv4 rules nor advertise routes to the node.
     try? KernelFile.set("net/ipv6/conf/\(name)/disable_ipv6", to: "1")
     // Needed for ports published on 127.0.0.1. The guard chain keeps the container itself off that address.
     try KernelFile.set("net/ipv4/conf/\(name)/route_localnet", to: "1")
     try addRoute(to: address, node)
     let container = try RoutingSocket(in: namespace)
     let link = try container.bringUp("eth0")
-    // Fixed addresses come first: programs and the kernel take the first address for the container's own.
+    // Add the fixed addresses first: programs and the kernel treat the first address as the container's primary one.
     for address in fixed + [address] { try container.add(LinkAddress(address: address), to: link) }
     try container.addPermanentNeighbour(gateway, hardwareAddress: Self.gatewayHardwareAddress, link: link)
     try container.add(Self.defaultRoute(link, via: gateway))
@@ -75,7 +75,7 @@ struct TaskLinks: Sendable {
     if port.isUp, port.master == bridge { return false }
     try node.attach(port.name, toBridge: bridge)
     try enable(port: port.name, node)
-    // A new bridge lacks what `NodeFirewall` has set for ports on 127.0.0.1.
+    // A recreated bridge has lost the setting that `NodeFirewall` made for ports on 127.0.0.1.
     try KernelFile.set("net/ipv4/conf/\(names.bridge)/route_localnet", to: "1")
     return true
   }
@@ -104,8 +104,8 @@ struct TaskLinks: Sendable {
     for name in [names.task(address), names.bridgePort(address)] { try RoutingSocket().deleteLink(name) }
   }
 
-  /// Gives the node its addresses in the cluster network, and routes that exist even without a mesh: the node needs one
-  /// to reach a virtual IP, and packets for a task must never take the default route.
+  /// Gives the node its addresses in the cluster network, and routes that exist even without a mesh: the node needs a
+  /// route to reach a virtual IP, and packets for a task must never take the default route.
   /// - Returns: whether a route was missing.
   @discardableResult
   func join(_ routes: NodeRoutes) throws -> Bool {

@@ -4,8 +4,8 @@ package import Logging
 import Metrics
 import Sockets
 
-/// A node's end of the WireGuard mesh: it keeps the device as planned, and performs what `MeshPaths` decides. The
-/// device outlives the daemon.
+/// A node's end of the WireGuard mesh: it keeps the device in line with the plan, and performs the actions of
+/// `MeshPaths`. The device outlives the daemon.
 package actor Mesh {
   package struct Settings: Sendable {
     package var device: String
@@ -14,7 +14,7 @@ package actor Mesh {
     package var port: UInt16?
     /// Whether the node only relays, and runs no containers.
     package var isRelayOnly = false
-    /// Where the endpoints that worked last are kept.
+    /// The file that stores each peer's last working endpoint.
     package var endpointsFile: String
     package var managerHosts: [String] = []
 
@@ -29,7 +29,7 @@ package actor Mesh {
     package var paths: [NodeID: MeshPeerStatus.Path] = [:]
     package var droppingProbes: [NodeID] = []
     package var port: UInt16
-    /// Why there is no device, though one is needed.
+    /// Why the WireGuard device is missing although the node needs one.
     package var problem: String?
   }
 
@@ -64,10 +64,10 @@ package actor Mesh {
   private var nextOpening = Duration.zero
   private var echo: UDPEcho?
   private var echoing: Task<Void, any Error>?
-  /// Ports that tasks have given back. They stay in `reservedPorts`.
+  /// The ports that tasks no longer publish, although `reservedPorts` still lists them.
   private var returnedPorts: Set<UInt16> = []
-  /// The mesh port that a new device skipped because a task publishes it. The port must still be yielded formally,
-  /// because firewalls admit only its second port.
+  /// The mesh port that a new device skipped because a task publishes it. The device must still move to that port's
+  /// `OwnPort.secondPort`, the only alternative that firewalls admit.
   package private(set) var displacedPort: UInt16?
 
   private var now: Duration { .now - start }
@@ -125,7 +125,7 @@ package actor Mesh {
     events.continuation.yield(.tick)
   }
 
-  /// Tells the peers which local tasks serve, and which of their tasks this node's rules lead to.
+  /// Tells the peers which local tasks are serving, and which of the peers' tasks this node routes to.
   package func announce(serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>], tasks: PeerTasks?) {
     let now = now
     announced = (serving, inUse)
@@ -133,7 +133,7 @@ package actor Mesh {
     perform(paths?.announce(serving: serving, inUse: inUse, tasks: tasks, now: now) ?? [])
   }
 
-  /// Waits until no peer sends new connections to a local task. A peer whose daemon is restarting still does.
+  /// Waits until no peer sends new connections to a local task. With `isPatient`, also waits for restarting peers.
   package func drain(_ address: IPv4Address, isPatient: Bool) async throws {
     let end = now + (isPatient ? MeshPaths.restartGrace : .seconds(1))
     for round in 1... {
@@ -167,7 +167,7 @@ package actor Mesh {
     }
   }
 
-  /// Moves the device to the second port if the first is yielded, and otherwise to the first. Sessions survive.
+  /// Moves the device to its second port if `own.isYielded`, and otherwise to its first. WireGuard sessions survive.
   /// - Throws: `failedPrecondition` when another program has the port.
   package func move(_ own: OwnPort) throws {
     let port = own.isYielded ? own.secondPort : own.port
@@ -186,7 +186,7 @@ package actor Mesh {
     signal.continuation.yield()
   }
 
-  /// Answers other nodes' `reaches` checks on this port for 15 seconds, which covers a survey.
+  /// Answers other nodes' `reaches` checks on this port for 15 seconds, long enough for one round of checks.
   /// - Returns: false when another program has the port.
   package func answerProbes(on port: UInt16) -> Bool {
     // A node outside the mesh is not probed, and another daemon on its host may need the port.
@@ -268,7 +268,7 @@ package actor Mesh {
     let state = try device.read()
     let present = plan.peers.compactMapValues { state.peers[$0.publicKey] }
     if present.count != plan.peers.count || present.count != state.peers.count { isConfigured = false }
-    // WireGuard follows a peer to another path by itself.
+    // WireGuard changes a peer's endpoint by itself when the peer roams, so the allowed IPs may be out of date.
     let hasRoamed = plan.peers.values.contains { peer in
       present[peer.id].map { $0.allowedIPs != plan.allowedIPs(of: peer, at: $0.reading.endpoint) } ?? false
     }
@@ -338,7 +338,7 @@ package actor Mesh {
     (new.health, new.paths) = (paths?.health ?? [:], [:])
     new.droppingProbes = paths?.peersDroppingProbes(now: now) ?? []
     if let paths {
-      // Keep the reported paths while a direct path is being tried.
+      // During a trial of a direct path, keep reporting the previous paths.
       new.paths =
         paths.wakeUp != nil ? report.paths : paths.plan.peers.mapValues { paths.status(of: $0.id, now: now).path }
       if report.problem != nil, link == nil { new.health = new.health.mapValues { _ in PeerHealth(isSilent: true) } }

@@ -77,7 +77,7 @@ struct MeshLink {
     }
     let routing = try RoutingSocket()
     _ = try routing.bringUp(settings.device, mtu: mtu)
-    // A manager's addresses have no prefix, whose route would compete with a worker's on the same machine.
+    // A relay uses /32 addresses, because a subnet route would conflict with a worker on the same machine.
     let bare = Set((plan.laneAddresses.map(\.address) + [plan.own.address]).map { LinkAddress(address: $0) })
     try routing.setAddresses(settings.isRelayOnly ? bare : plan.laneAddresses, of: settings.device, index: index)
     try setRoutes(plan)
@@ -106,7 +106,7 @@ struct MeshLink {
   /// Routes only the subnets that the cluster has handed out: the rest of its range may be in use behind the gateway.
   private func setRoutes(_ plan: MeshPlan) throws {
     let subnets = plan.range.subnets(of: [plan.own] + plan.peers.values).subtracting(plan.own.blocks)
-    // The kernel's route for a lane address wins. If a manager and a worker share a machine, the worker's routes win.
+    // These metrics rank the kernel's own lane route first, then a worker's routes, then those of a local relay.
     let metric: UInt32 = settings.isRelayOnly ? 5000 : 1
     let laneAddresses = plan.laneAddresses.map(\.address)
     let routes = subnets.map { subnet in

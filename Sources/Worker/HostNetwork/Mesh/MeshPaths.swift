@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The paths to all peers, and what their probes reported. Pure: `Mesh` performs its actions.
+/// The paths to all peers, and the results of their probes. It does no I/O: `Mesh` performs the actions it returns.
 struct MeshPaths {
   enum Action: Equatable {
     case move(NodeID, HostPort)
@@ -15,7 +15,7 @@ struct MeshPaths {
     var status: (probe: MeshProbe, at: Duration)?
   }
 
-  /// What WireGuard adds to a packet over IPv4.
+  /// The bytes that WireGuard adds to a packet over IPv4.
   private static let overhead = 60
   /// Every IPv6 path carries 1,280 bytes, of which the tunnel takes 80.
   private static let safeMTU = 1200
@@ -49,7 +49,7 @@ struct MeshPaths {
     }
   }
 
-  /// - Returns: the moves that follow peers to their new ports.
+  /// - Returns: the actions that update the endpoints of peers whose port has changed.
   @discardableResult
   mutating func replan(_ new: MeshPlan) -> [Action] {
     let old = exchange(&plan, with: new)
@@ -60,7 +60,7 @@ struct MeshPaths {
     for (id, peer) in new.peers.sorted(on: \.key) {
       guard let before = old.peers[id]?.port, before != peer.port else { continue }
       if surroundings.remembered[id]?.port == Int(before) { surroundings.remembered[id]?.port = Int(peer.port) }
-      // Move only an endpoint on the old port. Any other port is a NAT's, or WireGuard has already followed the peer.
+      // Move only an endpoint on the old port. Any other port belongs to a NAT, or was already updated by WireGuard.
       guard let endpoint = peers[id]?.path.endpoint, endpoint.port == before else { continue }
       actions.append(.move(id, HostPort(host: endpoint.host, port: Int(peer.port))))
     }
@@ -72,8 +72,8 @@ struct MeshPaths {
     peers.filter(\.value.path.isConnected).keys.sorted().flatMap { probe($0, now: now) }
   }
 
-  /// The hosts at which this node relies on reaching the peer. Empty for a worker that is behind NAT, relayed or not in
-  /// use, since such a worker needs no open port.
+  /// The peer's addresses that this node must be able to reach directly. Empty for a worker that is behind NAT, relayed
+  /// or not in use, since such a worker needs no open port.
   func dialedHosts(of id: NodeID) -> [String] {
     guard let peer = plan.peers[id], let path = peers[id]?.path, !plan.isRelayed(path.endpoint) else { return [] }
     let isRelay = peer.relayLane != nil
@@ -133,7 +133,7 @@ struct MeshPaths {
     return actions + (!packet.isReply && packet.probe.wantsStatus ? probe(id, now: now) : [])
   }
 
-  /// The peers that may still lead new connections to a local task.
+  /// The peers that may still route new connections to a local task.
   func users(of address: IPv4Address, now: Duration) -> [NodeID] {
     peers.filter { id, peer in
       if peer.path.isSilent { return false }
@@ -176,7 +176,7 @@ struct MeshPaths {
     deviceMTU - (plan.isRelayed(peers[id]?.path.endpoint) ? Self.overhead : 0)
   }
 
-  /// Whether the plan wants the peer, or its recent probes show interest, as when it only uses a mesh port here.
+  /// Whether this node needs a tunnel to the peer, or the peer's recent probes ask for one, such as for a mesh port.
   private func isWanted(_ id: NodeID, now: Duration) -> Bool {
     plan.wanted.contains(id) || peers[id]?.status.map { $0.probe.isInterested && now - $0.at < .seconds(60) } ?? false
   }

@@ -1,11 +1,11 @@
 package import ClusterModel
 
-/// The mesh as one node should have it.
+/// The desired state of the mesh on one node.
 package struct MeshPlan: Equatable, Sendable {
   let range: ClusterRange
   let own: MeshPeer
   let peers: [NodeID: MeshPeer]
-  /// The peers that have tasks which this node may have to reach.
+  /// The peers with tasks that this node may need to reach.
   let wanted: Set<NodeID>
   /// The other relays, by their lane.
   let relays: [Int: MeshPeer]
@@ -62,18 +62,18 @@ package struct MeshPlan: Equatable, Sendable {
   func isAlwaysOpen(to peer: MeshPeer) -> Bool { peer.relayLane != nil || own.relayLane != nil }
 }
 
-/// What a node knows about its surroundings that the cluster does not.
+/// Facts about a node's network environment that only the node itself knows.
 struct MeshSurroundings: Equatable {
   var addresses: Set<String> = []
   var subnets: [IPv4Subnet] = []
   /// The addresses of the host names that managers advertise.
   var resolved: [String: [String]] = [:]
-  /// The managers' hosts as this node was given them. Behind a 1:1 NAT, a manager does not know its own public address.
+  /// The managers' addresses as configured on this node. Behind a 1:1 NAT, a manager does not know its public address.
   var managerHosts: [String] = []
-  /// The direct endpoint of each peer that worked last.
+  /// Each peer's last working direct endpoint.
   var remembered: [NodeID: HostPort] = [:]
 
-  /// The peer's direct endpoints: those in a subnet of this node, the one that worked last, then the others.
+  /// The peer's direct endpoints: first those in this node's subnets, then the last working one, then the rest.
   func endpoints(of peer: MeshPeer) -> [HostPort] {
     let hosts = (peer.hosts + (peer.relayLane == nil ? [] : managerHosts)).flatMap {
       IPAddressText.isValid($0) ? [$0] : resolved[$0] ?? []

@@ -3,9 +3,9 @@ import ClusterModel
 /// Chooses the path to one peer. Pure: times are durations since any fixed moment.
 ///
 /// A path is an endpoint of the WireGuard peer, and a relay is one more endpoint. WireGuard moves a peer's endpoint to
-/// wherever its last packet came from, so one end that finds a path takes the other along.
+/// wherever its last packet came from, so when one end finds a path, the other end switches too.
 struct PeerPath {
-  /// What the device says of the peer.
+  /// The peer's state as read from the WireGuard device.
   struct Reading {
     var endpoint: HostPort?
     var receivedBytes: UInt64 = 0
@@ -15,7 +15,7 @@ struct PeerPath {
   struct Candidates {
     /// The direct endpoints, in order of preference.
     var direct: [HostPort] = []
-    /// The peer's endpoint as the relays see it, which works only when both ends send at the same time.
+    /// The peer's endpoint as the relays see it. Using it requires both ends to send at the same time (hole punching).
     var observed: HostPort?
     var relayed: [HostPort] = []
     /// Whether the current endpoint leads through a relay.
@@ -61,8 +61,8 @@ struct PeerPath {
 
   private var reading: Reading?
   private var wasHeard = false
-  /// Whether a probe was answered in this WireGuard session. From then on only replies count: other packets also arrive
-  /// when the path is cut in one direction.
+  /// Whether a probe was answered in this WireGuard session. From then on only replies prove the path, because other
+  /// packets still arrive when it is cut in one direction.
   private var answersProbes = false
   /// The time since which the tunnel has carried data without any probe being answered.
   private var unconfirmedSince: Duration?
@@ -76,7 +76,7 @@ struct PeerPath {
   /// The send times of recent unanswered probes, by sequence number.
   private var outstanding: [UInt16: Duration] = [:]
   private var lastReply = Duration.zero
-  /// The bytes that probes may still add to the device's count of sent bytes. Anything beyond that is real traffic.
+  /// The probe bytes not yet seen in the device's count of sent bytes. Any growth beyond them is real traffic.
   private var probeBytes = 0
   private var busyUntil = Duration.zero
   private var largeProbe: (sequence: UInt16, at: Duration, losses: Int, isOpen: Bool)?
@@ -84,14 +84,14 @@ struct PeerPath {
   private var trials = 0
   private var nextTrial: Duration?
 
-  /// When `tick` is due before its usual time.
+  /// The time of an extra `tick`, if one is needed before the next regular one.
   var wakeUp: Duration? { trial?.nextStep }
   var isConnected: Bool { wasHeard && search == nil && !isSilent }
 
   /// Whether the tunnel works although a firewall drops the probes or their replies.
   func dropsProbes(now: Duration) -> Bool { isConnected && now - (unconfirmedSince ?? now) >= .seconds(5) }
 
-  /// - Parameter interval: the time between probes without and with traffic; nil when the peer is not wanted.
+  /// - Parameter interval: the time between probes on an idle and on a busy path; nil when the peer is not wanted.
   /// - Parameter leads: whether this end proposes the trials of a direct path.
   mutating func tick(
     _ new: Reading, _ candidates: Candidates, interval: (idle: Duration, busy: Duration)?, leads: Bool, now: Duration
@@ -152,7 +152,7 @@ struct PeerPath {
       // The peer may have found a path. A reply confirms it before the search moves on.
       if isSilent, now - (lastProbe ?? .zero) >= Self.tickInterval / 2 { return [probe(now: now)] }
     }
-    // The proposer starts its trial on the reply, within half a round trip of the other end.
+    // The proposing end starts its trial when the reply arrives, so both ends start within half a round trip.
     return packet.probe.trial.map { beginTrial(Int($0), candidates, now: now) } ?? []
   }
 
@@ -161,7 +161,7 @@ struct PeerPath {
     if new.endpoint != endpoint, trial == nil { largeProbe = nil }
     endpoint = new.endpoint
     guard let old = reading else { return wasHeard = new.receivedBytes > 0 }
-    // A restart zeroes the counts. A peer that hears nothing sends only handshake initiations.
+    // A restart resets the counters. A peer that receives nothing from this node sends only handshake initiations.
     let received = new.receivedBytes - (new.receivedBytes < old.receivedBytes ? 0 : old.receivedBytes)
     if !received.isMultiple(of: Self.initiationSize) { receivedData(now: now) }
     probeBytes = min(probeBytes - Int(clamping: new.sentBytes - min(old.sentBytes, new.sentBytes)), 3000)
@@ -196,7 +196,7 @@ struct PeerPath {
   private mutating func tryNext(_ candidates: Candidates, now: Duration) -> [Action] {
     let all = candidates.direct + candidates.relayed
     guard !all.isEmpty else { return [] }
-    // A path that has just failed is most likely replaced by a relay, and its session is still good.
+    // If the path has only just failed, try a relay first, and keep the session, which is still valid.
     let hasJustFailed = wasHeard && search == nil
     var attempt = search.map { $0.attempt + 1 } ?? (hasJustFailed ? candidates.direct.count : 0)
     if all[attempt % all.count] == endpoint, all.count > 1 { attempt += 1 }
@@ -205,7 +205,7 @@ struct PeerPath {
     let next = all[attempt % all.count]
     if !hasJustFailed {
       reading?.receivedBytes = 0
-      // A new session takes a handshake, so its data proves both directions.
+      // A new session requires a handshake, so any data in it proves that both directions work.
       answersProbes = false
       unconfirmedSince = nil
     }

@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// The firewall of a manager that runs no containers and only relays: what comes out of its tunnel is forwarded only
-/// back into it, within a lane.
+/// The firewall of a manager that runs no containers and only relays: packets from its tunnel may only be forwarded
+/// back into the tunnel, within one lane.
 package struct RelayRules: Sendable {
   private let device: String
 

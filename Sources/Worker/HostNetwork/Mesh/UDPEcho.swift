@@ -2,7 +2,7 @@ import ClusterModel
 import Glibc
 import Sockets
 
-/// Shows that datagrams reach a port before the mesh moves there. WireGuard itself listens on one port only.
+/// Tests that datagrams reach a port before the mesh moves to it. WireGuard itself listens on one port only.
 ///
 /// A reply has the size of its request and is never answered itself, so the echo can neither amplify nor loop.
 struct UDPEcho {
@@ -25,7 +25,7 @@ struct UDPEcho {
     socket.setNonblocking()
   }
 
-  /// Answers the questions that have arrived.
+  /// Echoes the requests that have arrived.
   func answerPending() {
     for _ in 0..<256 {
       guard let (bytes, sender) = try? socket.receive(atMost: 16) else { return }

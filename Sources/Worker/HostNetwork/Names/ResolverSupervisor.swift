@@ -30,7 +30,7 @@ package actor ResolverSupervisor {
   }
 
   private static let timeoutSeconds = 5
-  /// How many queries a container can have open at its own servers. Further ones wait.
+  /// The maximum number of a container's concurrent queries to its own servers. Further queries wait.
   private static let upstreamSockets = 64
   /// nftables rules that redirect port 53 to the resolver's port without connection tracking.
   private static let redirect =
@@ -60,7 +60,7 @@ package actor ResolverSupervisor {
   /// - Parameters:
   ///   - program: this program's path.
   ///   - path: the unix socket that the resolver listens on.
-  ///   - servers: the upstream DNS servers; if empty, the node's own.
+  ///   - servers: the upstream DNS servers; if empty, those of the node.
   package init(program: String, path: String, servers: [String], logger: Logger) {
     (self.program, self.path, self.servers, self.logger) = (program, path, servers, logger)
   }
@@ -120,7 +120,7 @@ package actor ResolverSupervisor {
     try await redirected
   }
 
-  /// Closes the sockets of the containers that are not kept, which would keep their network namespaces alive.
+  /// Closes the sockets of containers for which `isKept` is false. Open sockets would keep their namespaces alive.
   package func keep(_ isKept: (String) -> Bool) {
     containers = containers.filter { isKept($0.key) }
     for container in clients.keys where !isKept(container) {
@@ -131,7 +131,7 @@ package actor ResolverSupervisor {
 
   private var configuration: ResolverChannel.Message { .configure(range: range?.description ?? "", servers: servers) }
 
-  /// Starts the resolver, unless this daemon's is already running or no container needs one.
+  /// Starts the resolver, unless this daemon has already started one or no container needs it.
   private func start() async throws {
     if let launch { return try await launch.value }
     guard channel == nil else { return }
@@ -159,7 +159,7 @@ package actor ResolverSupervisor {
       }
       Task { [self] in await self?.lost(channel) }
     }
-    // Send the zone before the sockets, or the resolver would deny names that it does not know yet.
+    // Send the zone before the sockets, or the resolver would answer NXDOMAIN for names that it does not know yet.
     send(configuration)
     send(.services(updated: zone, removed: []))
     for id in clients.keys { serve(id) }
@@ -179,7 +179,7 @@ package actor ResolverSupervisor {
     send(.serve(container: id, address: client.address), with: client.sockets)
   }
 
-  /// Starts the resolver process, and returns a connection that it accepts once it runs, or that ends if it fails.
+  /// Starts the resolver process, and returns a connection to it. The connection closes if the process fails to start.
   private func spawn() async throws -> Socket {
     let (listener, connection) = (try Socket(AF_UNIX, .stream), try Socket(AF_UNIX, .stream))
     unlink(path)
@@ -212,7 +212,7 @@ package actor ResolverSupervisor {
   private func send(_ message: ResolverChannel.Message, with sockets: ResolverSockets? = nil) {
     guard let channel else { return }
     do { try channel.send(message, with: sockets) } catch {
-      // A resolver that has only stalled must not keep answering from an old zone, so take over from it again.
+      // The resolver may only have stalled. Take its sockets again, so that it cannot keep answering from an old zone.
       hasTakenOver = false
       lost(channel)
     }

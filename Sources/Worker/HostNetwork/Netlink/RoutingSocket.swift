@@ -124,7 +124,7 @@ struct RoutingSocket {
     try socket.request(Request.newAddress, [.create, .replace], Self.encode(address, link))
   }
 
-  /// Adds the address and the route to its subnet. Unlike `add`, it notifies no other program if both are there.
+  /// Adds the address and its subnet route. Unlike `add`, it causes no netlink notification if both already exist.
   func addIfMissing(_ address: LinkAddress, to link: Int32) throws(SystemError) {
     var route = Self.encode(Route(destination: address.subnet, link: link, source: address.address))
     // RTPROT_KERNEL, as in the route that comes with the address.
@@ -166,8 +166,8 @@ struct RoutingSocket {
     return routes
   }
 
-  /// Gives the link exactly these routes. New ones come first, so that no destination is without one meanwhile.
-  /// - Returns: whether one was missing.
+  /// Gives the link exactly these routes. It adds before it deletes, so that every destination stays routed.
+  /// - Returns: whether a route was missing.
   @discardableResult
   func setRoutes(_ wanted: Set<Route>, of link: Int32) throws(SystemError) -> Bool {
     var present = try routes()
@@ -196,7 +196,7 @@ struct RoutingSocket {
     try socket.request(Request.newNeighbour, [.create, .replace], header + Attribute.bytes(1, address.bytes))
   }
 
-  /// - Parameter code: the error which means that the kernel has the wanted state already.
+  /// - Parameter code: the error to ignore, because it means that the kernel is already in the wanted state.
   private func request(
     _ type: UInt16, _ flags: NetlinkSocket.Flags, _ payload: [UInt8], ignoring code: Int32
   ) throws(SystemError) {

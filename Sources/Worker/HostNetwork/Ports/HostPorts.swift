@@ -24,7 +24,7 @@ package enum HostPorts {
   }
 
   private static func checkAddress(_ port: PublishedPort) throws {
-    // An IPv6 address is checked only if the relay serves it. On the node's own network, the program finds out itself.
+    // Check an IPv6 address only if the relay serves it. A host-network program gets the bind error itself.
     let isChecked = port.hostIP.contains(":") ? port.isIPv6Only && port.servesIPv6 : !port.hostIP.isEmpty
     guard isChecked, !HostAddress.canListen(on: port.hostIP) else { return }
     throw WarrenError(
@@ -47,7 +47,7 @@ package enum HostPorts {
       return false
     }
     guard let socket = try? Socket(AF_INET, .stream) else { return false }
-    // Connections that are over, and sockets that only connected from there, do not count.
+    // Ignore closed connections, and outgoing connections that only use the port as their source.
     socket.set(SO_REUSEADDR, to: Int32(1))
     return (try? socket.bind(to: RawAddress(IPv4Address(rawValue: ip), port: port.hostPort))) != nil
   }
@@ -71,12 +71,12 @@ package enum HostPorts {
     ]
     return tables.flatMap { name, transport in
       ListeningSocket.parse(KernelFile.text("/proc/net/\(name)"), transport: transport)
-        // IPv6 sockets with the reservations' owner belong to the relay, which follows the reservations.
+        // Skip the relay's sockets, which are the IPv6 sockets with the same owner as the reservations.
         .filter { !(name.hasSuffix("6") && $0.isReservation) }
     }
   }
 
-  /// `nginx (pid 812)`: the first process that has the socket open.
+  /// Describes the first process that has the socket open, such as `nginx (pid 812)`.
   private static func owner(of inode: UInt64) -> String? {
     let files = FileManager.default
     for pid in directoryNames(in: "/proc") where pid.allSatisfy(\.isNumber) {

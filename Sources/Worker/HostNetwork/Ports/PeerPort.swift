@@ -2,7 +2,7 @@
 package struct PeerPort: Sendable {
   /// The port. It is privileged, so only root can listen on it, and lies below the ports that NFS clients take.
   package static let number: UInt16 = 477
-  /// The socket's owner. With `SO_REUSEPORT` it makes the socket a reservation, so a task can publish the same port.
+  /// The socket's owner uid. Reservations use the same uid, so with `SO_REUSEPORT` a task can still publish this port.
   package static let owner: UInt32 = PortReservations.owner
 
   private let rule: [String]

@@ -5,7 +5,7 @@ import Sockets
 /// Keeps a socket bound to each published port. Otherwise another program could bind the port, and get no traffic.
 ///
 /// The sockets are bound to an interface that does not exist, so they receive nothing, and the kernel still refuses
-/// connections while no rule leads the port to a task.
+/// connections while no rule routes the port to a task.
 struct PortReservations {
   /// The uid that owns the sockets. No account has this id, so `SO_REUSEPORT` shares a port among reservations only:
   /// those of two daemons, or of two versions of a service with different host addresses.
@@ -15,7 +15,7 @@ struct PortReservations {
   /// The ports that are wanted but not reserved, with the reason.
   private(set) var failures: [PublishedPort: SystemError] = [:]
 
-  /// Reserves exactly these ports, as far as they are free.
+  /// Reserves these ports, except those that are in use, and releases all others.
   mutating func reserve(_ ports: [PublishedPort]) {
     let wanted = Set(
       ports.map { PublishedPort(hostIP: $0.hostIP, hostPort: $0.hostPort, containerPort: 0, transport: $0.transport) })
@@ -46,7 +46,7 @@ struct PortReservations {
     socket.set(SO_REUSEPORT, to: Int32(1))
     // Bind even if the address is absent now, because it may move between machines.
     socket.set(IP_FREEBIND, level: Int32(IPPROTO_IP), to: Int32(1))
-    // A port that Warren has yielded may still have connections. With UDP, the option would let any program bind.
+    // Allow old connections on a port that Warren has given up. On UDP the option would let any program bind.
     if port.transport == .tcp { socket.set(SO_REUSEADDR, to: Int32(1)) }
     try socket.bind(to: RawAddress(IPv4Address(port.hostIP) ?? IPv4Address(rawValue: 0), port: port.hostPort))
     if port.transport == .tcp { try socket.listen() }

@@ -12,7 +12,7 @@ package struct PublishedTask: Hashable, Sendable {
   }
 }
 
-/// Builds the nftables rules that lead a node's published ports to its tasks, and keep everything else away from them.
+/// Builds the nftables rules that route a node's published ports to its tasks, and block other access to the tasks.
 ///
 /// CNI's portmap plugin gives a host port to exactly one container: the first rule wins. Here tasks of one service on
 /// one node share its port and take new connections in turn, so two replicas serve behind one port and a task can leave
@@ -34,7 +34,7 @@ package struct PortRules: Sendable {
 
   private var relayLink: String { LinkNames(bridge: bridge).ipv6 }
 
-  /// The transaction for `nft -f -` after which exactly these tasks are published, and all tasks reach the outside.
+  /// Returns an `nft -f -` transaction that publishes exactly these tasks, and gives all tasks outbound access.
   /// - Parameter trustingLoopback: the addresses of proxies that must tell the node's loopback clients from others.
   package func script(publishing tasks: [PublishedTask], trustingLoopback: [String] = []) -> String {
     let loopbackRules = trustingLoopback.sorted().map {
@@ -136,7 +136,7 @@ package struct PortRules: Sendable {
     return runs.flatMap { $0.containerPorts.count > 16 ? $0.rangeRules : $0.singleRules }
   }
 
-  /// Consecutive host ports that lead to the same tasks.
+  /// Consecutive host ports that are routed to the same tasks.
   private struct Run {
     let first: Listener
     let addresses: [String]
@@ -151,7 +151,7 @@ package struct PortRules: Sendable {
         && others == addresses
     }
 
-    /// Two rules for each port. The second catches a packet that is passing the rules just as they are replaced: it
+    /// Two rules for each port. The second catches a packet that arrives while the rules are replaced. Such a packet
     /// finds the old rule's map empty, and its connection would otherwise be refused.
     var singleRules: [String] {
       zip(hostPorts, containerPorts).flatMap { hostPort, ports in
@@ -161,8 +161,8 @@ package struct PortRules: Sendable {
       }
     }
 
-    /// One rule for each task, because nftables loads thousands of maps in quadratic time. Of three tasks the first
-    /// takes every third connection, and the second every other of the rest.
+    /// One rule for each task, because nftables loads thousands of maps in quadratic time. With three tasks, the first
+    /// takes a third of the connections, and the second takes half of the rest.
     var rangeRules: [String] {
       addresses.enumerated().map { index, address in
         let turn = index < addresses.count - 1 ? "numgen inc mod \(addresses.count - index) 0 " : ""

@@ -4,15 +4,15 @@ import ClusterModel
 /// so a client that never pauses would keep sending to a removed container, or never reach a new one. Needs the program
 /// `conntrack`; without it such clients have to pause for half a minute.
 package enum UDPFlows {
-  /// Deletes the flows that were led to a container that is gone, or has left its published ports.
+  /// Deletes the flows to a container that is gone, or no longer serves its published ports.
   package static func forget(to address: String) async { await delete(["--reply-src", address]) }
 
-  /// Deletes the flows that a virtual IP or a fixed address led to backends that have left it.
+  /// Deletes the flows from a virtual IP or a fixed address to backends that were removed from it.
   static func forget(_ departed: [(virtualIP: IPv4Address, backend: IPv4Address)], of all: IPv4Subnet) async {
-    // One call for all virtual IPs moves healthy flows too, but each call walks the kernel's whole table.
+    // Each call scans the kernel's whole table, so delete many flows in one call, although that hits healthy ones too.
     var departed = departed
     if departed.count(where: { $0.virtualIP == $0.backend }) > 16 {
-      // Flows to a virtual IP that was not known were masqueraded, which few healthy ones are.
+      // Select by source NAT: flows to an unknown virtual IP were masqueraded, and healthy flows rarely are.
       await delete(["--orig-dst", "\(all)", "--src-nat"])
       departed.removeAll { all.contains($0.backend) && $0.virtualIP == $0.backend }
     }
@@ -28,7 +28,7 @@ package enum UDPFlows {
     if ports.count <= 16 {
       for port in ports { await delete(["--orig-port-dst", "\(port)"]) }
     } else {
-      // conntrack takes no range of ports, so delete all flows that end at the node itself. They lose no translation.
+      // conntrack accepts no port range, so delete all flows to the node itself. They have no translation to lose.
       for address in HostAddress.all() { await delete(["--orig-dst", address, "--reply-src", address]) }
     }
   }

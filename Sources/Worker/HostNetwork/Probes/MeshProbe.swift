@@ -1,14 +1,14 @@
 import ClusterModel
 import Sockets
 
-/// What a node tells a peer, as the payload of an ICMP echo request (RFC 792) inside the tunnel.
+/// A node's status message to a peer, sent as the payload of an ICMP echo request (RFC 792) inside the tunnel.
 ///
 /// The peer's kernel answers the request, so a node whose daemon is stopped is not taken for dead, and no firewall
 /// needs another port. The peer's daemon reads a copy.
 struct MeshProbe: Equatable {
   /// Whether the sender needs to reach the receiver's tasks, and so wants to hear which of them serve.
   var isInterested = false
-  /// Asks for a probe in return, now.
+  /// Whether the receiver should answer at once with a probe of its own.
   var wantsStatus = false
   /// The number of the trial of a direct path that the sender proposes.
   var trial: UInt8?
@@ -18,7 +18,7 @@ struct MeshProbe: Equatable {
   var myEndpoint: HostPort?
   /// The sender's tasks that take connections.
   var serving: Set<IPv4Address> = []
-  /// The receiver's tasks that the sender leads connections to.
+  /// The receiver's tasks that the sender routes connections to.
   var inUse: Set<IPv4Address> = []
   /// The sender's containers. Nil from release 0.2.0, whose probes end before this field or are padded with zeros.
   var tasks: PeerTasks?
@@ -38,7 +38,7 @@ struct ProbePacket: Equatable {
   /// The encoded packet, starting at the ICMP header.
   var bytes: [UInt8] {
     let flags: UInt8 = (probe.isInterested ? 1 : 0) | (probe.wantsStatus ? 2 : 0) | (probe.trial == nil ? 0 : 4)
-    // The identifier is 1: earlier versions may have masqueraded the flow of 0, which each probe would keep alive.
+    // Use identifier 1: earlier versions may have left a masqueraded flow for 0, which probes would keep alive.
     var bytes: [UInt8] = [isReply ? 0 : 8, 0, 0, 0, 0, 1] + sequence.bigEndian.nativeBytes
     bytes += Self.magic + [flags, probe.trial ?? 0]
     for text in [probe.yourEndpoint, probe.myEndpoint].map({ $0?.description.utf8.prefix(255) ?? ""[...].utf8 }) {

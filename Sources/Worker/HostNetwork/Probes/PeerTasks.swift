@@ -1,11 +1,11 @@
 package import ClusterModel
 
-/// What a node tells its peers about its containers, so that a peer with an old view can correct it.
+/// A node's report of its containers to its peers, with which a peer can correct an outdated view.
 package struct PeerTasks: Hashable, Sendable {
   /// The most entries of `owners` that fit into one probe.
   private static let maximumOwners = 180
 
-  /// The tag of the task that has each address. Empty on a node with too many.
+  /// Maps each address to the tag of its task. Empty if the node has more than `maximumOwners` tasks.
   var owners: [IPv4Address: UInt16] = [:]
   /// Containers that are about to stop, and still answer.
   var draining: Set<IPv4Address> = []

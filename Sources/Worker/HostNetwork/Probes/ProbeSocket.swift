@@ -28,7 +28,7 @@ final class ProbeSocket {
       else { return }
       received(packet, IPv4Address(bytes: bytes[12..<16]))
     }
-    // The descriptor must stay open until the source has let go of it.
+    // The descriptor must stay open until the dispatch source has been cancelled.
     source.setCancelHandler { withExtendedLifetime(socket) {} }
     source.activate()
   }

@@ -1,13 +1,13 @@
 import NIOCore
 import NIOPosix
 
-/// Relays a UDP port. Each client gets a socket of its own, by which the answers find their way back.
+/// Relays a UDP port. Each client gets its own upstream socket, so that replies can be matched to the client.
 final class DatagramRelay: ChannelInboundHandler {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
   static let largestDatagram = 65_536
   private static let mostClients = 2048
-  /// IP_MTU_DISCOVER of ip(7). Turned off, a datagram that is too large for the mesh is fragmented and not lost.
+  /// IP_MTU_DISCOVER of ip(7). With this option off, a datagram too large for the mesh is fragmented, not dropped.
   private static let discoversMTU = ChannelOptions.Types.SocketOption(level: .ip, name: .init(rawValue: 10))
 
   private final class Answers: ChannelInboundHandler {
@@ -30,7 +30,7 @@ final class DatagramRelay: ChannelInboundHandler {
       if event is IdleStateHandler.IdleStateEvent { context.close(promise: nil) }
     }
 
-    /// Closes the flow. The client's next datagram starts a new one, which the kernel leads to a task that serves.
+    /// Closes the flow. The client's next datagram starts a new one, which the kernel routes to a serving task.
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
   }
 

@@ -3,7 +3,7 @@ import Foundation
 import NIOCore
 import NIOPosix
 
-/// The process `warren relay FILE`, which leads a node's published ports from IPv6 to the same ports on IPv4.
+/// The process `warren relay FILE`, which forwards a node's published ports from IPv6 to the same ports on IPv4.
 ///
 /// Containers have no IPv6 address, and the kernel does not translate between the two. The process outlives the daemon,
 /// and ends when the file that lists its ports is gone, or was written by a daemon of an earlier release.
@@ -40,13 +40,13 @@ package enum PortRelay {
         let route = RelayRoute(port: listener.port, network: network, namespace: namespace)
         channels[listener] = try? bind(listener, to: route, on: loop).wait()
       }
-      // Until every port is bound, retry on each round: another program may have had one.
+      // Retry on each round until every port is bound, because another program may have been using one.
       served = channels.count == wanted.count ? (text, own) : nil
     }
     return 0
   }
 
-  /// The listeners of a port. UDP gets one for each address, since a reply must come from the address that was asked.
+  /// The listeners of a port. UDP needs one per address, since a reply must come from the address that the client used.
   private static func listeners(for port: RelayedPort, own: [SocketAddress]) -> [Listener] {
     var addresses = [try? SocketAddress(ipAddress: port.address, port: 0)]
     if port.isUDP, port.address == "::" { addresses = own }

@@ -3,7 +3,7 @@ import ClusterModel
 import NIOCore
 import NIOPosix
 
-/// Decides from where, and to where, the relay connects for a client of one port.
+/// Chooses the source and the destination of the relay's connection for a client of one port.
 struct RelayRoute: Sendable {
   struct Ends: Sendable {
     var source: SocketAddress
@@ -40,8 +40,8 @@ struct RelayRoute: Sendable {
       target: try SocketAddress(ipAddress: target, port: Int(port.port)), isLoopback: isLoopback)
   }
 
-  /// Starts the thread for `namespace`. Afterwards that thread has no capability, and the caller only the one to bind
-  /// low ports. Call this before the process has other threads, since capabilities belong to threads.
+  /// Starts the thread for `namespace`. Afterwards that thread has no capabilities, and the caller keeps only
+  /// CAP_NET_BIND_SERVICE. Call this before the process has other threads, since capabilities belong to threads.
   /// - Returns: nil if a step fails.
   static func enterNamespace(of network: RelayNetwork) -> (any EventLoop)? {
     let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()

@@ -16,7 +16,7 @@ package struct RelaySupervisor: Sendable {
     self.program = program
   }
 
-  /// Makes the relay close these TCP ports, which it served while the node was a worker and a starting daemon needs.
+  /// Makes the relay close these TCP ports. It served them while the node was a worker, but the daemon now needs them.
   package func release(_ numbers: [Int]) throws {
     let ports = listed
     let kept = ports.filter { $0.isUDP || !numbers.contains(Int($0.port)) }
@@ -40,7 +40,7 @@ package struct RelaySupervisor: Sendable {
   /// Makes the relay serve exactly these ports, and waits for it to close any others. With no ports, the relay ends.
   func serve(_ ports: Set<RelayedPort>) async throws {
     guard !ports.isEmpty, FileManager.default.fileExists(atPath: "/proc/net/if_inet6") else { return try await stop() }
-    // Replace a running relay that is from an earlier release, or whose namespace has lost its name.
+    // Replace a running relay that is from an earlier release, or whose named namespace was deleted.
     if RelayNetwork(file: KernelFile.text(file)) == nil || !link.hasNamespace { try await stop() }
     let closesPorts = !ports.isSuperset(of: listed)
     try await link.ensure(servesProxy: ports.contains(where: \.sendsHeader))

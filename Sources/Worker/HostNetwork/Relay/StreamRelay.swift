@@ -12,7 +12,7 @@ final class StreamRelay: ChannelDuplexHandler {
   private var hasPendingRead = false
   private var hasInputEnded = false
 
-  /// With IP_BIND_ADDRESS_NO_PORT of ip(7) a source port is chosen by connect(2), which reuses ports as bind(2) cannot.
+  /// IP_BIND_ADDRESS_NO_PORT of ip(7) leaves the source port to connect(2), which unlike bind(2) can reuse ports.
   private static let bindsNoPort = ChannelOptions.Types.SocketOption(level: .ip, name: .init(rawValue: 24))
 
   /// Connects a client to its server. The client is not read until the returned future has succeeded.

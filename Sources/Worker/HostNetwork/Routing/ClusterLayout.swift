@@ -22,9 +22,9 @@ struct ClusterLayout {
   func set(of network: String) -> String? { sets[network].map { "net\($0)" } }
 
   /// The table's script. A new connection between tasks is checked after its virtual IP is resolved, on both nodes: the
-  /// sender's checks the destination, the receiver's the source. Denied packets are dropped, so a late membership only
-  /// causes a delay. A segment of a forgotten connection is reset instead, because no retry can help it. The forward
-  /// chain runs before those of other tables, which would silently drop the packets that it rejects.
+  /// sending node checks the destination, and the receiving node the source. Denied packets are dropped, so a late
+  /// membership only causes a delay. A segment of an unknown connection is reset instead, as no retry can help. The
+  /// forward chain runs before those of other tables, which would silently drop the packets that it rejects.
   func table(named name: String, links: LinkNames) -> String {
     let (tasks, mesh) = ("\"\(links.tasks)\"", "\"\(links.mesh)\"")
     let (own, node) = (
@@ -44,7 +44,7 @@ struct ClusterLayout {
     // Match the allocated blocks only: the rest of the range may be in use behind the default gateway.
     let inCluster = "& 255.255.255.0 @blocks"
     let outside = "& 255.255.255.0 != @blocks"
-    // Only a connection's first translation counts, so this no-op keeps a published port from taking the peer port.
+    // Only a connection's first translation applies, so this no-op stops a published port from capturing the peer port.
     let peerPort = "iifname \(mesh) ip daddr \(node) tcp dport \(PeerPort.number) dnat to \(node)"
     return """
       table ip \(name) {

@@ -22,11 +22,11 @@ struct ClusterRules {
   /// The blocks and lanes of all nodes.
   private(set) var subnets: Set<IPv4Subnet> = []
   private var withdrawn: [Element] = []
-  /// How many routes want each element. There may be several, as tasks with the host's network share their address.
+  /// The number of routes that need each element. Host-network tasks share an address, so there may be several.
   private var wanted: [Element: Int] = [:]
   /// The elements that were touched since the last script, and whether the kernel has them.
   private var touched: [Element: Bool] = [:]
-  /// The numbers of backends that the kernel has a chain for.
+  /// The backend counts for which the kernel has a `pickN` chain.
   private var pickers: Set<Int> = []
   private var missingPickers: Set<Int> = []
   private var isWritten = false
@@ -48,7 +48,7 @@ struct ClusterRules {
       && groups.isSubset(of: layout?.groups ?? [])
     var departed: [(virtualIP: IPv4Address, backend: IPv4Address)] = []
     for (key, target) in fixed.destinations where oldFixed.destinations[key] != target {
-      // A flow that began before the address was known is not translated.
+      // List a new address too, because flows that began before it was known are not translated.
       departed.append((key.address, oldFixed.destinations[key] ?? key.address))
     }
     for (id, route) in update.routes {
@@ -143,7 +143,7 @@ struct ClusterRules {
         Element(set: $0, key: "\(endpoint.address)")
       }
       if route.absent.contains(endpoint.id) { elements.append(Element(set: "idle", key: "\(endpoint.address)")) }
-      // A node may connect to the networks that it has a task in. The reverse would let internal tasks out.
+      // A node may connect to networks that it has a task in. Not the reverse, or internal tasks could reach outside.
       guard let address = route.nodeAddresses[endpoint.node] else { continue }
       elements += endpoint.networks.compactMap(layout.set).map { Element(set: "\($0)_nodes", key: "\(address)") }
     }
@@ -162,7 +162,7 @@ struct ClusterRules {
     return elements
   }
 
-  /// `pickN` chooses one of N backends. A packet that meets a change of N may miss in the map, and takes the first.
+  /// `pickN` chooses one of N backends. While N changes, a packet may miss in the map, and then gets the first backend.
   ///
   /// The random number passes through the packet's priority, because nftables 1.0.2 cannot concatenate an untyped
   /// integer. Only a connection's first packet is affected, and the kernel sets its priority again when it forwards it.

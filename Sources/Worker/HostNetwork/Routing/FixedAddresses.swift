@@ -2,8 +2,8 @@ import ClusterModel
 
 /// How a node translates the fixed addresses of services. Pure.
 ///
-/// A fixed address is never routed. The sender's node replaces it with the task's address from the cluster's range, and
-/// the receiver's node puts it back as the source. So it moves with its task, and only the task's networks see it.
+/// A fixed address is never routed. The sending node replaces it with the task's address in the cluster's range, and
+/// the receiving node restores it as the source address. So it moves with its task, and only its networks see it.
 struct FixedAddresses: Equatable {
   struct Key: Hashable {
     /// The network to whose members the translation applies.
@@ -23,10 +23,10 @@ struct FixedAddresses: Equatable {
     for (_, route) in routes.sorted(on: \.key) {
       guard let record = route.record else { continue }
       let tasks = route.endpoints.filter { !$0.hasHostNetwork }
-      // Without a task the virtual IP refuses the connection, which would otherwise take the node's default route.
+      // Without a task, map to the virtual IP, which refuses the connection. It must not take the default route.
       let target = (route.targets.first ?? tasks.first { $0.state != .stopping })?.address ?? record.virtualIP
       for network in record.networks {
-        // A program advertises the address that it sees on its interface in all of its networks.
+        // Translate in every network of the service: a program advertises its interface's address in all of them.
         for address in route.fixedAddresses { destinations[Key(network: network.name, address: address)] = target }
         guard let address = network.address else { continue }
         for task in tasks { sources[Key(network: network.name, address: task.address)] = address }

@@ -1,12 +1,12 @@
 package import ClusterModel
 
-/// Decides when a silent peer counts as dead, so that its connections are reset. A short pause only delays them. Pure.
+/// Decides when a silent peer counts as dead, so that its connections are reset. Until then they only wait. Pure.
 ///
 /// Ticks are counted rather than time, so a pause of this node does not count against a peer.
 package struct PeerLoss: Sendable {
   /// The ticks of silence after which a peer is lost: 15 to 20 s, with a tick every 5 s.
   private static let limit = 4
-  /// How many ticks a suspect peer's connections are checked. A rebooted node answers only once a task's link is back.
+  /// How many ticks to check a suspect peer's connections for. A rebooted node answers only once a task's link is up.
   private static let checkTicks = 4
 
   private var silentTicks: [NodeID: Int] = [:]
@@ -31,7 +31,7 @@ package struct PeerLoss: Sendable {
   /// - Returns: the blocks of the peers that have just been lost or removed.
   package mutating func update(_ health: [NodeID: PeerHealth], in router: ServiceRouter) -> [IPv4Subnet] {
     let wanted = router.wantedPeers
-    // A silent peer that is no longer wanted is not probed any more, and the managers have given up its tasks.
+    // A silent peer that is no longer needed gets no more probes, and the managers consider its tasks lost.
     let abandoned = Set(silentTicks.keys).subtracting(wanted)
     let silent = wanted.filter { health[$0]?.isSilent == true }
     // A quick reboot may fall between two probes. It shows as a node without containers.

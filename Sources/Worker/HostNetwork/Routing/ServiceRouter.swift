@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// What this node has found out about a peer by itself.
+/// What this node has observed about a peer, independently of the managers.
 package struct PeerHealth: Hashable, Sendable {
   package var isSilent = false
   /// The addresses of the peer's serving tasks, from its last probe; nil before the first probe.
@@ -8,7 +8,7 @@ package struct PeerHealth: Hashable, Sendable {
   var tasks: PeerTasks?
 }
 
-/// One service as this node routes to it.
+/// This node's routing state for one service.
 package struct ServiceRoute: Equatable, Sendable {
   /// The service's record; nil when the node is in none of the service's networks, and knows only its tasks.
   package var record: ServiceRecord?
@@ -26,7 +26,7 @@ package struct ServiceRoute: Equatable, Sendable {
   /// The cluster addresses of the nodes of `endpoints`.
   var nodeAddresses: [NodeID: IPv4Address] = [:]
 
-  /// Where the service's name and its published ports lead.
+  /// The tasks that the service's name and published ports are routed to.
   package var targets: [TaskEndpoint] { fallback.isEmpty ? backends : fallback }
 }
 
@@ -37,14 +37,14 @@ package struct RoutingUpdate: Sendable {
   package var blocks: [IPv4Subnet]
   /// The blocks and lanes of all nodes.
   var subnets: Set<IPv4Subnet> = []
-  /// Virtual IPs that have left the view. Connections to them are refused.
+  /// The virtual IPs that were removed from the node's view of the network. Connections to them are refused.
   var withdrawn: Set<IPv4Address> = []
   /// The new route of each changed service. An empty route means that the service is gone.
   package var routes: [ServiceID: ServiceRoute]
 }
 
-/// A node's view of the cluster network, and the backends that follow from it. Pure. A change costs as much as the
-/// services that it touches, however many others there are.
+/// A node's view of the cluster network, and the backends that follow from it. Pure. The cost of a change depends only
+/// on the services that it affects, not on the total number of services.
 package struct ServiceRouter: Sendable {
   private static let maximumWithdrawn = 128
   /// How long a withdrawn virtual IP is kept: five minutes of ticks, longer than resolvers and runtimes cache a name.
@@ -54,7 +54,7 @@ package struct ServiceRouter: Sendable {
   package private(set) var records: [String: NetworkRecord] = [:]
   package private(set) var range: ClusterRange?
   package private(set) var peers: [NodeID: MeshPeer] = [:]
-  /// The addresses that this node leads to, by their node.
+  /// The backend addresses that this node routes to, keyed by their node.
   package private(set) var inUse: [NodeID: Set<IPv4Address>] = [:]
   private var internalNetworks: Set<String> = []
   private var services: [ServiceID: ServiceRecord] = [:]
@@ -65,19 +65,19 @@ package struct ServiceRouter: Sendable {
   private var backends: [ServiceID: [TaskEndpoint]] = [:]
   /// The addresses of the local containers.
   private var attached: Set<IPv4Address> = []
-  /// Tasks that the managers reported as serving after their node's own list last changed, in case a probe was lost.
+  /// Tasks that the managers reported as serving after their node's last probe changed. This covers a lost probe.
   private var newlyServing: Set<TaskID> = []
   private var lost: Set<NodeID> = []
-  /// The virtual IPs that left the view last. Clients may have cached them, and must not reach the default gateway.
+  /// Recently removed virtual IPs. Clients may have cached them, and their packets must not reach the default gateway.
   private var withdrawn: [(address: IPv4Address, age: Int)] = []
   private var changed: Set<ServiceID> = []
 
   package init(node: NodeID) { self.node = node }
 
-  /// The nodes that have a task which this node may have to reach.
+  /// The nodes with tasks that this node may need to reach.
   package var wantedPeers: Set<NodeID> { Set(byNode.keys).subtracting([node]) }
 
-  /// The addresses of all tasks that this node could lead to, by their node.
+  /// The addresses of all tasks that this node could route to, keyed by their node.
   package var known: [NodeID: Set<IPv4Address>] { byNode.mapValues { Set($0.values.map(\.address)) } }
 
   /// The routes that the node needs; nil while it is outside the cluster network.
@@ -105,8 +105,8 @@ package struct ServiceRouter: Sendable {
 
   package func knows(_ task: TaskID) -> Bool { byNode[node]?[task] != nil }
 
-  /// - Parameter isComplete: every record that is not among the updated ones is removed.
-  /// - Returns: the ids of the records that differ now.
+  /// - Parameter isComplete: whether to remove every record that `changes` does not update.
+  /// - Returns: the ids of the records that changed.
   @discardableResult
   package mutating func apply(_ changes: Changes<NetworkRecord>, isComplete: Bool = false) -> Set<String> {
     let updated = Dictionary(changes.updated.map { ($0.id, $0) }) { $1 }
@@ -122,8 +122,8 @@ package struct ServiceRouter: Sendable {
     return differing
   }
 
-  /// Ages the virtual IPs that have left the view.
-  /// - Returns: whether one was forgotten, so that its route and rule have to go.
+  /// Ages the removed virtual IPs.
+  /// - Returns: whether one has expired, so that its route and rule must be deleted.
   package mutating func tick() -> Bool {
     let count = withdrawn.count
     withdrawn = withdrawn.map { ($0.address, $0.age + 1) }.filter { $0.age < Self.withdrawnTicks }
@@ -144,7 +144,7 @@ package struct ServiceRouter: Sendable {
     }
   }
 
-  /// - Parameter nodes: those that `PeerLoss` takes for dead.
+  /// - Parameter nodes: the nodes that `PeerLoss` considers dead.
   package mutating func setLost(_ nodes: Set<NodeID>) {
     for peer in exchange(&lost, with: nodes).symmetricDifference(nodes) {
       changed.formUnion((byNode[peer] ?? [:]).values.map(\.service))
@@ -198,7 +198,7 @@ package struct ServiceRouter: Sendable {
     if route.backends.contains(where: isReachable) { return route }
     let candidates = inStack.filter { mayBeFallback($0) && !route.absent.contains($0.id) }
     route.fallback = candidates.filter { $0.isRunning || hasLocalLink($0) }
-    // With no manager in reach, a peer's task may have started unreported. If it has not, its node refuses.
+    // While no manager is reachable, a remote task may start unreported. If it has not started, its node refuses.
     if route.targets.isEmpty { route.fallback = candidates.filter { !$0.hasHostNetwork } }
     return route
   }
@@ -264,7 +264,7 @@ package struct ServiceRouter: Sendable {
 }
 
 extension PeerHealth {
-  /// Whether the task serves, by its node's report if there is one. The node knows first, and without the managers.
+  /// Whether the task serves. Its node's report wins, if there is one, because it is fresher and needs no manager.
   fileprivate func confirms(_ endpoint: TaskEndpoint) -> Bool {
     guard let serving, !endpoint.hasHostNetwork else { return endpoint.state == .serving }
     return endpoint.state != .stopping && serving.contains(endpoint.address)

@@ -3,7 +3,7 @@ import ClusterModel
 import Foundation
 import Glibc
 
-/// A network namespace with a name, as `ip netns` makes them and shows them: a file with the namespace mounted on it.
+/// A named network namespace, as `ip netns` creates and lists them: a file with the namespace mounted on it.
 enum NetworkNamespace {
   static let folder = "/run/netns"
 

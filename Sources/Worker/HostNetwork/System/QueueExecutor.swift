@@ -12,7 +12,7 @@ final class QueueExecutor: SerialExecutor {
   }
 }
 
-/// Runs blocking system calls off the threads of Swift's tasks.
+/// Runs blocking system calls outside Swift's cooperative thread pool.
 func offloaded<Result: Sendable>(_ body: @escaping @Sendable () throws -> Result) async throws -> Result {
   try await withCheckedThrowingContinuation { continuation in
     DispatchQueue.global().async { continuation.resume(with: Swift.Result(catching: body)) }

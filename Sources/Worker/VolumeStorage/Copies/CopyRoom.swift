@@ -2,7 +2,7 @@ import FileCopy
 import Glibc
 import SystemPackage
 
-/// The bytes and inodes that copies may take on a file system. They leave a reserve for the services on the same disk.
+/// The bytes and inodes available for copies on a file system, after a reserve for the services on the same disk.
 struct CopyRoom {
   let bytes: Int
   let files: Int
@@ -24,8 +24,8 @@ struct CopyRoom {
     self = try opened.closeAfter { try CopyRoom(on: opened.rawValue) }
   }
 
-  /// The bytes available beside a standby's copy of `size` bytes. Such a copy stays on the disk, so it must leave its
-  /// own size free, up to the limit below which `DiskSpace` counts a disk as low.
+  /// The bytes available beside a standby's copy of `size` bytes. Such a copy stays on the disk, so it must leave as
+  /// much space free as it takes, capped at the threshold of `DiskSpace.isLow`.
   func bytes(besideKeptCopyOf size: Int) -> Int {
     min(bytes, max(freeBytes - min(size, totalBytes / 100 * 15, 10 << 30), 0))
   }

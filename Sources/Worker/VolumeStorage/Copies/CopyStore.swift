@@ -48,7 +48,7 @@ package final class CopyStore: Sendable {
     (try? await lookups.run(path, path) { OriginalData.realPath(path) }) ?? path
   }
 
-  /// Whether the directory that a container has at `target` was moved away from `source`. False if that is not known.
+  /// Whether the directory that a container mounts at `target` has been moved away from `source`. False if unknown.
   /// - Parameter root: a descriptor of the container's root, which this closes.
   package func wasMoved(_ source: String, mountedAt target: String, below root: Int32) async throws -> Bool {
     let root = try Inode(root)
@@ -86,7 +86,7 @@ package final class CopyStore: Sendable {
     return isUnwritable == true
   }
 
-  /// Makes the copies show one moment. Calls `freeze` only if the originals keep changing, and at most twice.
+  /// Makes copies of one point in time. Calls `freeze` only if the originals keep changing, and at most twice.
   /// - Parameters:
   ///   - originals: keyed by the id under which each copy is kept.
   ///   - isOfStandby: see `CopyRoom.bytes(besideKeptCopyOf:)`.
@@ -108,7 +108,7 @@ package final class CopyStore: Sendable {
     return try await body(claims.mapValues { "\($0.path)/\(MirrorPass.topName.text)" })
   }
 
-  /// Maps each id to a copy to use: its own, or a second copy if its own is still in use after the wait.
+  /// Maps each id to the copy to use: the usual one, or a second one if the usual copy is still in use after the wait.
   package func idleCopyIDs(for ids: Set<String>, waitingAtMost limit: Duration) async throws -> [String: String] {
     var waited = Duration.zero
     while waited < limit, ids.contains(where: { isInUse($0) && !names.contains("\($0)\(Self.secondSuffix).copy") }) {
@@ -118,7 +118,7 @@ package final class CopyStore: Sendable {
     return Dictionary(uniqueKeysWithValues: ids.map { ($0, isInUse($0) ? $0 + Self.secondSuffix : $0) })
   }
 
-  /// Keeps these copies until the disk is down to its reserve, because a standby would remake them within a minute.
+  /// Keeps these copies until only the disk's reserve is free, because replication would remake them within a minute.
   package func pin(_ ids: Set<String>) { pinned.withLock { $0 = ids } }
 
   /// Durably copies trees that have no writers.
@@ -135,7 +135,7 @@ package final class CopyStore: Sendable {
     }
   }
 
-  /// Writes a tar archive from a copy of its own, so that a slow client and a backup never wait for each other.
+  /// Writes a tar archive from a separate copy, so that a slow client and a backup never wait for each other.
   /// - Returns: nil, or the reason why no copy could be made, in which case nothing was written.
   package func export(_ original: OriginalData, freeze: Freeze, to write: ArchiveWriter) async throws -> WarrenError? {
     let id = VolumeID.random().rawValue
@@ -167,7 +167,7 @@ package final class CopyStore: Sendable {
     return try outcome.get()
   }
 
-  /// Whether unpinned copies or dumps will give their space back, and the disk has room to wait for that.
+  /// Whether there are unpinned copies or dumps, whose space will be freed, and the disk has enough room until then.
   package var willFreeRoom: Bool { !names.allSatisfy(isPinned) && hasRoom }
 
   /// Removes the dumps and copies that are not in use.
@@ -226,7 +226,7 @@ package final class CopyStore: Sendable {
     // The frozen pass compares the busy files anyway. One pass just before it writes most of their changes, and brings
     // them into the page cache.
     if group.hasDeferred { try await livePass(.everything) }
-    // After a pass that found nothing to do, the copies show the moment at which that pass began.
+    // If a pass finds no changes, the copies match the originals as of the start of that pass.
     if group.wasBehind, group.inactiveCount >= leastSkippedEntries {
       let frozen = try await Self.update(group, .activeEntries, under: freeze)
       group = try await ThreadCancellation.run { [group] in try frozen.checkingSkippedEntries(since: group, $0) }

@@ -9,7 +9,7 @@ struct DirectWriters: Sendable {
   /// The ctime comes from a clock that lags by up to one tick.
   private static let clockTick = Duration.milliseconds(30)
 
-  /// The inodes of the open files. Devices are left out as stat(2) may hang; a false match only costs a comparison.
+  /// The inodes of the open files. Their devices are unknown, as stat(2) may hang. A false match costs a comparison.
   private var inodes: Set<UInt64> = []
   private var listedAt = 0
 

@@ -2,14 +2,14 @@ import FileCopy
 import Glibc
 import SystemPackage
 
-/// What stat(2) says about a file. A settled file whose stamp is the same has not changed.
+/// A file's metadata from stat(2). If a stamp is trusted (`StampTrust`), an equal stamp means an unchanged file.
 struct FileStamp: Equatable, Sendable {
   struct Identity: Hashable, Sendable {
     var device: UInt64
     var inode: UInt64
   }
 
-  /// The part of a stamp that an index keeps. Every change of a file moves its ctime, which no program can set.
+  /// The part of a stamp that an index stores. Every change to a file updates its ctime, which no program can set.
   struct Version: Equatable, Sendable {
     /// A version that matches no file.
     static let unknown = Version(identity: Identity(device: 0, inode: 0), size: -1, changed: 0)

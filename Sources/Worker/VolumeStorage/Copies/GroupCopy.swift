@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The copies of the volumes and paths that must show the same moment. All calls block.
+/// The copies of a group of volumes and paths, which must all be from one point in time. All calls block.
 struct GroupCopy: Sendable {
   private var members: [KeptCopy]
   /// Whether the last update found anything to do, or the last check found a change.

@@ -1,9 +1,9 @@
 import ClusterModel
 import Foundation
 
-/// The mount points that were below a path when it was last copied. A backup must not succeed without their files.
+/// The mount points below a path when it was last copied. A backup must fail if one of them is no longer mounted.
 struct InnerMounts {
-  /// The file with the mount points, separated by NUL. It is beside the path's note, as a copy may be removed any time.
+  /// The file that lists the mount points, separated by NUL. It is beside the path's note, as copies may be deleted.
   let file: String
   private let directory: String
 

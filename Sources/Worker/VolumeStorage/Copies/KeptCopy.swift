@@ -18,7 +18,7 @@ struct KeptCopy: Sendable {
   }
 
   let original: OriginalData
-  /// The claim on the directory. Holding it here keeps it alive for as long as an abandoned thread still writes.
+  /// Keeps the directory claimed for as long as a thread writes to it, even after its caller was cancelled.
   let claim: CopyClaim
   private var index: CopyIndex
   private var active = ActiveEntries()

@@ -30,14 +30,14 @@ struct MirrorPass {
   private let cancellation: ThreadCancellation
   private let beforeFirstChange: () throws -> Void
   private var firstLinks: [FileStamp.Identity: FirstLink] = [:]
-  /// How many active entries this pass has met. A rise marks the name that is being walked as active.
+  /// The active entries seen so far. If the count grows while a name is being walked, that name becomes active too.
   private var activeCount = 0
 
   private(set) var index = CopyIndex()
   private(set) var active: ActiveEntries
   /// Whether the pass skipped the contents of a file because of `Scope.exceptBusyFiles`.
   private(set) var hasDeferred = false
-  /// Known changes of the originals, which save comparing them.
+  /// Known changes to the originals, which make comparing those files unnecessary.
   var patches: [FileStamp.Identity: FilePatch] = [:]
   /// The number of entries that were not known to be equal.
   private(set) var changes = 0
@@ -136,7 +136,7 @@ struct MirrorPass {
   /// Whether a file's copy is current, recording it if so. Opens nothing, because a pass spends most of its time here.
   private mutating func keepsUnchanged(_ stamp: FileStamp, as name: RawPath, in parent: Inode) throws -> Bool {
     guard stamp.type != S_IFDIR else { return false }
-    // The names of one inode are visited together or not at all, since the index knows a copy only by its inode.
+    // Mark hard links as active, so that all names of an inode are visited together: the index is keyed by inode.
     if stamp.links > 1 { activeCount += 1 }
     guard let copy = try FileStamp(name, in: parent) else { return false }
     if let first = firstLink(of: stamp) { return first.inode == copy.inode }
@@ -159,7 +159,7 @@ struct MirrorPass {
     guard let copy = try parent.entry(name) else { return nil }
     let present = try FileStamp(copy)
     guard present.type == stamp.type, present.deviceNumber == stamp.deviceNumber else { return nil }
-    // Do not reuse a former hard link, whose inode already stands for another file.
+    // Do not reuse a former hard link whose inode is already the copy of another file.
     if index.versions[present.inode] != nil { return nil }
     if stamp.type == S_IFLNK, try copy.linkTarget() != original.linkTarget() { return nil }
     return copy

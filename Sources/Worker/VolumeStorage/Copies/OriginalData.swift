@@ -12,7 +12,7 @@ package struct OriginalData: Sendable {
   package let path: String
   /// The path as the user gave it; nil for a directory of Warren's.
   package private(set) var hostPath: String?
-  /// A value that changes when the directory is recreated. Nil for a file, since programs save files by replacing them.
+  /// A value that changes when the directory is recreated. Nil for a file, as programs replace files on saving.
   package private(set) var identity: String?
 
   package var isDirectory: Bool { identity != nil }
@@ -31,7 +31,7 @@ package struct OriginalData: Sendable {
       return
     }
     let notes = PathNotes(directories: directories).all()
-    // The notes also have the paths that an earlier release has mounted.
+    // Treat all noted paths as writable, because the notes also cover paths that an earlier release mounted.
     let noted = real == given ? [] : notes.values.compactMap(\.path).compactMap(Self.realPath)
     path = try WritablePaths(directories: directories).resolve(given, to: "copy", alsoWritable: noted).path
     if let point = notes[id]?.mountPoint, (try? firstNames(1, in: path))?.isEmpty == true,

@@ -1,7 +1,7 @@
 import ClusterModel
 import FileCopy
 
-/// Notices when a disk is down to the reserve that copies leave for the services. See `CopyRoom`.
+/// Detects when a disk's free space falls to the reserve that copies must leave for the services. See `CopyRoom`.
 package struct ReserveWatch: Sendable {
   /// Roughly the rate at which one writer fills the page cache.
   private static let bytesPerMillisecond = 2 << 20

@@ -1,8 +1,8 @@
 import FileCopy
 import Glibc
 
-/// The walk after a short freeze, which proves that the entries left out of it have not changed. It blocks, and writes
-/// nothing.
+/// The walk after a short freeze, which proves that the entries skipped during the freeze have not changed. It blocks,
+/// and writes nothing.
 ///
 /// A trusted stamp changes with every write. So an entry that has the same stamp before the freeze and after the thaw
 /// equalled its copy during the freeze.

@@ -19,13 +19,13 @@ struct StampTrust: Sendable {
   ///   clock share a ctime.
   init(settleTime: Duration?) { self.settleTime = settleTime }
 
-  /// Blocks until the writes that the stamp already shows have ended: the kernel sets the ctime when a write begins.
-  /// Call it after taking the stamp, and before reading the file.
-  /// - Returns: whether the contents stay the same from now on, for as long as the stamp does.
+  /// Waits for writes in progress to end. The kernel sets the ctime when a write begins, so the stamp does not show its
+  /// end. Call it after taking the stamp, and before reading the file.
+  /// - Returns: whether any later change to the contents is certain to change the stamp.
   mutating func settle(_ entry: Inode, _ stamp: FileStamp, at now: Int) throws -> Bool {
     defer { withExtendedLifetime(entry) {} }
     guard let settleTime, stamp.age(at: now) >= settleTime else { return false }
-    // Trust no stamp on tmpfs, where writes through mmap move no timestamp, or where a client caches attributes.
+    // Trust no stamp on tmpfs (mmap writes update no timestamp), or on file systems whose clients cache attributes.
     guard clinux_has_exact_ctime(entry.descriptor) else { return false }
     guard stamp.type == S_IFREG else { return true }
     if stamp.age(at: now) < Self.longestAsynchronousWrite, try directWriters.haveOpen(stamp) { return false }
@@ -34,7 +34,7 @@ struct StampTrust: Sendable {
     // A write(2) holds the inode's lock until it returns. vfs_removexattr() in Linux's fs/xattr.c takes that lock
     // before it looks at the name. No file can have this name, so the call waits, fails and changes nothing.
     fremovexattr(file.descriptor, "warren.barrier")
-    // A write to a mapped page that is already dirty changes no timestamp. After writeback the next one does.
+    // Flush the file: a write to a dirty mapped page updates no timestamp, but the first write after writeback does.
     if fdatasync(file.descriptor) != 0, errno != EINVAL, errno != EROFS { throw Errno(rawValue: errno) }
     return true
   }

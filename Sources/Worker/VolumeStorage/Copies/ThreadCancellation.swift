@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Tells blocking work that the task which waited for it was cancelled.
+/// Tells blocking work that the task waiting for it was cancelled.
 final class ThreadCancellation: Sendable {
   private let isCancelled = Atomic(false)
 

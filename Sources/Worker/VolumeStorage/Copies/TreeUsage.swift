@@ -2,7 +2,7 @@ import FileCopy
 import Glibc
 import SystemPackage
 
-/// The bytes and inodes that a tree takes. Measuring blocks.
+/// The bytes and inodes that a tree uses. Measuring them is a blocking call.
 struct TreeUsage {
   private(set) var bytesByDevice: [UInt64: Int] = [:]
   private(set) var files = 0

@@ -2,8 +2,8 @@ package import ClusterModel
 import Foundation
 import SystemPackage
 
-/// A scratch volume that shows other data through an overlay, which takes the writes. `ID/upper/` and `ID/work/` are
-/// the overlay's own. https://docs.kernel.org/filesystems/overlayfs.html
+/// A scratch volume that is an overlay on other data, so writes leave that data unchanged. The overlay uses `ID/upper/`
+/// and `ID/work/`. https://docs.kernel.org/filesystems/overlayfs.html
 extension VolumeDirectories {
   /// Mounts an overlay of the directory `original`, which lasts until the volume is deleted or the machine restarts.
   package func makeOverlay(_ clone: DataClone, of original: OriginalData) async throws {
@@ -17,7 +17,7 @@ extension VolumeDirectories {
         for directory in ["\(home)/upper", "\(home)/work", point] { try createDirectories(directory, mode: 0o700) }
         // The top of an overlay has the owner and mode of its upper directory.
         try StagedPath.copyAttributes(of: original.path, to: "\(home)/upper")
-        // Descriptors keep a container from swapping the original for a link, and need no escaping.
+        // Pass descriptors: a container then cannot swap the original for a link, and the paths need no escaping.
         let lower = try original.open()
         let own = try OriginalData(ownPath: home, name: clone.target.name).open()
         let beside = "/proc/self/fd/\(own.descriptor)"

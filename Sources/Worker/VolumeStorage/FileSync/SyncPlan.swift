@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Compares three trees: what was last sent (the base), what the client has, and what the volume has. Pure.
+/// Compares three file trees: the last one sent (the base), the client's current files, and the volume's files. Pure.
 struct SyncPlan {
-  /// Paths that are sent together or not at all: one file, a database, or a directory that is a file on the other side.
+  /// Paths that are sent as a whole: one file, a database, or a directory that is a file on the other side.
   private struct Unit {
     var base: FileTree = [:]
     var local: FileTree = [:]
@@ -13,7 +13,7 @@ struct SyncPlan {
       !isDatabase && [local, cluster].allSatisfy { $0.values.allSatisfy { $0.kind == .directory } }
     }
 
-    /// Whether the client has removed the unit. A database's directory without its files, as in a checkout, counts.
+    /// Whether the client has removed the unit, or has only a database's directory without its files, as in a checkout.
     var isRemoved: Bool {
       local.isEmpty || isDatabase && !base.isEmpty && local.values.allSatisfy { $0.kind == .directory }
     }
@@ -51,7 +51,7 @@ struct SyncPlan {
       }
       decide(name, unit, overwrites: sync.rule(for: name) == .overwrite)
     }
-    // Drop the entries of removed files, which would grow without bound. Such a file then counts as the cluster's own.
+    // Forget removed files, or the base would grow without bound. They then count as created in the cluster.
     if base.count > 2 * FileSync.mostFiles || base.nameBytes > FileSync.mostNameBytes {
       base = base.filter { sync.files[$0.key] != nil }
     }
@@ -113,7 +113,7 @@ struct SyncPlan {
     }
   }
 
-  /// Plans to write all of the unit's files, even unchanged ones, because the saved versions share their inodes.
+  /// Plans to write all of the unit's files, even unchanged ones, because the saved versions are hard links to them.
   private mutating func write(_ unit: Unit) {
     report.written += unit.local.keys
     if unit.isDatabase, !unit.cluster.isEmpty { report.replacesDatabase = true }

@@ -17,7 +17,7 @@ struct SyncedVolume {
   private var data: ConfinedDirectory { ConfinedDirectory(root: "\(path)/data") }
   private var incoming: String { "\(path)/incoming" }
 
-  /// The files as last sent; nil if that record is missing or damaged, which safely makes every difference a conflict.
+  /// The files as last sent; nil if that record is missing or damaged. Every difference then counts as a conflict.
   var base: FileTree? { FileTree.decoded(fromFile: "\(path)/sent.json") }
 
   func setBase(_ base: FileTree) throws {
@@ -93,7 +93,7 @@ struct SyncedVolume {
 
   func discardStaged() { try? FileManager.default.removeItem(atPath: incoming) }
 
-  /// Saves files as hard links, which take no space and keep what a container still writes through an open descriptor.
+  /// Saves files as hard links, which take no space and capture later writes through a container's open descriptor.
   func save(_ paths: [String], in directory: String) throws {
     let copy = ConfinedDirectory(root: directory)
     for path in paths {
@@ -132,7 +132,7 @@ struct SyncedVolume {
     try setBase(plan.base)
   }
 
-  /// The mode of a written file: that of the file it replaces, unless the client has changed whether it is executable.
+  /// The mode for a written file. It keeps the replaced file's mode, unless the client has changed the executable bit.
   private static func mode(of file: SyncedFile, was old: SyncedFile?, replacing replaced: stat?) -> UInt32 {
     guard let replaced, replaced.st_mode & S_IFMT == S_IFREG else { return file.mode & 0o777 }
     let isChanged = old.map { ($0.mode ^ file.mode) & 0o100 != 0 } ?? false

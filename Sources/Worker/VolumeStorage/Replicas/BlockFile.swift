@@ -3,8 +3,8 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// A block's digest is the start of a Poly1305 tag (RFC 8439) under a random key. The verification after the transfer
-/// uses another key, so it finds a block that this comparison has missed.
+/// Computes block digests, each a prefix of a Poly1305 tag (RFC 8439) under a random key. The verification after the
+/// transfer uses another key, so it finds a block that this comparison has missed.
 struct BlockDigester {
   private let key: SymmetricKey
   private let nonce: ChaChaPoly.Nonce

@@ -15,7 +15,7 @@ final class BlockReceiver: Sendable {
   private let tree: Inode
   private let channel: any FrameChannel
   private let notes: TransferNotes
-  /// The notes that are being made, by the number of their file.
+  /// The notes in progress, keyed by file number.
   private let noted = Mutex<[Int: TransferNotes.Blocks]>([:])
 
   init(
@@ -33,7 +33,7 @@ final class BlockReceiver: Sendable {
   func run() async throws {
     try await withThrowingDiscardingTaskGroup { group in
       group.addTask {
-        // A broken connection fails `receiveRecords` too, which knows whether zstd was the cause.
+        // Ignore this error: on a broken connection `receiveRecords` fails too, and knows if zstd was the cause.
         do { try await BlockingExecutor.run(self.sendRequests) } catch is WarrenError {}
       }
       group.addTask { try await BlockingExecutor.run(self.receiveRecords) }

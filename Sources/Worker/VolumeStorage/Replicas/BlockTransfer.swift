@@ -11,8 +11,8 @@ package protocol FrameChannel: Sendable {
 
 /// The protocol that updates large files by comparing aligned blocks. See docs/design/copies.md.
 ///
-/// rsync searches every changed block byte by byte for data that has moved. A database moves none, and that search is
-/// nine tenths of rsync's work on it.
+/// rsync searches every changed block byte by byte for data that has moved. Databases do not move data, yet that search
+/// is nine tenths of rsync's work on them.
 ///
 /// - For each file, the receiver sends a `Request`, and then one frame of digests for each segment.
 /// - Meanwhile the sender sends one zstd stream of records: a `RecordHeader` and a block, for each block that differs.
@@ -31,7 +31,7 @@ package enum BlockTransfer {
 
   struct RecordHeader {
     static let byteCount = 16
-    /// An offset which means that the sender could not read all of this file.
+    /// The offset value that means that the sender could not read the whole file.
     static let unreadable = -1
 
     /// The position of the file among the requests.
@@ -57,7 +57,7 @@ package enum BlockTransfer {
   static func runZstd(
     _ option: String, input: @escaping ArchiveSource, reading read: (ChildCommand.Output) async throws -> Void
   ) async throws {
-    // When zstd ends early, its input is cancelled. That must not hide its exit status.
+    // When zstd exits early, its input is cancelled. The cancellation must not hide zstd's exit status.
     let source: ArchiveSource = { write in
       do { try await input(write) } catch is CancellationError {}
     }

@@ -37,7 +37,7 @@ package struct IncomingTree: Sendable {
   /// Whether to call `receiveBlocks` before rsync runs.
   package var wantsBlocks: Bool {
     guard !largeFiles.isEmpty, BlockTransfer.isAvailable, !isLockedByRsync else { return false }
-    // rsync deletes files before it writes, and a nearly full disk may need that order.
+    // On a nearly full disk use only rsync, which deletes files before it writes.
     return growthBytes < (try? CopyRoom(in: directory.path).bytes) ?? 0
   }
 
@@ -73,7 +73,7 @@ package struct IncomingTree: Sendable {
     let presentBytes = present?.version.size ?? 0
     if file.hasHoles, presentBytes < file.size { rsync.makesHoles = true }
     if file.isChanged { rsync.largestFileBytes = max(rsync.largestFileBytes, file.size) }
-    // rsync is as fast for a file that is small or mostly new, and only rsync handles hard links.
+    // Leave small or mostly new files to rsync, which is just as fast for them. Only rsync handles hard links.
     let isUpdated = file.isChanged && file.size >= FileContents.largeFileBytes && presentBytes >= file.size / 2
     guard isUpdated, file.linkGroup == nil, let present else { return }
     largeFiles.append((file, present.version))

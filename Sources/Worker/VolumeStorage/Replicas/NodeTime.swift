@@ -2,7 +2,7 @@ import CLinux
 import ClusterModel
 import Foundation
 
-/// A moment by both clocks of this node: the date, which can be set, and the uptime, which ends with a boot.
+/// A point in time on this node's two clocks: the wall clock, which can be set, and the uptime, which a boot resets.
 package struct NodeTime: Codable, Equatable, Sendable {
   private static let currentBoot =
     (try? String(contentsOfFile: "/proc/sys/kernel/random/boot_id", encoding: .utf8)) ?? UUID().uuidString
@@ -23,7 +23,7 @@ package struct NodeTime: Codable, Equatable, Sendable {
   package var uptime: Duration { .nanoseconds(uptimeNanoseconds) }
   var date: Timestamp { Timestamp(nanosecondsSinceEpoch: dateNanoseconds) }
 
-  /// The time since `earlier` by the clock that gives more: the date may be set back, and a paused VM's uptime stops.
+  /// The time since `earlier`. It takes the larger of both clocks: dates get set back, and a paused VM's uptime stops.
   func elapsed(since earlier: NodeTime) -> Duration {
     max(date - earlier.date, boot == earlier.boot ? uptime - earlier.uptime : uptime)
   }

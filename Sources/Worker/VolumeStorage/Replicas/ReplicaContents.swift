@@ -1,4 +1,4 @@
-/// What the primary says about a copy that it has sent.
+/// The primary's description of a copy that it has sent.
 package struct ReplicaContents: Codable, Equatable, Sendable {
   package struct Member: Codable, Equatable, Sendable {
     package var name: String
@@ -31,7 +31,7 @@ package struct ReplicaContents: Codable, Equatable, Sendable {
 
   var idsWithData: Set<String> { Set(members.filter { $0.value.sizeBytes != nil }.keys) }
 
-  /// These contents, reduced to the members that `next` lacks or has from another directory.
+  /// Returns only the members that are missing from `next`, or that `next` copied from a different directory.
   func replaced(by next: ReplicaContents) -> ReplicaContents {
     var rest = self
     rest.members = members.filter { id, old in

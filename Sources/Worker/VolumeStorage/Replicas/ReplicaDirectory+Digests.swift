@@ -5,7 +5,7 @@ package import Foundation
 extension ReplicaDirectory {
   private var checkedFile: String { "\(path)/checked" }
 
-  /// Whether both trees hold the present copy.
+  /// Whether both trees hold the current copy.
   package var hasSpare: Bool { manifest.copy?.trees.count == ReplicaManifest.Tree.allCases.count }
 
   /// The digests of entries in the incoming tree.
@@ -44,11 +44,11 @@ extension ReplicaDirectory {
       throw WarrenError(
         .failedPrecondition, "\(name.quoted) differs between the standby's two trees; check the disk of that node")
     }
-    // Without this file the next check only takes longer.
+    // Ignore a failed write: without this file the next check only takes longer.
     try? await onOwnThread { [equal] in try SentIndex(equal, token: 0).write(to: checkedFile) }
   }
 
-  /// Leaves out the files whose spare has the digest that the primary has confirmed, so `incoming` need not be read.
+  /// Filters out the files whose spare copy has the digest confirmed by the primary, to avoid reading `incoming`.
   private func notProvenInSpare(_ paths: [Data], of id: String) async throws -> [Data] {
     guard notes.hasCommitted else { return paths }
     var rest: [Data] = []

@@ -27,7 +27,7 @@ extension ReplicaDirectory {
     for id in ids.values where access(try directories.path(id), F_OK) == 0 {
       throw WarrenError(.alreadyExists, "the node already has a volume \(id); try again")
     }
-    // Other members go to the trash: one that was deleted or restored while its node was down has no other copy.
+    // Move other members to the trash: this may be the only copy of one deleted or restored while its node was down.
     try await move(to: Self.trashRecords(of: copy.contents, now: now).merging(promotion.volumes) { $1 })
     return copy.replica(at: now)
   }
@@ -44,7 +44,7 @@ extension ReplicaDirectory {
     try await directories.discard(path)
   }
 
-  /// The members of `old` that `contents` does not continue. They go to the trash, as the primary may have lost them.
+  /// The members of `old` that `contents` drops or replaces. They go to the trash, as the primary may have lost them.
   func replaced(
     of old: ReplicaManifest.Copy?, by contents: ReplicaContents, now: NodeTime
   ) -> ReplicaManifest.Replaced? {

@@ -39,11 +39,11 @@ package struct ReplicaDirectory: Sendable {
   package func replica(at now: NodeTime) -> Replica? { manifest.copy?.replica(at: now) }
 
   /// Gets ready for a transfer.
-  /// - Parameter keepsCopy: makes the spare tree. Without one, a transfer gives up the present copy.
+  /// - Parameter keepsCopy: makes the spare tree. Without one, the transfer overwrites the current copy.
   /// - Returns: the token of the last transfer.
   package func begin(epoch: UInt64, keepsCopy: Bool, now: NodeTime) async throws -> UInt64? {
     try await finishPromotion()
-    // The cluster was restored from a backup. The replica may be newer than the data that it is offered.
+    // A higher stored epoch means that the cluster was restored from a backup, so the replica may hold newer data.
     if let copy = manifest.copy, copy.contents.epoch > epoch { try await retire(now: now) }
     var manifest = manifest
     guard keepsCopy, let copy = manifest.copy, !copy.trees.contains(.spare) else { return manifest.token }
@@ -87,13 +87,13 @@ package struct ReplicaDirectory: Sendable {
         + advice)
   }
 
-  /// The size of the data while both trees take room; nil when one of them is empty.
+  /// The size of the data if it is stored in both trees; nil when one of them is empty.
   package var doubledBytes: Int64? {
     let isDoubled = ReplicaManifest.Tree.allCases.allSatisfy { !VolumeDirectories.names(in: "\(path)/\($0)").isEmpty }
     return isDoubled ? replica(at: .now)?.sizeBytes : nil
   }
 
-  /// Frees the room of one tree. The replica stays whole.
+  /// Deletes one of the two trees to free space. The replica stays complete.
   package func removeSecondTree() async throws {
     try await finishPromotion()
     var manifest = manifest
@@ -113,8 +113,8 @@ package struct ReplicaDirectory: Sendable {
   }
 
   /// Ends a transfer durably.
-  /// - Parameter contents: nil when the files do not show one moment. The earlier copy then stays the replica.
-  /// - Parameter moment: a time no later than the moment that the files show.
+  /// - Parameter contents: nil unless the files are from one point in time. The earlier copy then stays the replica.
+  /// - Parameter moment: a lower bound for that point in time.
   package func commit(_ contents: ReplicaContents?, token: UInt64, moment: NodeTime) async throws {
     var manifest = manifest
     let old = manifest.copy
@@ -132,7 +132,7 @@ package struct ReplicaDirectory: Sendable {
     if !isUnchanged { try await VolumeDirectories.syncFileSystem(of: path) }
     try Task.checkCancellation()
     try await save(manifest)
-    // Without contents the files may have failed their verification.
+    // Discard the notes if there are no contents, because the files may have failed verification.
     if contents == nil { notes.discard() } else { notes.commit() }
     try await trashReplaced()
   }
@@ -195,7 +195,7 @@ package struct ReplicaDirectory: Sendable {
     return "\(path)/\(id).json"
   }
 
-  /// A member's file type; nil unless a directory or regular file, as a link would let a container mount any path.
+  /// A member's file type; nil unless it is a directory or regular file. A link would let a container mount any path.
   func type(of id: String, in tree: ReplicaManifest.Tree) -> UInt32? {
     guard let parent = try? Inode(open(try directory(of: id, in: tree), Inode.pathOnly | O_CLOEXEC)),
       let type = try? FileStamp(MirrorPass.topName, in: parent)?.type

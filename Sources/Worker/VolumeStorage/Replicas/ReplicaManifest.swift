@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// The JSON file that says which of a replica's two trees are whole. Replacing it is the only step that commits.
+/// The JSON file that says which of a replica's two trees are complete. A change commits when this file is replaced.
 struct ReplicaManifest: Codable, Equatable, Sendable {
   enum Tree: String, Codable, CaseIterable {
     /// The tree that rsync writes to.
@@ -46,7 +46,7 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
   private static let currentVersion = 1
 
   private(set) var version = currentVersion
-  /// Names the last transfer into `incoming` that ended. See `SentIndex`.
+  /// Identifies the last finished transfer into `incoming`. See `SentIndex`.
   var token: UInt64?
   var copy: Copy?
   var replaced: Replaced?

@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// Data of a member from before its primary changed. A replica that starts from it needs only the differences.
+/// A member's data from before its primary changed. A new replica starts from it, so only the differences are sent.
 package struct ReplicaSeed: Sendable {
   let dataID: String
   /// The user's directory on this node, if the member was one.

@@ -4,8 +4,8 @@ package import Foundation
 import Synchronization
 import SystemPackage
 
-/// What a node keeps for standbys and moves: replicas (`GROUP.replica/`), and what it has sent (`GROUP.sent`) and
-/// verified (`GROUP.verified`).
+/// A node's files for standbys and moves: replicas (`GROUP.replica/`), and the records of sent (`GROUP.sent`) and
+/// verified (`GROUP.verified`) files.
 ///
 /// Replicas are beside the volumes, so that a promotion is a rename.
 package final class ReplicaStore: Sendable {
@@ -15,7 +15,7 @@ package final class ReplicaStore: Sendable {
   private let directories: VolumeDirectories
   package let copies: CopyStore
   private let room: StandbyRoom
-  /// The indexes that could not be saved on a full disk. They matter then, because a full disk is why volumes move.
+  /// The indexes that could not be saved on a full disk. They are still needed, since volumes are moved off full disks.
   private let unsaved = Mutex<[String: SentIndex]>([:])
 
   package init(directories: VolumeDirectories, copies: CopyStore) {
@@ -31,12 +31,12 @@ package final class ReplicaStore: Sendable {
       path: "\(try directories.path(group)).replica", directories: directories, copies: copies, room: room)
   }
 
-  /// Whether a second copy of `size` bytes must be removed, so that the services keep their room and `extraBytes` fit.
+  /// Whether a second copy of `size` bytes must be removed to leave room for the services and for `extraBytes` more.
   package func isShort(withCopyOf size: Int64, extraBytes: Int64) -> Bool {
     (try? room.bytes(besideCopyOf: size)).map { $0 <= extraBytes } ?? false
   }
 
-  /// A log that is missing, damaged or about another replica reads as a new one.
+  /// Reads the log. Returns a new log if the file is missing or damaged, or belongs to another replica.
   package func verificationLog(of group: String, subject: String) -> VerificationLog {
     let log = (try? file(of: group, Self.verified)).flatMap(VerificationLog.decoded)
     return log.flatMap { $0.subject == subject ? $0 : nil } ?? VerificationLog(subject: subject)

@@ -10,7 +10,7 @@ package struct Rsync: Codable, Equatable, Sendable {
   private static let blockRange = (8 << 10)...(128 << 10)
   /// A stand-in for ssh, which connects the rsync client to descriptor 3.
   private static let remoteShell = "sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3'"
-  /// What a client of 3.2 tells its server that it supports.
+  /// The capability flags that an rsync 3.2 client sends to its server.
   private static let capabilities = "-e.LsfxCIv"
   private static let partialTransfer: Int32 = 23
   private static let vanishedFiles: Int32 = 24
@@ -34,7 +34,7 @@ package struct Rsync: Codable, Equatable, Sendable {
   private var options: [String] {
     var block = Self.blockRange.lowerBound
     while block < Self.blockRange.upperBound, largestFileBytes / block > 1 << 20 { block *= 2 }
-    // The second X also copies the attributes that rsync itself uses, as in the volume of a backup server.
+    // The second X also copies rsync's own attributes, which the volume of a backup server may contain.
     return [
       "--archive", "--hard-links", "--acls", "-XX", "--numeric-ids", "--modify-window=-1", "--inplace",
       "--delete-before", "--force", "--compress", "--compress-level=1", "--timeout=\(Self.timeoutSeconds)",
@@ -81,9 +81,9 @@ package struct Rsync: Codable, Equatable, Sendable {
     }
     if status == 0 || (mayChange && status == Self.vanishedFiles) { return true }
     let words = Program.firstLines(of: exit.errors)
-    // The sender gets this status too, with the names of the files, and does not commit.
+    // Do not throw: the sender gets the same status with the file names, and does not commit.
     if side == .receiver, status == Self.partialTransfer { return false }
-    // A file shrank while it was read. Other errors would be the same after the writers have stopped.
+    // Tolerate only a file that shrank while it was read. Other errors would recur after the writers have stopped.
     if mayChange, status == Self.partialTransfer, words.contains("No data available") { return false }
     throw Self.failure(status, words: words, name: tree.name)
   }

@@ -1,6 +1,6 @@
 import Foundation
 
-/// The primary's note of the files that the receiver has, as fingerprints of a `TreeScan`.
+/// The primary's record of the files that the receiver has, as fingerprints of a `TreeScan`.
 ///
 /// The index only saves work: without it every file is compared by content. So a missing, damaged or unknown file reads
 /// as empty. The file is 64-bit numbers in the machine's byte order: the format, two tokens, then the fingerprints.

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Tells when the copies that a standby keeps take room which the node's services may need.
+/// Detects when a standby's copies use disk space that the node's services may need.
 final class StandbyRoom: Sendable {
   private let root: String
   private let sharesBlocks = Mutex<Bool?>(nil)

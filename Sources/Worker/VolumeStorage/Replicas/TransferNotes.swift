@@ -1,8 +1,8 @@
 import Foundation
 import Synchronization
 
-/// What the standby's node remembers about the large files of one replica, from the transfer that updated them. It
-/// saves the next transfer four of its six reads of each file. See docs/design/copies.md.
+/// What the standby's node remembers about the large files of one replica, from the transfer that updated them. With
+/// it, the next transfer reads each file twice instead of six times. See docs/design/copies.md.
 ///
 /// A note only saves work, and both checks still read the files. It is used only if its transfer was committed, and
 /// while its file has the stamp that was verified.
@@ -26,7 +26,7 @@ package final class TransferNotes: Sendable {
     let digest: Data
   }
 
-  /// The most bytes of files to keep notes for. Notes take 0.1 % of that, and up to 0.2 % more for scattered writes.
+  /// The limit on the total size of noted files. Notes take 0.1 % of that, and up to 0.2 % more for scattered writes.
   static let mostFileBytes = 32 << 30
 
   private struct Note {
@@ -44,7 +44,7 @@ package final class TransferNotes: Sendable {
 
   package init() {}
 
-  /// The bytes of files for which this transfer may still add notes.
+  /// The total size of the further files that this transfer may add notes for.
   var room: Int { Self.mostFileBytes - state.withLock { $0.pending.values.map(\.blocks.size).reduce(0, +) } }
 
   var hasPending: Bool { state.withLock { !$0.pending.isEmpty } }

@@ -7,9 +7,9 @@ import SystemPackage
 
 /// Finds the files of a tree that may differ from what was last sent.
 ///
-/// rsync compares sizes and mtimes, which a writer can keep. A fingerprint covers a file's path, inode and ctime.
+/// rsync compares sizes and mtimes, which a writer can preserve. A fingerprint covers a file's path, inode and ctime.
 package struct TreeScan: Sendable {
-  /// An entry whose digests have to agree.
+  /// An entry whose digest must be the same on both nodes.
   package struct Check: Sendable {
     package let path: Data
     package let fingerprint: UInt64
@@ -21,7 +21,7 @@ package struct TreeScan: Sendable {
   package struct Batch: Sendable {
     package let checks: [Check]
     package let request: DigestRequest
-    /// Whether the entries are as in the last copy, so that the replica's spare tree has them too.
+    /// Whether the entries are unchanged since the last copy, so that the replica's spare tree has them too.
     package let isUnchanged: Bool
   }
 

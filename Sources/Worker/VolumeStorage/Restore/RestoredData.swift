@@ -7,7 +7,7 @@ package struct RestoredData: Sendable {
   /// Writes a snapshot's top entry into this directory.
   package typealias Download = (_ directory: String) async throws -> Void
 
-  /// The name of a marker file beside a volume's `data`, which says that the volume stands for the one file in it.
+  /// The name of a marker file beside a volume's `data`. It means that the volume represents the one file in it.
   private static let fileMark = "single-file"
 
   private let directories: VolumeDirectories
@@ -61,7 +61,7 @@ package struct RestoredData: Sendable {
     }
     let target = "\(directory)/\(fetch.snapshot.top)"
     let arguments = ["--archive", "--no-target-directory", source, target]
-    // Try a link, because even two mounts of one device cannot share links.
+    // Test by making a hard link, because links fail even between two mounts of one device.
     let probe = "\(directory)/.link"
     if link("\(try directories.trash.path(id))/name", probe) == 0 {
       unlink(probe)
@@ -70,7 +70,7 @@ package struct RestoredData: Sendable {
       try requireRoom(try await DiskUsage.bytes(of: source) ?? 0)
       try await Program.run("cp", ["--reflink=auto"] + arguments, to: "copy the files of \(fetch.volume.name)")
     }
-    // A purge first renames the directory, so no file was missed if it is still there.
+    // A purge begins by renaming the directory. So if the directory still exists, no file was missed.
     guard directories.trash.contains(id) else { throw gone }
   }
 
@@ -161,7 +161,7 @@ package struct RestoredData: Sendable {
     return "\(subject) are in the trash for up to 7 days; to get them as a volume: warren volume undelete \(staged.id)"
   }
 
-  /// Makes the directory a volume's data. From another file system it is copied.
+  /// Moves the directory into a volume, or copies it if it is on another file system.
   /// - Returns: false if the copy would leave so little room that the trash is emptied.
   private func move(_ source: String, into volume: VolumeCopy) async throws -> Bool {
     // Make an empty volume and rename onto it, because a failing `make` would delete the moved files.

@@ -14,7 +14,7 @@ import SystemPackage
 struct StagedPath: Codable, Sendable {
   static let prefix = ".warren-restore-"
 
-  /// Whether a name is a staging directory's. The id's length is checked too, since a user's file may have the prefix.
+  /// Whether this names a staging directory. The id's length is checked too, since a user's file may have the prefix.
   static func isStaging(_ name: RawPath) -> Bool {
     name.count == prefix.utf8.count + VolumeID.randomLength && name.starts(with: prefix.utf8)
   }
@@ -24,7 +24,7 @@ struct StagedPath: Codable, Sendable {
   let path: String
   /// Whether the path is a mount point, which cannot be renamed, so that its entries are replaced instead.
   let isMountPoint: Bool
-  /// Whether an empty replaced path goes to the trash too, so that a rollback can be undone.
+  /// Whether the replaced path goes to the trash even if it is empty, so that a rollback can be undone.
   var keepsEmpty: Bool?
 
   var name: String { FilePath(path).lastComponent?.string ?? "" }

@@ -3,7 +3,7 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// Compares a kept copy with its original before a backup reads it. A wrong byte in the copy changes no time stamp.
+/// Compares a kept copy with its original before a backup reads it, because corruption does not change timestamps.
 package enum CopyComparison {
   private static let batchSize = 2000
 

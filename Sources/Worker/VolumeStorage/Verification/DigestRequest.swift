@@ -32,11 +32,11 @@ package struct DigestRequest: Codable, Sendable {
     }
   }
 
-  /// Compares a point-in-time copy with its original, and makes the next pass compare what differs by content.
+  /// Compares a point-in-time copy with its original, and makes the next pass reread the entries that differ.
   /// - Parameters:
   ///   - digests: the copy's digests.
   ///   - isAtRest: the original has no writers. Otherwise only the entries that have not changed since are compared.
-  /// - Returns: the paths that differ, and those that differ only on the original's disk, and not in its page cache.
+  /// - Returns: the paths that differ, and those whose original differs on the disk but matches in the page cache.
   package func differences(
     between copy: OriginalData, with digests: [Data], and original: OriginalData, isAtRest: Bool
   ) async throws -> (differing: [Data], onlyOnDisk: [Data]) {

@@ -18,7 +18,7 @@ final class EntryDigester {
 
   private let key: SymmetricKey
   private let readsDisk: Bool
-  /// Whether to evict each file from the page cache, so that a repair, which reads through it, sees what the disk has.
+  /// Whether to evict each file from the page cache, so that a repair, which uses cached reads, sees the data on disk.
   var dropsCache = false
   private let cancellation: ThreadCancellation
   /// The read buffer, aligned for direct reads.

@@ -40,7 +40,7 @@ package struct VerificationLog: Codable, Equatable, Sendable {
     lastBegan = now
   }
 
-  /// Begins a pass when one is due. That is sooner after a difference, which only a clean pass can clear.
+  /// Begins a pass when one is due. After a difference the next pass is due sooner, as only a clean pass clears it.
   package mutating func beginPassIfDue(now: NodeTime) {
     let period = differenceCount == 0 ? Self.period : Self.longestPass
     if pass == nil, lastBegan.map({ now.elapsed(since: $0) >= period }) ?? true { beginPass(now: now) }

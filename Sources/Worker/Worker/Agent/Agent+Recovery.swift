@@ -44,8 +44,8 @@ extension Agent {
     try? await journal.save(record)
   }
 
-  /// Whether published ports should lead to the task's container. A task that was never ready may have no health in the
-  /// journal; it then serves only if it has no readiness check.
+  /// Whether published ports should be routed to the task's container. A task that was never ready may have no health
+  /// in the journal; it then serves only if it has no readiness check.
   private static func isServing(_ record: TaskRecord) -> Bool {
     let status = record.status
     return status.state != .stopping && !status.isStandby

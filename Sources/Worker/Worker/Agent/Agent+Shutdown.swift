@@ -2,7 +2,7 @@ import ClusterModel
 import Logging
 
 extension Agent {
-  /// Marks further reports as preceding the reboot, so that the leader does not mistake one for the node's return.
+  /// Marks further reports as sent before the reboot, so that the leader does not think that the node is already back.
   package func expectShutdown() { reboot = OrderedRestart(.reboot, deadline: .epoch) }
 
   /// Stops every container with its own signal and timeout, because the machine is shutting down.

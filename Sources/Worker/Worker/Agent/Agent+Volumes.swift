@@ -2,7 +2,7 @@ import ClusterModel
 import VolumeStorage
 
 // The managers count a task as ended as soon as its node is down. Only the node knows when the container has really
-// stopped using its data, so the waits for that are here.
+// stopped using its data, so the node does the waiting.
 extension Agent {
   /// Nil until the journal has been read.
   var heldTasks: Set<TaskID>? { hasRecovered ? Set(supervisors.keys) : nil }

@@ -111,8 +111,8 @@ package actor Agent {
     }
   }
 
-  /// Returns the running container whose network namespace the task is to join: of the service named in `networkOf`,
-  /// the one in the task's own slot, or else in the lowest slot.
+  /// Returns the running container whose network namespace the task should join. It belongs to the service named in
+  /// `networkOf`, and has the same slot as the task, or else the lowest slot.
   private func networkOwner(for task: ClusterTask) -> TaskContainer? {
     let running = supervisors.values.compactMap { other -> TaskContainer? in
       let status = latestStatus(of: other)
@@ -197,7 +197,7 @@ package actor Agent {
       { await self.keepSession(births) },
       { await self.watchEngine() },
       {
-        // One child for both, because the reconcilers may have no background work, and a child that ends stops all.
+        // Run both in one child task: `reconcilers.run` may return early, and any child that ends stops all others.
         async let retries: Void = self.state.retryWrites()
         await self.reconcilers.run()
         await retries
@@ -213,8 +213,7 @@ package actor Agent {
       var loss: (any Error)?
       do { try await holdSession(births) } catch { loss = error }
       if Task.isCancelled { return }
-      // Keep backing off after a short session, or a manager that drops each at once would be dialled ten times a
-      // second.
+      // Keep backing off after a short session, or a manager that drops sessions would be dialled ten times a second.
       if let since = sessionSince, now() - since > Self.lasting { backoff.reset() }
       sessionSince = nil
       var metadata: Logger.Metadata = ["node": "\(configuration.node.id)", "retry_in": "\(backoff.delay)"]
@@ -255,13 +254,13 @@ package actor Agent {
     _ assignments: AsyncThrowingStream<Assignment, any Error>, _ births: AsyncStream<TaskSupervisor>.Continuation
   ) async throws {
     sessionSince = now()
-    // The last session's manager may have missed statuses, or been lost with them.
+    // The previous manager may have missed statuses, or failed before storing them.
     outbox.sendAllAgain()
     try await firstToEnd(
       { try await self.sendReports() },
       {
         for try await assignment in assignments {
-          // Dependencies first: they are in the journal before a task that needs them is.
+          // Save the dependencies first, so that they reach the journal before any task that needs them.
           await self.state.save(assignment)
           await self.reconcilers.take(assignment)
           await self.apply(assignment, births)
@@ -309,7 +308,7 @@ package actor Agent {
 
   private func take(_ task: ClusterTask, _ births: AsyncStream<TaskSupervisor>.Continuation) {
     if let supervisor = supervisors[task.id] { return supervisor.send(.assigned(task)) }
-    // The task has ended and is only history on the manager. This node has nothing of it, and must not run it again.
+    // The task has ended, and the manager keeps it only as history. This node must not run it again.
     if task.status.state.isTerminal { return }
     guard task.isMeantToRun else {
       var status = task.status
@@ -320,7 +319,7 @@ package actor Agent {
     // After a restore the task's bindings may name outdated data. The manager sends it again once they are verified.
     if task.awaitsVerification { return }
     watch(TaskRecord(assigned: task), found: nil, births)
-    // If the journal was lost, a task that is new here may already ask for its successor's image. The machine acts on
+    // If the journal was lost, a task that is new here may already ask for its successor's image. `TaskMachine` handles
     // that only in an `assigned` event.
     if task.nextImage != nil { supervisors[task.id]?.send(.assigned(task)) }
   }

@@ -47,7 +47,7 @@ struct BackupJob: Sendable {
     await confirm(uploads.withLockedValue { $0 })
   }
 
-  /// Records the uploads as successful, but only after checking that the repository has all packs in its index.
+  /// Records the uploads as successful, after checking that every pack in the repository's index exists.
   private func confirm(_ uploads: [Upload]) async {
     if uploads.isEmpty { return }
     report("checking the repository", of: uploads.map(\.item))
@@ -114,8 +114,8 @@ struct BackupJob: Sendable {
     }
   }
 
-  /// Returns the time from which copied files must be compared with the data. restic reads only the files that have
-  /// changed since its parent snapshot.
+  /// Returns a cutoff time: only files copied after it must be compared with the data, because restic reads only the
+  /// files that have changed since its parent snapshot.
   /// - Returns: the time of the group's oldest parent; nil if restic may read all files.
   private func lastUpload(of group: [Item]) async throws -> Timestamp? {
     let records = await ledger.records

@@ -6,7 +6,7 @@ package import Logging
 
 /// Serves the Docker API from the journaled catalog while a task of this node uses it.
 ///
-/// Tasks that may read logs get a second socket, which shows this node's containers in place of the cluster's.
+/// Tasks that may read logs get a second socket, which shows only this node's containers.
 package actor CatalogReconciler: NodeReconciler {
   private let discovery: DockerEndpoint
   private let monitoring: DockerEndpoint
@@ -58,7 +58,7 @@ package actor CatalogReconciler: NodeReconciler {
     if await !monitoring.isServing { await monitoring.adopt(with: server(readsLogs: true)) }
     var broken: Set<String> = []
     for container in running.map(\.container) where container.task.spec.usesDockerAPI {
-      // The process that kept the socket open has ended. Only a new container can mount the next socket.
+      // The process that held the socket open has ended. Only a new container can mount the replacement socket.
       guard container.task.status.state != .stopping, await !endpoint(of: container.task).isServing else { continue }
       logger.warning("docker-api.socket-lost", metadata: ["container": "\(container.id)"])
       broken.insert(container.id)

@@ -1,12 +1,12 @@
 import ClusterModel
 
 /// This node's tasks, as a Docker daemon would show its containers. Unlike in the cluster's catalog, a container counts
-/// as running before it is ready, and jobs are included: their logs are wanted most.
+/// as running before it is ready, and jobs are included: users need their logs most.
 struct LocalContainers {
   private var assigned: [TaskID: ClusterTask] = [:]
   /// The tasks that have a container, by container id.
   private var running: [String: ClusterTask] = [:]
-  /// Tasks with the status in which their last container ended. The status in `assigned` is older.
+  /// The stopped tasks, with the final status of their last container. The status in `assigned` is older.
   private var stopped: [TaskID: ClusterTask] = [:]
   private var changes: UInt64 = 0
   private var cached: Catalog?
@@ -37,7 +37,7 @@ struct LocalContainers {
     changes += 1
   }
 
-  /// Returns the cluster's catalog with its tasks replaced by this node's.
+  /// Returns the cluster's catalog, with its tasks replaced by the tasks of this node.
   mutating func catalog(in cluster: Catalog) -> Catalog {
     let version = cluster.version + changes
     if let cached, cached.version == version { return cached }

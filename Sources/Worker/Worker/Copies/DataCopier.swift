@@ -57,7 +57,7 @@ package struct DataCopier: DataCopying {
         let extra = Set(ids.values).subtracting(ids.keys)
         do {
           let value = try await copy(as: ids)
-          // After a failure the periodic cleanup removes them.
+          // Ignore a failure: the periodic cleanup removes leftover copies.
           try? await store.removeIdle(of: extra)
           return value
         } catch let error as WarrenError where error.code == .resourceExhausted && !isCopied && !extra.isEmpty {
@@ -149,14 +149,14 @@ package struct DataCopier: DataCopying {
       }
     }
     if originals.isEmpty { return }
-    // The clones stay on the disk and grow, so they leave as much room as a standby's copies do.
+    // Clones stay on the disk and grow, so they must leave as much free space as a standby's copies do.
     try await withCopy(of: originals, maxFreeze: maxFreeze, isOfStandby: true) { copy in
       for clone in clones {
         guard let path = copy.paths[clone.target.dataID] else { continue }
         try await RestoredData(directories: directories).makeVolume(clone, fromCopyAt: path)
       }
     }
-    // After a failure the periodic cleanup removes them.
+    // Ignore a failure: the periodic cleanup removes leftover copies.
     try? await store.removeIdle(of: Set(originals.keys))
   }
 

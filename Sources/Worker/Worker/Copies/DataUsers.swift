@@ -40,8 +40,8 @@ struct DataUsers {
 
   func writers(of paths: [String]) -> Set<String> { Set(users.filter { $0.value.writes(toAnyOf: paths) }.keys) }
 
-  /// Whether a container writes at or below one of the paths. Containers that mount a parent directory, such as
-  /// monitors that mount `/`, do not count, because a move does not stop them.
+  /// Whether a container writes at or below one of the paths. A container that mounts a parent directory, such as a
+  /// monitor of `/`, does not count, because a move does not stop it.
   func hasWriter(within paths: [String]) -> Bool {
     users.values.flatMap(\.written).contains { written in paths.contains { written.isWithin($0) } }
   }

@@ -31,7 +31,7 @@ struct DumpCommand: Sendable {
       try Task.checkCancellation()
       if code == 0 {
         if hasWritten { return }
-        // For example `pg_dump --file`, which writes a dump that the backup would not contain.
+        // This happens with `pg_dump --file`, for example, whose dump would be missing from the backup.
         reason = "its command printed nothing; make it write the dump to its standard output"
         break
       }

@@ -74,7 +74,7 @@ package actor AddressReconciler: NodeReconciler {
     case .serving: proxies = (proxies ?? []).union([container.id])
     case .notServing, .stopping, .removing:
       proxies = (proxies ?? []).subtracting([container.id])
-      // Give up the address now, before the last proxy's ports close.
+      // Give up the floating address now, before the last proxy closes its ports.
       if proxies == [] { await reconcile() }
     }
   }

@@ -48,7 +48,7 @@ package actor IngressReconciler: NodeReconciler {
     await serving?.value
   }
 
-  /// Reports running proxies as broken if their directory was deleted, because they would never see another change.
+  /// Reports running proxies as broken if their directory was deleted, because they would get no more updates.
   package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
     directory.exists ? [] : Set(running.map(\.container).filter(\.task.isIngressProxy).map(\.id))
   }
@@ -70,7 +70,7 @@ package actor IngressReconciler: NodeReconciler {
     directory.remove()
   }
 
-  /// Rewrites the proxy's configuration, unless the node has had no proxy since it booted.
+  /// Rewrites the proxy's configuration, if a proxy has run on the node since it booted.
   /// - Returns: false when the write failed and has to be retried.
   private func refresh() -> Bool {
     do {

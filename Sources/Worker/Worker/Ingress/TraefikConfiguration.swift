@@ -88,8 +88,8 @@ struct TraefikConfiguration {
       "entryPoints": ["web"], "rule": "Path(`\(IngressProxy.fitnessPath)`) && (\(isLocal))", "priority": ownPriority,
       "middlewares": ["warren-await-daemon"], "service": "warren-challenge",
     ]
-    // Traefik retries no request that it has sent, so a daemon that ends during a poll fails that poll. With two names
-    // for the proxy itself, two polls must fail. They run one after the other, and so share the time limit.
+    // Traefik does not retry a sent request, so a poll fails if the daemon exits during it. Listing the proxy under two
+    // addresses means that two polls must fail. They run in sequence, so each gets half of the time limit.
     let servers = ["http://127.0.0.1:80", "http://127.0.0.2:80"]
     let timeout = "\(AddressFitness.lifetime / .seconds(servers.count))s"
     let check = ["path": IngressProxy.fitnessPath, "interval": "2s", "timeout": timeout]
@@ -126,7 +126,7 @@ struct TraefikConfiguration {
   }
 
   var catalog: Catalog {
-    // This router needs a middleware of the file, so the proxy is healthy only when it has read both sources.
+    // This router uses a middleware from the file, so the proxy is healthy only after it has read file and catalog.
     var health = IngressRoute(
       id: "warren-health", name: "warren-health", virtualIP: IPv4Address(bytes: [127, 0, 0, 1]))
     health.labels = [
@@ -159,8 +159,8 @@ struct TraefikConfiguration {
     return .service(service)
   }
 
-  /// Returns the router for a host. Its rule excludes whatever the service's own label routers match. Otherwise a path
-  /// behind a password would be open whenever Traefik drops that path's router.
+  /// Returns the router for a host. Its rule excludes whatever the service's own label routers match. Otherwise a
+  /// password-protected path would be exposed whenever Traefik drops that path's router.
   private static func router(for entry: HTTPSName, of route: IngressRoute, service: String) -> [String: Any] {
     let labelled = ruleKeys(of: route).filter {
       route.labels["\($0.dropLast("rule".count))entrypoints"]?.contains("websecure") == true
@@ -173,7 +173,7 @@ struct TraefikConfiguration {
     route.labels.keys.filter { $0.hasPrefix("traefik.http.routers.") && $0.hasSuffix(".rule") }.sorted()
   }
 
-  /// Returns a copy of the router's labels that matches requests on port 80 which a trusted proxy received over HTTPS.
+  /// Returns the labels of a second router, for requests on port 80 that a trusted proxy received over HTTPS.
   private static func forwardedTwin(of router: String, in labels: [String: String]) -> [String: String] {
     guard labels["\(router).entrypoints"]?.contains("websecure") == true else { return [:] }
     let twin = "\(router)-warren-forwarded"

@@ -49,7 +49,7 @@ package final class Journal: Sendable {
     }
   }
 
-  /// Closes the journal for good, so that it can be reopened at once: on a full disk a connection locks out others.
+  /// Closes the journal, so that it can be reopened at once. On a full disk, an open connection locks out others.
   package func close() { try? database.close() }
 
   /// Reserves disk space for further writes (`DatabaseReserve`). Call this periodically.
@@ -61,7 +61,7 @@ package final class Journal: Sendable {
   func emptyWriteAheadLog() async {
     try? await database.writeWithoutTransaction { [reserve] in
       try $0.checkpoint(reserve.emptyingCheckpoint)
-      // Truncating the log has released its reserve, and the disk may be full before the next periodic renewal.
+      // Renew the reserve now: truncating the log released it, and the disk may fill before the next periodic renewal.
       try reserve.renew($0)
     }
   }

@@ -8,7 +8,7 @@ actor JournalTable<Record: Identifiable & Equatable & Sendable> where Record.ID:
   private let logger: Logger
   private var updated: [Record.ID: Record] = [:]
   private var removed: Set<Record.ID> = []
-  /// Whether `updated` is all that the table should hold.
+  /// Whether `updated` is the table's complete content, so that all other rows must be deleted.
   private var isComplete = false
   private var lastWrite: Task<Bool, Never>?
 

@@ -33,7 +33,7 @@ struct JournaledState: Sendable {
   func load() async throws -> Assignment {
     var state = Assignment()
     let secrets = try await journal.secrets.read()
-    // A manager sends them again. Until then, only the tasks that need them wait.
+    // A manager resends unreadable secrets. Until then, only the tasks that need them wait.
     for id in secrets.unreadable { logger.error("secret.unreadable", metadata: ["value": "\(id)"]) }
     state.secrets.updated = secrets.records
     state.network.updated = try await journal.network.read().records

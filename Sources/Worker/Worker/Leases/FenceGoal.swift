@@ -1,4 +1,4 @@
-/// The desired state of a network namespace's fence. The cases are ordered from the strictest, and the minimum of
+/// The desired state of a network namespace's fence. The cases are ordered strictest first, and the strictest of
 /// several goals applies.
 enum FenceGoal: Comparable, Sendable {
   case closed

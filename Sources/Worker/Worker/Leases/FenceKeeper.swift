@@ -11,7 +11,7 @@ import Orchestration
 package actor FenceKeeper {
   package typealias Write = @Sendable (FenceRules, _ namespace: String) async throws -> Void
 
-  /// A class, so that a write in progress updates the old object, and not that of a new namespace with the same name.
+  /// A class, so that a write in progress cannot update the fence of a new namespace with the same name.
   private final class Fence {
     /// The ids of the kernel's timers, each keyed by a time shortly before it was started.
     var timers: [Duration: UInt32] = [:]
@@ -36,7 +36,7 @@ package actor FenceKeeper {
   func isArmed(_ namespace: String) -> Bool { fences[namespace]?.written != nil }
   func isOpen(_ namespace: String) -> Bool { isArmed(namespace) && fences[namespace]?.written != .close }
 
-  /// Returns why the namespace's rules cannot be written, from the third failure on. One failure is normal while a
+  /// Returns why the namespace's rules cannot be written, but only after three failures. One failure is normal while a
   /// container is removed.
   func failure(of namespace: String) -> String? { fences[namespace].flatMap { $0.failures > 2 ? $0.lastError : nil } }
 

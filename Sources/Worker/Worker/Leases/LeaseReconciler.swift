@@ -170,7 +170,7 @@ package actor LeaseReconciler: NodeReconciler {
 // Renewal.
 extension LeaseReconciler {
   package func run() async {
-    // Take the containers from the journal at first, so that fences do not close while containerd is slow to list them.
+    // Start with the containers in the journal, so that fences do not close while containerd is slow to list them.
     if !table.leases.isEmpty, let records = try? await journal.load(), !isRestored {
       let boot = BootID.current()
       let started = records.filter { $0.startedIn == boot && !$0.status.state.isTerminal }

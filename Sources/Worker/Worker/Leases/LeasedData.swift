@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// A task's use of data that has had a standby. The record outlives the standby plan, so that an old writer cannot
-/// start just because its plan is gone.
+/// Records that a task uses data that has, or once had, a standby. The record outlives the standby plan, so that an old
+/// writer cannot start just because its plan is gone.
 struct LeasedData: Hashable, Sendable, Codable {
   var task: String
   var dataID: String

@@ -9,7 +9,7 @@ struct LeasedDataFile {
   private let logger: Logger
   private(set) var saved: Set<LeasedData> = []
 
-  /// A damaged file counts as empty. The journaled plans fill it again.
+  /// A damaged file counts as empty, and is rebuilt from the plans in the journal.
   init(path: String, logger: Logger) {
     file = PrivateFile(path)
     self.logger = logger

@@ -4,7 +4,7 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Grants the leases of the standby groups whose standby this node has. It needs no manager.
+/// Grants leases for the groups whose standby is on this node. It needs no manager.
 package actor StandbyGrantor: NodeReconciler, LeaseOperations {
   private let journal: Journal
   private let stopwatch: Stopwatch
@@ -26,7 +26,7 @@ package actor StandbyGrantor: NodeReconciler, LeaseOperations {
   /// Answers the lease request of a peer that has authenticated with the group's key. An empty answer is a refusal.
   package func answer(_ bytes: [UInt8], inGroup group: String) -> [UInt8] {
     guard let terms = terms[group], let request = try? Warren_V1_LeaseRequest(serializedBytes: bytes) else { return [] }
-    // The requester is taken to be the primary: an epoch has one primary, and only that node asks with it.
+    // Assume that the requester is the primary: each epoch has one primary, and no other node uses that epoch.
     let answer = grantors[group, default: newGrantor].answer(
       terms.primary, epoch: request.epoch, terms: terms, now: stopwatch.elapsed)
     return (try? answer.wire.serializedBytes()) ?? []

@@ -95,8 +95,8 @@ package actor ClusterRouting {
   /// Returns the facts about this machine's network that the managers need.
   func underlay() async -> Underlay {
     var underlay = Underlay(publicKey: publicKey, port: await mesh.report.port, beside: network.configuration)
-    // Survey these only once for each daemon. Otherwise an administrator's address could be handed out in the cluster
-    // as soon as they log out.
+    // Survey the remote hosts only once per daemon. Otherwise an administrator's address could be handed out in the
+    // cluster as soon as they log out.
     underlay.remoteHosts = surveyed?.remoteHosts ?? RemoteHosts.find(nameServers: network.configuration.nameServers)
     if router.peers[node] != nil, let surveyed {
       // Routes matter only until the node has its address block. Reporting later changes would write to the Raft log
@@ -133,7 +133,7 @@ package actor ClusterRouting {
       try await route(isDeferred: true)
     }
     try await writeRules()
-    // Without a view of the network, leave the resolver alone: one that still runs knows more than a new one would.
+    // Without a view of the network, do not replace the resolver: a running one still has the last known zone.
     if router.range != nil {
       let containers = running.map(\.container).compactMap { container in
         addresses[container.id].map { (container.id, resolverClient(container.id, at: $0, of: container.task)) }

@@ -25,7 +25,7 @@ package struct NetworkReconciler: NodeReconciler {
 
   /// How long a container keeps running after it was taken out of service, so that requests in flight can finish.
   private static let drainTime = Duration.milliseconds(500)
-  /// How long a lingering task keeps running, so that a proxy can notice that it stops. Traefik polls at best once a
+  /// How long a task with `lingers` keeps running, so that a proxy can stop using it. Traefik polls at best once a
   /// second, and waits up to two more between changes.
   private static let lingerTime = Duration.seconds(5)
 
@@ -64,7 +64,7 @@ package struct NetworkReconciler: NodeReconciler {
       if Task.isCancelled { return }
       if let interval = configuration.namesInterval {
         // Run at once and repeatedly: after a power cut, the node and its containers may be up before the router that
-        // tells it its name servers.
+        // supplies the name servers.
         group.addTask { repeat { files.renewNameServers() } while (try? await clock.tick(every: interval)) != nil }
       }
       if let interval = configuration.firewallInterval {
@@ -145,7 +145,7 @@ package struct NetworkReconciler: NodeReconciler {
       publishedEarly.withLockedValue { _ = $0.insert(container.id) }
     case .serving:
       if !wasPublishedEarly { try await network.firewall.publish(container.id, address: address, ports: ports) }
-      // Neither a run nor a container on the bridge is behind a virtual IP.
+      // Runs and containers on the bridge are never behind a virtual IP.
       if container.task.run != nil { return }
       guard let routed = IPv4Address(address), routed == container.task.address else { return }
       try await cluster?.serve(container.id, at: routed)
@@ -157,7 +157,7 @@ package struct NetworkReconciler: NodeReconciler {
       if hadPorts, ports.contains(where: { $0.transport == .udp }) { await UDPFlows.forget(to: address) }
     case .stopping:
       do { try await drain(container) } catch  where !Task.isCancelled {
-        // The `.removing` stage withdraws the container again.
+        // Only log the failure, because the `.removing` stage withdraws the container again.
         logger.warning("network.withdraw-failed", metadata: ["container": "\(container.id)", "error": "\(error)"])
       }
     case .removing:
@@ -213,7 +213,7 @@ package struct NetworkReconciler: NodeReconciler {
 
   private func drain(_ container: TaskContainer) async throws {
     let hadPorts = try await network.firewall.withdraw(container.id)
-    // Peers keep a service's last backend while the managers still want it to run. So wait patiently only for a stop
+    // Peers keep a service's last backend while the managers still want it to run. So use the long wait only for a stop
     // that the managers asked for.
     let wasServing = try await cluster?.drain(container.id, isPatient: !container.task.isMeantToRun) == true
     if hadPorts || wasServing { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
@@ -226,7 +226,7 @@ package struct NetworkReconciler: NodeReconciler {
     await cluster?.tick(linksWereRepaired: wereRepaired)
   }
 
-  /// Restores the containers' connectivity after a host firewall was started or reloaded. This is cheap otherwise.
+  /// Restores the containers' connectivity after a host firewall was started or reloaded. Cheap if nothing changed.
   private func reopenFirewall() async {
     // Debug level is enough: the next sweep does the same, and reports a failure more prominently.
     do { try await network.firewall.reopen() } catch {

@@ -11,7 +11,7 @@ struct DiskSurvey {
   let running: [ClusterTask]
   let imagesInUse: @Sendable () async throws -> Set<String>
 
-  /// Bounds the size of the answer. The smallest items beyond it count as `other`.
+  /// The maximum number of items in the answer. Beyond it, the smallest items are counted as `other`.
   private static let mostItems = 5000
 
   func report(_ query: DiskQuery) async -> DiskReport {

@@ -228,7 +228,7 @@ package struct WorkerOperations: NodeOperations {
     try await volumes.directories.setSyncBase(base, of: data)
   }
 
-  /// Returns the images of all containers, and of all tasks on this node, which may be about to get one.
+  /// Returns the images of all containers, and of all tasks on this node, whose containers may be created soon.
   private func imagesInUse() async throws -> Set<String> {
     try await runtime.imagesInUse().union(await agent.images)
   }

@@ -8,7 +8,7 @@ package actor OwnPortReconciler: NodeReconciler {
   /// means that there is no answer yet.
   package typealias Check = @Sendable (OwnPort) async throws -> Void
 
-  /// The wait before a port is taken back, long enough for a task's replacement to arrive.
+  /// The delay before Warren takes a port back, long enough for a replacement task to arrive.
   static let takeBackDelay = Duration.seconds(3)
   static let retryDelay = Duration.seconds(10)
   static let reconnectDelay = Duration.seconds(1)
@@ -24,7 +24,7 @@ package actor OwnPortReconciler: NodeReconciler {
   private let changed = ChangeSignal()
   private var demand = PortDemand()
   private var yielded: [OwnPort.Use: OwnPort] = [:]
-  /// Why the last attempt to yield or to take back has failed.
+  /// Why the last attempt to give up or take back each port failed.
   private var problems: [OwnPort.Use: WarrenError] = [:]
   private var wakeUps: [ChangeSignal] = []
   /// Whether the running containers are known. No port moves before that, since an unknown container may publish it.
@@ -110,7 +110,7 @@ package actor OwnPortReconciler: NodeReconciler {
     }
   }
 
-  /// Moves the holder's port as the demand changes. Nothing else moves it after startup, so moves never overlap.
+  /// Moves the holder's port as the published ports change. After startup only this moves it, so moves never overlap.
   private func follow(_ holder: any PortHolder) async {
     let wakeUp = ChangeSignal()
     wakeUps.append(wakeUp)
@@ -144,7 +144,7 @@ package actor OwnPortReconciler: NodeReconciler {
     if demand.wants(port) { return }
     var returned = port
     returned.isYielded = false
-    // Clear the entry before the move, so that a container that is prepared meanwhile waits for the next yield.
+    // Clear the entry before the move, so that a container prepared meanwhile waits until the port is given up again.
     yielded[port.use] = nil
     do { try await holder.move(returned) } catch {
       yielded[port.use] = port

@@ -35,7 +35,7 @@ package struct PortProber: Sendable {
     async let usesAdvertisedHost = Self.accepts(port.port, onAnyOf: [probe.host])
     if await Self.accepts(port.secondPort, onAnyOf: [probe.host]) { return true }
     if await usesAdvertisedHost { return false }
-    // A worker may reach a manager only at the address that it was given, such as that of a NAT.
+    // A worker may be able to reach a manager only at its configured address, such as that of a NAT.
     return await Self.accepts(port.secondPort, onAnyOf: seedHosts)
   }
 

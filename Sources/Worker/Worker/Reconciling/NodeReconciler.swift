@@ -6,7 +6,7 @@ package import ClusterModel
 /// then does it call the methods for single containers. The daemon may be killed at any point, so every call must be
 /// idempotent. Each method does nothing by default.
 package protocol NodeReconciler: Sendable {
-  /// Receives the desired state: the journal's contents at startup, then each assignment after the journal has had it.
+  /// Receives the desired state: the journal's contents at startup, then each assignment after it is journaled.
   ///
   /// The first state is never marked complete, because the journal may have been lost. A change arrives before the
   /// tasks that need it are prepared. Later assignments wait for this call, so slow work belongs in `run`.

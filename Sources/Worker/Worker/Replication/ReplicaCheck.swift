@@ -47,8 +47,8 @@ struct ReplicaCheck: Sendable {
     var outvoted: [Data] = []
     for (index, check) in batch.checks.enumerated() {
       guard own[index] != theirs[index] || miscopied.contains(check.path) else { continue }
-      // Both copies agree, and once matched an original that has not been written since. So the original is probably
-      // what is damaged, and the copy's version is saved to the trash.
+      // The two copies agree, and they matched the original, which has not been written since. So the original is
+      // probably the damaged one. Save the copy's version to the trash.
       let isOutvoted = batch.isUnchanged && own[index] == theirs[index]
       if isOutvoted { outvoted.append(check.path) }
       found.names.append(tree.name(of: check.path) + (isOutvoted ? Self.onPrimary : ""))

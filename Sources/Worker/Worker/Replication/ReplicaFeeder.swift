@@ -27,7 +27,7 @@ actor ReplicaFeeder {
   /// freeze.
   private static let finalFreeze = Duration.seconds(600)
   private static let shutdownLimit = Duration.seconds(180)
-  /// How many bytes of unchanged files one copy verifies: a scheduled copy, and a requested one.
+  /// The bytes of unchanged files that one copy verifies, for a scheduled copy and for a requested copy.
   private static let idleSliceBytes: Int64 = 256 << 20
   private static let requestedSliceBytes: Int64 = 8 << 30
   private static let mostRepairs = 2
@@ -80,7 +80,7 @@ actor ReplicaFeeder {
     source.keepStandbyCopies(of: Set(plans.values.filter { !$0.isTemporary }.flatMap(\.dataIDs)))
   }
 
-  /// Sends the copy that has been due for longest, if there is one.
+  /// Sends the most overdue copy, if any is due.
   func sendDueCopy() async {
     let waiting = scheduled.filter { !jobs.isBusy($0.plan.id) }
     guard let group = waiting.min(by: { $0.schedule.due < $1.schedule.due }),
@@ -120,7 +120,7 @@ actor ReplicaFeeder {
     }
   }
 
-  /// Sends what the stopped containers have written, so that a failover after a shutdown loses nothing.
+  /// Sends the stopped containers' last writes, so that a failover after a shutdown loses nothing.
   func sendLastCopies() async {
     await withDiscardingTaskGroup { tasks in
       for plan in scheduled.map(\.plan) { tasks.addTask { await self.sendLastCopy(plan) } }

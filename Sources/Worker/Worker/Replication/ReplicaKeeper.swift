@@ -8,7 +8,7 @@ actor ReplicaKeeper {
   private let store: ReplicaStore
   private let logger: Logger
   private let jobs = GroupJobs()
-  /// The plans that name this node as the current or the former standby's node.
+  /// The plans in which this node is the current or the former standby.
   private var plans: [String: StandbyPlan] = [:]
   private var connections: [String: AsyncStream<PeerConnection>.Continuation] = [:]
   private var notes: [String: TransferNotes] = [:]
@@ -44,8 +44,8 @@ actor ReplicaKeeper {
   }
 
   func promote(_ promotion: ReplicaPromotion) async throws -> Replica {
-    // A member without a copy may start empty only in a failover without the primary. The leader has had that loss of
-    // data confirmed.
+    // A member without a copy may start empty only in a failover without the primary. The user has confirmed that data
+    // loss to the leader.
     let allowsEmpty = plans[promotion.group]?.isPromoting == true
     let replica = try await jobs.run(promotion.group, isPreemptible: false) { [store] in
       try await store.directory(of: promotion.group).promote(promotion, allowsEmpty: allowsEmpty, now: .now)

@@ -33,7 +33,7 @@ struct ReplicaSender: Sendable {
 
   /// How a copy is made, besides its method.
   struct Options: Sendable {
-    /// The fraction of the unchanged files that this copy also verifies. See `VerificationLog`.
+    /// The slice of the unchanged files that this copy also verifies. See `VerificationLog`.
     var slice: Range<Double>?
     /// Whether to verify at idle priority, because nothing waits for the result.
     var isIdle = false

@@ -4,8 +4,8 @@ import VolumeStorage
 
 /// The messages of one copy, as JSON.
 ///
-/// The primary sends `begin`, which is answered with `ready`. For each volume that changed it sends `volume`, `files`
-/// and `transfer`, which is answered with `accepted`, and with `done` after rsync. Each `check` is answered with
+/// The primary sends `begin`, which is answered with `ready`. For each changed volume it sends `volume`, `files` and
+/// `transfer`. `transfer` is answered with `accepted`, and after rsync with `done`. Each `check` is answered with
 /// `digests`. `commit` is last. All other messages are answered with `done`.
 enum ReplicationMessage: Codable, Sendable {
   case begin(epoch: UInt64, generation: UInt64, dataIDs: Set<String>)

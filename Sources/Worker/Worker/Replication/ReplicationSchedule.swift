@@ -4,7 +4,7 @@ import ClusterModel
 struct ReplicationSchedule {
   enum Result {
     case copied
-    /// Copied, but an automatic failover cannot use it yet.
+    /// The copy succeeded, but an automatic failover cannot use it yet.
     case unfenced
     /// The receiver did not answer. A retry is cheap, because nothing is frozen until it does.
     case unreachable
@@ -21,7 +21,7 @@ struct ReplicationSchedule {
     switch result {
     case .copied:
       self = ReplicationSchedule()
-      // When copies take longer than the interval, the pause lets the writers catch up and a backup use the copy.
+      // Pause even if copies take longer than the interval, so that the writers catch up and a backup can use the copy.
       due = max(start + interval, end + min(interval / 2, .seconds(10)))
     case .unreachable: due = end + min(unreachable.next(), interval)
     case .unfenced, .failed: due = end + min(costly.next(), interval)

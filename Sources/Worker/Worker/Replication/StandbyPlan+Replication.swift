@@ -7,8 +7,8 @@ extension StandbyPlan {
   /// Identifies the replica that the primary sends to. It changes with the epoch, the standby's node or the members.
   var replicaName: String { "\(epoch) \(standbyNode ?? "") \(dataIDs.sorted().joined(separator: " "))" }
 
-  /// Where the standby's node may still have each member's data from before the primary changed, by data id. rsync then
-  /// sends only the differences.
+  /// The places on the standby's node that may hold each member's data from before the primary changed, by data id.
+  /// rsync then sends only the differences.
   var seeds: [String: ReplicaSeed] {
     volumes.reduce(into: [:]) { seeds, volume in
       guard let former = group.formerMembers[volume.id] else { return }

@@ -105,7 +105,7 @@ struct SnapshotRestorer: Sendable {
         },
         { try await restic.restore(fetch.snapshot, into: directory, isPartial: fetch.isPartial) })
     } catch let error as WarrenError where [.unavailable, .conflict].contains(error.code) {
-      // Change the code, because the leader would take these two for a lost session and retry.
+      // Change the error code, because the leader would mistake these two codes for a lost session and retry.
       throw WarrenError(.failedPrecondition, error.message)
     }
   }

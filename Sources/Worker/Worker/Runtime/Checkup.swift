@@ -23,7 +23,7 @@ package struct Checkup: Sendable {
     /// Whether the check passes; nil until its first success, or until enough failures have counted.
     var isWell: Bool?
     var failures = 0
-    /// Until the first success, a failure counts only if it comes at least one interval after this time.
+    /// Before the first success, a failure counts only if it occurs at least one interval after this time.
     var countedUntil: Timestamp
     var takenAt: Timestamp?
     var output = ""
@@ -101,8 +101,8 @@ package struct Checkup: Sendable {
   var isDead: String? {
     for role in [Role.liveness, .image] {
       guard let finding = findings[role], finding.isWell == false else { continue }
-      // Some checks must succeed once before they can kill: a database that is killed during its first import skips the
-      // rest of the import at its next start.
+      // Some checks can cause a restart only after a first success: a database that is killed during its first import
+      // skips the rest of the import at its next start.
       let isSpared = !finding.hasSucceeded && (role == .image || finding.check.waitsForFirstSuccess)
       if !isSpared { return finding.output }
     }

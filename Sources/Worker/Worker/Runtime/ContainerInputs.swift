@@ -14,11 +14,11 @@ package struct ContainerInputs: Sendable {
 
   /// Mounts to add to those in the task's spec.
   package var mounts: [Mount] = []
-  /// The originals, present on this node, of paths that travel as configs. Each is mounted instead of its copy.
+  /// The paths that were uploaded as configs and whose originals are on this node. The originals are mounted instead.
   package var livePaths: [LivePath] = []
   /// For a bind mount's source, the mount point to give the runtime instead. See `VolumeMounter.withPinned`.
   package var pinnedSources: [String: String] = [:]
-  /// The sources among `mounts` that are to belong to the container's user.
+  /// The sources in `mounts` that must be owned by the container's user.
   package var filesOfUser: [String] = []
   /// Environment variables as `KEY=VALUE`. They override those in the task's spec.
   package var env: [String] = []

@@ -33,7 +33,7 @@ package protocol ContainerRuntime: Sendable {
   /// - Throws: when the engine is unreachable.
   func run(_ hook: LifecycleHook, in container: TaskContainer) async throws -> ProbeOutcome
   /// Returns when the process has ended, also across restarts of the engine.
-  /// - Throws: `WarrenError(.notFound)` when the container is gone and its exit code with it.
+  /// - Throws: `WarrenError(.notFound)` when the container is gone and its exit code is lost.
   func exit(of container: TaskContainer) async throws -> ExitStatus
   /// Sends the stop signal, waits for the grace period, and then kills. Returns the exit status, if the process ran.
   func stop(_ container: TaskContainer) async throws -> ExitStatus?

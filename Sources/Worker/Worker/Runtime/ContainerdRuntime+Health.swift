@@ -28,7 +28,7 @@ extension ContainerdRuntime {
     let isPublished = container.task.spec.bridgedPorts.contains {
       $0.transport == .tcp && $0.containerPort == question.port
     }
-    // Probe the container's address, as clients would, and then loopback. Readiness of a published port does not try
+    // Probe the container's address, as clients would, and then loopback. A readiness probe of a published port skips
     // loopback, because clients could not reach a process that listens only there.
     let loopback = role == .readiness && isPublished ? [] : ["127.0.0.1", "::1"]
     let addresses = ([container.task.status.address] + loopback).filter { !$0.isEmpty }

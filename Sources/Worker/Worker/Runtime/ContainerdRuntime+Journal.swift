@@ -31,7 +31,7 @@ extension ClusterTask {
       "WARREN_STACK": container.labels[ServiceSpec.stackLabel] ?? "", "WARREN_SERVICE": serviceName,
       "WARREN_SLOT": "\(slot)",
     ]
-    // A line feed in a label would begin another field.
+    // Omit values with a line feed, which would begin another field.
     return fields.filter { !$0.value.isEmpty && $0.value.utf8.allSatisfy { $0 >= 0x20 } }.map {
       "\($0.key)=\($0.value)"
     }

@@ -70,8 +70,8 @@ extension ContainerdRuntime {
     for container in found where isOurs(container) && !kept.containers.contains(container.id) {
       await removeOrphan(container.id)
     }
-    // This machine may earlier have been another node, which left the cluster while its daemon was not running. That
-    // node's containers would keep writing to volumes unnoticed. Their logs show that they were started from this data
+    // This machine may have had another node id, and left the cluster while its daemon was not running. That node's
+    // containers would keep writing to volumes unnoticed. Their logs show that they were started from this data
     // directory.
     for container in found where !isOurs(container) && container.labels[Label.task].map(logged.contains) == true {
       await removeOrphan(container.id)
@@ -79,7 +79,7 @@ extension ContainerdRuntime {
     for container in found where isOurs(container) && kept.containers.contains(container.id) {
       await removeCredentials(from: container)
     }
-    // Containers that others created in this containerd namespace are in `found` too, so their cgroups are left alone.
+    // `found` includes other programs' containers in this containerd namespace, so their cgroups are left alone.
     for id in grouped.subtracting(found.map(\.id)).subtracting(kept.containers)
     where containerStore.removeEmptyCgroups(id) {
       logger.info("container.removed-cgroup", metadata: ["container": "\(id)"])
@@ -92,7 +92,7 @@ extension ContainerdRuntime {
     for name in logged.subtracting(kept.tasks.map(\.rawValue)) { try logs.remove(name) }
   }
 
-  /// 0.2.0 wrote the credentials of volumes into a container's memo. After a failure the next sweep tries again.
+  /// Removes the volume credentials that 0.2.0 wrote into a container's memo. After a failure the next sweep retries.
   private func removeCredentials(from container: ContainerInfo) async {
     guard var task = Self.origin(of: container)?.task, task.hasClearCredentials else { return }
     task.removeCredentials()

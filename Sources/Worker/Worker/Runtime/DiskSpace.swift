@@ -14,9 +14,9 @@ package struct DiskSpace {
   package var isLow: Bool { freeBytes < min(totalBytes / 100 * 15, 10 << 30) || freeInodes < totalInodes / 20 }
   /// Whether the disk is low on inodes and not on space. XFS has few free inodes whenever it has little space.
   package var lacksInodes: Bool { freeInodes < totalInodes / 20 && freeBytes >= totalBytes / 50 }
-  /// Whether the programs of containers can write nothing more.
+  /// Whether the disk is so full that containers can no longer write.
   package var isFull: Bool { freeBytes < 1 << 20 || (totalInodes > 0 && freeInodes < 16) }
-  /// Whether image removal can stop. This threshold is a little higher, so that the next pull does not restart it.
+  /// Whether image removal can stop. This threshold is above `isLow`, so that the next pull does not restart removal.
   var isAmple: Bool { freeBytes >= min(totalBytes / 5, 12 << 30) && freeInodes >= totalInodes / 10 }
 }
 

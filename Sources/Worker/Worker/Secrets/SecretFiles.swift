@@ -6,7 +6,7 @@ import Foundation
 /// Each container gets a tmpfs of its own, which is detached from the host as soon as the container is created. From
 /// then on only the container's bind mounts refer to it, and the kernel frees it when the container ends.
 struct SecretFiles: Sendable {
-  /// The mount points are made in here.
+  /// The directory that holds the mount points.
   let directory: String
 
   /// Runs `create` with a read-only bind mount for each file.

@@ -4,8 +4,9 @@ import GRPCSupport
 /// The worker's failure detector for one session. On each tick it decides whether to send a heartbeat, and whether the
 /// manager is lost.
 ///
-/// A silent manager is left quickly only when that is cheap: another manager is known, and no work in progress would be
-/// lost. It counts ticks rather than time, so that a pause of this process does not look like the manager's silence.
+/// The worker leaves a silent manager quickly only if another manager is known, and no work in progress would be lost.
+/// The detector counts ticks rather than time, so that a pause of this process does not look like the manager's
+/// silence.
 struct LinkPulse {
   enum Beat: Equatable {
     case nothing, heartbeat
@@ -13,7 +14,7 @@ struct LinkPulse {
     case lost(String)
   }
 
-  /// The number of silent manager intervals after which the manager is lost (worker.proto).
+  /// The number of the manager's heartbeat intervals without a message after which it counts as lost (worker.proto).
   private static let patience = 3
   /// How long a responsive manager may take to open a session: it stores the node, and may be waiting for a leader.
   private static let opening = Duration.seconds(5)
@@ -35,7 +36,7 @@ struct LinkPulse {
   private var sinceDial = Duration.zero
   /// The connection's byte count at the last tick; nil while there is no connection.
   private var receivedBytes: Int?
-  /// Ticks in which data arrived, since the last whole message.
+  /// The ticks in which data arrived since the last complete message.
   private var receivingTicks = 0
 
   /// How long the manager has been silent.
@@ -78,9 +79,9 @@ struct LinkPulse {
     return .heartbeat
   }
 
-  /// Returns the least silence that ends the session. It is zero when leaving is cheap.
+  /// Returns the minimum silence before the session may end. It is zero when switching managers is cheap.
   private func grace(hasWork: Bool) -> Duration {
-    // While dialling, wait longer only if the connection was accepted. A machine that accepts none is not merely busy.
+    // While dialling, wait longer only if the connection was accepted. A busy machine would still accept it.
     guard let workerInterval else { return hasAlternative || receivedBytes == nil ? .zero : Self.patientSilence }
     guard hasAlternative else { return Self.patientSilence }
     // The node is marked down after four worker intervals at the earliest, and must reach another manager before that.

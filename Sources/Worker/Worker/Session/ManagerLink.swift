@@ -22,7 +22,7 @@ final class ManagerLink: Sendable {
     var lastNumber: UInt64 = 0
     /// Requests that are not answered yet.
     var waiting: [UInt64: CheckedContinuation<Warren_V1_Answer, any Error>] = [:]
-    /// The operations that the manager has not yet declared over.
+    /// The operations that the manager has not ended yet.
     var operations: [UInt64: AsyncStream<Never>.Continuation] = [:]
     /// The operations that would have to start again from the beginning in another session.
     var unresumable: Set<UInt64> = []
@@ -33,7 +33,7 @@ final class ManagerLink: Sendable {
 
   let address: String
   var isOver: Bool { state.withLockedValue { $0.end != nil } }
-  /// Whether the session ended because the manager had forwarded it to a leader that no longer leads.
+  /// Whether the session ended because it was forwarded to a manager that is no longer the leader.
   var hasLostItsLeader: Bool { state.withLockedValue { ($0.end as? WarrenError)?.reason == .leaderChanged } }
   /// The manager's `Cluster.founder`, known once the session is open. It identifies the group of managers, and
   /// increases when the cluster is recovered without some of them.
@@ -103,8 +103,8 @@ final class ManagerLink: Sendable {
           for try await message in response.messages {
             guard let (start, over) = try await self.take(message) else { continue }
             group.addTask {
-              // End the session explicitly: a child that throws would not wake the loop that waits for the next
-              // message.
+              // End the session explicitly, because an error in this child task would not wake the loop that reads
+              // messages.
               do { try await self.perform(start, over: over, stub, dial) } catch { self.end(error) }
             }
           }

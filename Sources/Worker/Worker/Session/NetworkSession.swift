@@ -192,7 +192,7 @@ package actor NetworkSession: ManagerSession {
   /// The pin of the cluster's certificate authority, as the session's manager knows it. Nil without an answer.
   package func authority() async -> String? { await link?.authority() }
 
-  /// Asks the manager of the session whether this node may yield the port.
+  /// Asks the session's manager whether this node may give up the port and move to its second port.
   package func requireSecondPort(_ port: OwnPort, of node: NodeID) async throws {
     guard let link, !link.isOver else { throw WarrenError(.unavailable, "the worker has no session to a manager") }
     let client = GRPCClient(transport: try dial(link.address, .call).transport)

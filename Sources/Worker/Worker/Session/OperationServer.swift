@@ -71,7 +71,7 @@ struct OperationServer: Sendable {
       throw WarrenError(.unavailable, "node \(node) is starting; it does not accept requests yet; try again")
     }
     switch start.request {
-    // These report their start themselves, after the step that may refuse them.
+    // These operations report their own start, after the checks that may reject them.
     case .logs, .exec, .runBackup, .pullImage, .exportImage, .getGrantorStatus, nil: break
     default: try await started(writer)
     }

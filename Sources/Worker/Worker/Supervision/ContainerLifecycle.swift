@@ -36,7 +36,7 @@ struct ContainerLifecycle: Sendable {
   /// - Returns: the exit status, if the process ran.
   func stop(_ container: TaskContainer) async throws -> ExitStatus? {
     do { try await reconcilers.transition(container, to: .stopping) } catch  where !Task.isCancelled {
-      // The container gets its grace period all the same.
+      // Only log the failure, so that the container still gets its grace period.
       logger.warning("container.drain-failed", metadata: ["container": "\(container.id)", "error": "\(error)"])
     }
     await runPreStop(container)

@@ -19,7 +19,7 @@ package struct ReconcilerList: NodeReconciler {
     ingress: [any NodeReconciler] = [], address: AddressReconciler? = nil, parallelCreations: Int = 8
   ) {
     // A pull needs the registry login, and volumes need the image. Steps that may wait long come before the creation
-    // limit, so that they do not hold one of its places.
+    // limit, so that they do not count against it.
     let waiting: [(any NodeReconciler)?] = [secrets, images, leases, volumes, copies, backups, catalog, ownPorts]
     // Teardown runs in reverse, so the floating address is given up before the network closes the proxy's ports.
     let last: [(any NodeReconciler)?] = [DeviceReporter(), CreationLimit(parallelCreations), network, address]

@@ -19,7 +19,7 @@ final class StoppedTaskAccess: Sendable {
 
   init(_ surroundings: TaskSupervisor.Surroundings) { around = surroundings }
 
-  /// Blocks access until `resume`. The supervisor handles each event between the two, so a start or a removal waits for
+  /// Blocks access until `resume`. The supervisor suspends access around each event, so a start or a removal waits for
   /// a copy in progress.
   func suspend() async throws { try await gate.enter() }
 

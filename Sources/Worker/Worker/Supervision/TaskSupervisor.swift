@@ -30,7 +30,7 @@ package final class TaskSupervisor: Sendable {
   private let around: Surroundings
   private let events: AsyncStream<TaskMachine.Event>
   private let mailbox: AsyncStream<TaskMachine.Event>.Continuation
-  /// The container whose network namespace this task's container has joined. Nil if it was adopted or joined none.
+  /// The container whose network namespace this task has joined. Nil if there is none, or if the task was adopted.
   private let joined = NIOLockedValueBox<String?>(nil)
   private let wasToldToStop = NIOLockedValueBox(false)
   private let current: NIOLockedValueBox<String?>
@@ -75,7 +75,7 @@ package final class TaskSupervisor: Sendable {
     defer { around.lifecycle.warnings.setReceiver(of: id, nil) }
     await withDiscardingTaskGroup { group in
       var creation: Task<Void, Never>?
-      // The machine removes leftovers before it creates a container, so a creation waits for the last removal.
+      // The latest removal. A creation waits for it, because `TaskMachine` removes leftovers before it creates.
       var removal: Task<Void, Never>?
       // Each change to the published ports cancels and awaits the previous one, as do a stop and a removal. So the last
       // change wins, and none takes effect after the container's end.
@@ -192,8 +192,8 @@ package final class TaskSupervisor: Sendable {
     }
   }
 
-  /// Waits while the disk is full. Each further attempt would fail, and would use up the room that the managers' log
-  /// has left.
+  /// Waits while the disk is full. Each further attempt would fail, and its reports would use up the space left for the
+  /// Raft log.
   private func waitForRoom() async {
     while await around.runtime.isDiskFull() {
       send(.progress(Self.diskFullMessage))

@@ -26,7 +26,7 @@ extension TaskMachine {
 
   mutating func stayStopped(now: Timestamp) -> [Action] {
     phase = .waiting
-    // The managers accept no earlier state within one attempt, so going back to `waiting` needs a new attempt.
+    // The managers reject a state that goes backwards within an attempt, so `waiting` needs a new attempt.
     if record.status.state > .waiting { record.attempt += 1 }
     return [.save, report(.waiting, ExitStatus.stoppedOnRequest, now)]
   }

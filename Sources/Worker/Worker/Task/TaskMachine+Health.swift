@@ -34,7 +34,7 @@ extension TaskMachine {
   private mutating func note(_ health: TaskHealth, _ lastLines: [String], now: Timestamp) -> [Action] {
     let before = record.status.health
     let isNews = before?.isReady != health.isReady || before?.state != health.state
-    // New log lines alone cause no report, and a changed probe output only one per `wordsInterval`.
+    // New log lines alone cause no report, and changed probe output causes at most one per `wordsInterval`.
     guard isNews || (before?.output != health.output && now >= healthReportedAt + Self.wordsInterval) else { return [] }
     healthReportedAt = now
     record.status.health = health
@@ -48,7 +48,7 @@ extension TaskMachine {
   }
 
   /// Reports at once that a task whose process has exited is not ready. The exit itself is reported only after the
-  /// container's removal, which takes seconds on a busy node, and a deploy or rollout must not count those as uptime.
+  /// container's removal, which takes seconds on a busy node, and a deploy or rollout must not count that as uptime.
   mutating func reportNotReady(_ running: TaskStatus, after exit: ExitStatus) -> [Action] {
     if case .end(.complete, _)? = record.next { return [] }
     guard running.isUp else { return [] }
@@ -76,7 +76,7 @@ extension TaskMachine {
     return decide(.exited(code: -1), ranFor: max(ranFor, .zero), message: reason, now: now)
   }
 
-  /// Resumes such a stop after a restart of the worker. Returns nil if the container is neither running nor exited.
+  /// Resumes a stop that a restart of the worker interrupted. Nil if the container is neither running nor exited.
   mutating func resumeStopping(_ found: RuntimeContainer.State?, now: Timestamp) -> [Action]? {
     switch found {
     case .running:

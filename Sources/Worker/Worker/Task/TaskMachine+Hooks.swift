@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension TaskMachine {
-  /// As under Compose, hooks that have succeeded do not run again while the container's files last.
+  /// As under Compose, successful hooks do not run again as long as the container's files are kept.
   mutating func resetPostStart() {
     record.status.postStartFailure = ""
     if !record.task.spec.container.options.keepsFiles { record.status.isPostStartDone = false }

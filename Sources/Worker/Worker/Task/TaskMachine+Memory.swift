@@ -2,7 +2,7 @@ import ClusterModel
 import Containerd
 
 extension TaskMachine {
-  /// How long after a memory kill the container's exit is still attributed to that kill.
+  /// How long after an out-of-memory kill the container's exit is still attributed to that kill.
   private static let memoryKillEffect = Duration.seconds(60)
 
   private var knownMemoryKills: MemoryKills? {
@@ -15,13 +15,13 @@ extension TaskMachine {
     return [.save, .report(record.status)]
   }
 
-  /// The exit of a container that the worker has stopped. Memory kills did not end it, but must not go unnoticed.
+  /// The exit of a container that the worker stopped. Earlier out-of-memory kills are reported, but not as the cause.
   mutating func stopped(_ exit: ExitStatus, now: Timestamp) -> ExitStatus {
     _ = noteMemoryKills(exit.memoryKills, now: now)
     return exit.memoryKills > 0 ? exit.withoutMemoryKills : exit
   }
 
-  /// The exit without the memory kills that the container survived long ago, which the kernel's counter includes.
+  /// Returns the exit without old out-of-memory kills that the container survived. The kernel's counter includes them.
   func withoutEarlierMemoryKills(_ exit: ExitStatus) -> ExitStatus {
     var exit = exit
     let kills = exchange(&exit.memoryKills, with: 0)

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The rules for a run, a task that starts at most once. The node enforces its timeout, so that works without managers.
+/// The rules for a run, a task that starts at most once. The node enforces its timeout, even without managers.
 extension TaskMachine {
   /// Returns a timer for the rest of the run's timeout. It never exceeds the whole timeout, even if the clock was set
   /// back.

@@ -57,12 +57,12 @@ package struct TaskMachine: Sendable {
     case publish(Bool)
     case stop
     case remove
-    /// Remove the files that were kept across its attempts, before anything that follows.
+    /// Remove the files that were kept across the task's attempts, before any later action.
     case removeFiles
     case wait(Duration)
-    /// Fetch the image of the task's successor, in place of any earlier one. Nil only cancels.
+    /// Fetch the image of the task's successor, and cancel any earlier fetch. Nil only cancels.
     case fetch(ImageRequest?)
-    /// Drop the record, the logs and the machine.
+    /// Delete the task's record, its logs and this state machine.
     case forget
   }
 
@@ -226,7 +226,7 @@ package struct TaskMachine: Sendable {
 
   private mutating func begin(_ found: RuntimeContainer.State?, now: Timestamp) -> [Action] {
     if record.status.state.isTerminal {
-      // The removal of its container may have been interrupted.
+      // The task has ended, but the removal of its container may have been interrupted.
       record.next = .end(record.status.state, message: record.status.message)
       phase = .removing
       return [.report(record.status), .remove]
@@ -244,7 +244,7 @@ package struct TaskMachine: Sendable {
     case .created?, .lost?, nil:
       guard isWanted else { return remove(then: .shutdown) }
       if found == nil, let waiting = resumeWaiting(now: now) { return waiting }
-      // A task that was never here has nothing to remove.
+      // A task that never started on this node has nothing to remove.
       if found == nil, record.status.state <= .assigned { return [.save] + create(now: now) }
       return [.save, .remove] + create(now: now)
     }
@@ -377,8 +377,8 @@ package struct TaskMachine: Sendable {
 }
 
 extension TaskStatus {
-  /// Takes the state, attempt and message from `other`. Keeps the last exit, and keeps the pid, address and health only
-  /// in the states in which they apply.
+  /// Copies the state, attempt and message from `other`. Keeps the last exit, and keeps the pid, address and health
+  /// only in the states in which they apply.
   fileprivate mutating func keep(_ other: TaskStatus, now: Timestamp) {
     if other.state != state || other.attempt != attempt { since = now }
     state = other.state

@@ -27,7 +27,7 @@ package struct TaskRecord: Sendable, Hashable {
     self.task = task
     attempt = task.status.state > .assigned ? task.status.attempt + 1 : task.status.attempt
     status = task.status
-    // The journal that knew whether this run had started is lost, and a run must not start twice.
+    // The journal is lost, so assume that this run has started: a run must not start twice.
     if task.run != nil, task.status.state > .assigned { startedIn = .unknown }
   }
 

@@ -30,7 +30,7 @@ package final class UsageRecorder: Sendable {
     var sampledAt = clock.now
     var forecastAt: ContinuousClock.Instant?
     defer { save() }
-    // Until it has recovered, the agent knows no containers, and all would count as new in the next sample.
+    // Wait for recovery: until then the agent knows no containers, and all would count as new in the next sample.
     while await !node.agent.hasRecovered { try await clock.sleep(for: .seconds(1)) }
     while true {
       let sample = await node.usage()
@@ -63,7 +63,7 @@ package final class UsageRecorder: Sendable {
     {
       take(name, period)
     }
-    // Periods from a time when the clock was ahead could otherwise make the answer grow without a limit.
+    // Limit the answer, which periods recorded while the clock was ahead could otherwise grow without bound.
     return steps.map { name, steps in
       UsageSeries(service: name, periods: steps.sorted(on: \.key).prefix(UsageQuery.mostPoints + 1).map(\.value))
     }
@@ -74,7 +74,7 @@ package final class UsageRecorder: Sendable {
     let free = disks.map { Int64(clamping: (DiskSpace(of: $0) ?? DiskSpace(of: disks[0]))?.freeBytes ?? 0) }
     // Leave out the services of drills, which have new names each time.
     let rows = sample.filter { $0.owner?.stack.hasPrefix(Drill.stackPrefix) != true }
-    // Save the period when the step changes, so that it spans neither two steps of a query nor a clock jump.
+    // Save the period at each step of the query resolution, so that no period spans two steps or a clock jump.
     let step = (now + (.zero - elapsed)).seconds / UsageQuery.resolution.components.seconds
     let begun = sums.withLockedValue { $0.periods[""]?.from }
     if begun.map({ $0.seconds / UsageQuery.resolution.components.seconds != step }) == true { save() }

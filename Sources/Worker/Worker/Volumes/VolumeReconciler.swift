@@ -63,7 +63,7 @@ package struct VolumeReconciler: NodeReconciler {
   package func run() async {
     let trash = mounter.directories.trash
     let collector = TrashCollector(trash: trash, logger: logger) {
-      // Point-in-time copies are removed before the trash, since they can be made again.
+      // Spare the trash while point-in-time copies can be removed instead, since they can be made again.
       DiskSpace(of: trash.root)?.isLow == true && !copies.willFreeRoom
     }
     await withDiscardingTaskGroup { group in
@@ -76,14 +76,14 @@ package struct VolumeReconciler: NodeReconciler {
   package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
     let task = request.container.task
     let image = try request.inputs.image.prepared("image")
-    // Check all paths before creating any, which could put a directory into the mount point of a missing disk.
+    // Check all paths before creating any: a new directory could hide that a disk is missing from its mount point.
     for binding in task.paths + task.volumes {
       guard let path = binding.hostPath else { continue }
       try await reportingDelay("waiting for the file system of \(path)", to: request.progress) {
         try await paths.check(binding, of: task)
       }
     }
-    // One source may be a parent of another, so those that are created come first.
+    // One source may be a parent of another, so handle the sources that Warren creates first.
     let binds = task.spec.container.mounts.filter { $0.kind == .bind }
     for mount in binds.filter(\.createsSource) + binds.filter({ !$0.createsSource }) {
       try await reportingDelay("waiting for the file system of \(mount.source)", to: request.progress) {
