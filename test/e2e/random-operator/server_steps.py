@@ -5,9 +5,9 @@ import re
 import time
 from dataclasses import dataclass
 
+from advice import advised_commands
 from applications import Service, request
 from expectations import Release, State
-from judge import Violation
 from project_steps import VOLUMES, Project
 from servers import RECOVERY_TIME, Servers, Snapshot
 
@@ -214,14 +214,16 @@ class ServerSteps:
         conditions = self.site.conditions()
         return next((each["nextStep"] for each in conditions if each["kind"] == "disk-low"), "")
 
+    def lacks_disk_advice(self) -> list[str]:
+        advice = self.disk_advice()
+        return [] if advised_commands(advice) else [f"rule 4: status names no command for the full disk: {advice}"]
+
     def make_room(self) -> None:
         self.disturb()
         while self.site.full_hosts():
-            self.site.await_none(lambda: [] if self.disk_advice() else ["rule 3: status hides a full disk"], 60)
-            commands = self.site.follow(self.disk_advice())
-            if not commands:
-                raise Violation(f"rule 4: status names no command for the full disk: {self.disk_advice()}")
-            for command in commands:
+            # The node measures what fills its disk a few seconds after it has reported the disk.
+            self.site.await_none(self.lacks_disk_advice, 60)
+            for command in self.site.follow(self.disk_advice()):
                 if command[:2] == ["service", "start"]:
                     self.site.services[command[2].split("_")[1]].state = State.RUNNING
             self.site.await_none(lambda: [f"rule 4: {host} stays full" for host in self.site.full_hosts()], 30)
