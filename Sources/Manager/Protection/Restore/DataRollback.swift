@@ -98,7 +98,7 @@ package struct DataRollback: Sendable {
       ofStack: stack, in: &transaction)
     var operation = try transaction.view.findOperation(id.rawValue)
     operation.garbage = (used?.copies ?? []) + operation.garbage
-    operation.findings += outcome.findings.filter { $0.severity == .warning }
+    operation.findings += outcome.findings.filter { $0.kind == .kept || $0.severity == .warning }
     try Self.startStack(after: &operation, now: now, in: &transaction)
     try transaction.put(operation)
   }
