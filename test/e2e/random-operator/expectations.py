@@ -1,6 +1,6 @@
 """The owner's judge: what each application has to answer, after all that the owner has asked for. Pure."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 
 
@@ -87,7 +87,7 @@ class Expectation:
 
     def accept(self, answer: Answer) -> None:
         """From now on, what the application has shown must last."""
-        self.release = Release(answer.version, self.release.settings)
+        self.release = Release(answer.version, replace(self.release.settings, config=answer.config))
         self.other_versions = set()
         self.process = answer.process
         self.keeps_process = True

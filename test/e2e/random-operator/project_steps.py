@@ -22,6 +22,9 @@ class Project:
     # By the number of a deploy that worked: what it ran, and the data that was kept for a return to it.
     deploys: dict[int, dict[str, Release]] = field(default_factory=dict)
     checkpoints: dict[int, Snapshot] = field(default_factory=dict)
+    # The configuration files that the last `up` has sent, and those of each deploy. A restart may read newer ones.
+    sent: dict[str, str] = field(default_factory=dict)
+    sent_by_deploy: dict[int, dict[str, str]] = field(default_factory=dict)
     # The times at which a backup may have been made. The first is the last one that was reported as saved.
     backups: list[Snapshot] = field(default_factory=list)
 
@@ -61,11 +64,31 @@ class Project:
             if re.search(unchanged, result.output, re.MULTILINE) and service.state is State.RUNNING:
                 service.keeps_process = True
 
+    def expect_rollback(self, target: int, result: Result) -> None:
+        self.expect(self.deploys[target])
+        sent = self.sent_by_deploy[target]
+        for service in self.services:
+            self.doubt_pull(service)
+            if f"{self.name}_{service.name} gets that deploy's copy" in result.output:
+                service.other_configs = {sent[service.name]}
+            elif sent[service.name] != self.sent[service.name]:
+                service.other_configs = set()
+        self.sent = sent
+
+    def note_files_sent(self) -> None:
+        self.sent = {service.name: service.file.config for service in self.services}
+
+    def forget_history(self) -> None:
+        self.deploys.clear()
+        self.checkpoints.clear()
+        self.sent_by_deploy.clear()
+
     def note_deploy(self) -> None:
         """Judges a deploy that has worked, and remembers it for rollbacks."""
         self.site.judge()
         numbers = [int(deploy["number"]) for deploy in self.history()]
         self.deploys.setdefault(numbers[0], self.releases())
+        self.sent_by_deploy.setdefault(numbers[0], self.sent)
         self.checkpoints = {number: copy for number, copy in self.checkpoints.items() if number in numbers}
 
     # Files and images
@@ -119,6 +142,7 @@ class Project:
                 service.candidates = set()
                 service.may_lack_image = False
             self.expect_claims(result)
+            self.note_files_sent()
             return self.note_deploy()
         if "--rehearse" in options:
             for service in running:
@@ -139,6 +163,7 @@ class Project:
         self.expect(before)
         for service in self.services:
             service.pulled = None
+            service.other_configs.add(self.sent[service.name])
         self.note_deploy()
         self.correct_files()
 
@@ -219,9 +244,7 @@ class Project:
             self.checkpoints[int(deploy)] = snapshot
 
     def rollback(self) -> None:
-        current = self.history()[0]
-        target = int(current.get("previous", 0))
-        sent = self.deploys.get(int(current["number"]), self.releases())
+        target = int(self.history()[0].get("previous", 0))
         before = self.releases()
         self.disturb()
         result = self.site.run("stack", "rollback", self.name)
@@ -235,12 +258,13 @@ class Project:
             raise Violation(f"rule 3: the rollback of {self.name} exits with {result.status}")
         if is_too_old and not self.site.follow(result.error):
             raise Violation(f"rule 4: the rollback of {self.name} has failed, and names no way out")
-        self.expect(before if is_too_old else releases)
-        for service in self.services:
-            self.doubt_pull(service)
-            # If both deploys have sent the same file, the service goes on to mount the original.
-            if releases[service.name].settings.config != sent[service.name].settings.config and not is_too_old:
-                service.other_configs = set()
+        if is_too_old:
+            self.expect(before)
+            for service in self.services:
+                self.doubt_pull(service)
+                service.other_configs.add(self.sent[service.name])
+        else:
+            self.expect_rollback(target, result)
         self.note_deploy()
 
     def rollback_with_data(self) -> None:
@@ -252,9 +276,7 @@ class Project:
         self.site.return_to(self.checkpoints.pop(target), first_row)
         for deploy in re.findall(r"--to (\d+) --with-data", result.output):
             self.checkpoints[int(deploy)] = replaced
-        self.expect(self.deploys[target])
-        for service in self.services:
-            self.doubt_pull(service)
+        self.expect_rollback(target, result)
         self.note_deploy()
 
     # Stopping and starting
@@ -262,7 +284,9 @@ class Project:
     def control(self, verb: str, services: list[Service]) -> None:
         for service in services:
             service.keeps_process = service.keeps_process if verb == "start" else None
-        self.compose(verb, *([service.name for service in services] if services != self.services else []))
+        result = self.compose(verb, *([service.name for service in services] if services != self.services else []))
+        if "read-only files of" in result.output:
+            self.note_files_sent()
         for service in services:
             if verb == "restart":
                 settings = replace(service.release.settings, config=service.file.config)
@@ -275,8 +299,7 @@ class Project:
     def down(self, *options: str) -> None:
         self.disturb()
         self.compose("down", *options)
-        self.deploys.clear()
-        self.checkpoints.clear()
+        self.forget_history()
         for service in self.services:
             service.state = State.DOWN
             service.may_lack_image = len(self.site.names) > 1 or bool(self.site.full_hosts())

@@ -109,6 +109,7 @@ class ServerSteps:
         self.site.entrances = self.site.names
         self.switch = Switch({service.name: service.release for service in self.services}, data)
         for project in self.projects:
+            project.note_files_sent()
             project.note_deploy()
         for project in self.projects:
             # An earlier takeover has left another image under the tag, and the owner is warned of that.
@@ -140,8 +141,7 @@ class ServerSteps:
         self.switch = None
         for project in self.projects:
             project.expect(releases)
-            project.deploys.clear()
-            project.checkpoints.clear()
+            project.forget_history()
             project.backups.clear()
         for service in self.services:
             service.pulled = None
