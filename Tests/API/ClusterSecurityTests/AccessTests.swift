@@ -17,7 +17,7 @@ import Testing
 
   private func caller(_ role: NodeIdentity.Role) async throws -> Caller { .peer(try await fixture.verified(role)) }
 
-  @Test func thePolicyTableHasExactlyTheMethodsOfTheProtos() throws {
+  @Test func thePolicyTableListsExactlyTheRPCsInTheProtoFiles() throws {
     let protos = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../api/proto")
     // Read all of Warren's proto files, so that new ones are covered too.
     let files = try FileManager.default.contentsOfDirectory(atPath: protos.path).filter { $0.hasSuffix(".proto") }
@@ -32,7 +32,7 @@ import Testing
   }
 
   @Test(arguments: Self.rules.keys.sorted())
-  func anAccessRuleHoldsForEveryRoleDirectAndForwarded(_ method: String) async throws {
+  func accessRulesApplyToDirectAndForwardedCalls(_ method: String) async throws {
     let row = try #require(Self.rules[method])
     for role in NodeIdentity.Role.allCases {
       let direct = try await caller(role)

@@ -98,7 +98,7 @@ import X509
     #expect(throws: WarrenError.self) { try CertificateRequest(der: [UInt8](repeating: 0x30, count: 5000)) }
   }
 
-  @Test func renewalKeepsTheNodeAndTakesANewKey() async throws {
+  @Test func aRenewalKeepsTheNodesIdentityAndAddsItsNewKey() async throws {
     let (old, new) = (P256.Signing.PrivateKey(), P256.Signing.PrivateKey())
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: old)])
     let peer = try await fixture.verified(.worker, key: old)
@@ -118,7 +118,7 @@ import X509
     #expect(grant.identity.role == .manager)
   }
 
-  @Test func expiredNodeRenewsWithinGrace() async throws {
+  @Test func anExpiredCertificateCanBeRenewedWithinTheGracePeriod() async throws {
     let key = P256.Signing.PrivateKey()
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: key)])
     let issued = Fixture.now + Fixture.day * -100
@@ -134,7 +134,7 @@ import X509
     }
   }
 
-  @Test func removedReplacedAndRevokedNodesDoNotRenew() async throws {
+  @Test func aRemovedReplacedOrRevokedNodeCannotRenewItsCertificate() async throws {
     let key = P256.Signing.PrivateKey()
     let peer = try await fixture.verified(.worker, key: key)
     let request = try CertificateRequest.make(for: "n1", key: .init())
@@ -163,7 +163,7 @@ import X509
     try Standing(revoked: [], removedKeys: [peer.keyFingerprint]) { _ in Standing.Node(stored) }.check(peer)
   }
 
-  @Test func removedKeysAreRememberedUpToALimit() {
+  @Test func theClusterRemembersTheLast512RemovedKeys() {
     var cluster = Cluster(id: "c1")
     for number in 0..<600 { cluster.remember(removed: ["k\(number)"]) }
     cluster.remember(removed: ["k599"])
@@ -215,7 +215,7 @@ import X509
     #expect(pauses == [.seconds(30), .seconds(60), .seconds(120), .seconds(3600), .seconds(3600)])
   }
 
-  @Test func aWorkersCertificateIssuedBetweenABackupAndItsRestoreIsAccepted() async throws {
+  @Test func aRestoredClusterAcceptsAWorkerCertificateIssuedAfterTheBackup() async throws {
     let node = Fixture.node("n1", [.worker], keys: ["of the backup"])
     let restoration = Cluster.Restoration(from: Fixture.now + Fixture.day * -5, at: Fixture.now + Fixture.day * -1)
     func check(_ role: NodeIdentity.Role, issued days: Int, isRemoved: Bool = false, keysSince: Timestamp? = nil)

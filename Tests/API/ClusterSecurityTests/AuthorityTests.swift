@@ -9,7 +9,7 @@ import X509
   let fixture: Fixture
   init() throws { fixture = try Fixture() }
 
-  @Test func pinIsTheBeginningOfTheHashOfTheRootsPublicKey() throws {
+  @Test func aPinIsAPrefixOfTheRootPublicKeysHash() throws {
     let root = try #require(fixture.authority.trust.roots.first)
     let hash = SHA256.hash(data: Array(root.publicKey.subjectPublicKeyInfoBytes)).description
     #expect(hash.contains(fixture.authority.pin.text))
@@ -18,7 +18,7 @@ import X509
     #expect(try fixture.authority.pin != Fixture().authority.pin)
   }
 
-  @Test func certificatesNameClusterRoleAndNode() async throws {
+  @Test func aCertificateContainsItsClusterRoleAndNode() async throws {
     let chain = try fixture.authority.issue(
       fixture.identity(.worker, "edge-1"), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now)
     let leaf = try #require(chain.first)

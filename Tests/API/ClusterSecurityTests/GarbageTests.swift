@@ -13,7 +13,7 @@ import Testing
     return copy.count != der.count || der.indices.contains { $0 - 2 != bitString && copy[$0] != der[$0] }
   }
 
-  @Test(arguments: [1, 2, 3, 4] as [UInt64]) func certificatesWithAnyBitWrongAreRefused(seed: UInt64) async throws {
+  @Test(arguments: [1, 2, 3, 4] as [UInt64]) func aCertificateWithAnyFlippedBitIsRefused(seed: UInt64) async throws {
     let fixture = try Fixture()
     var generator = SeededGenerator(seed: seed)
     let chain = try fixture.issue(.worker)

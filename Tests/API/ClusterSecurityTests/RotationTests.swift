@@ -19,13 +19,13 @@ import X509
     #expect(try await new.verifier.verify(new.issue(.worker), as: .client, now: Fixture.now).identity.role == .worker)
   }
 
-  @Test func aNodeWithOnlyTheOldRootAcceptsANewCertificateThroughTheLink() async throws {
+  @Test func theOldRootVerifiesANewCertificateThroughTheLinkCertificate() async throws {
     let verified = try await old.verifier.verify(new.issue(.manager), as: .server, now: Fixture.now)
     #expect(verified.chain.count == 3)
     #expect(verified.chain.last == old.authority.trust.roots.first)
   }
 
-  @Test func aNodeWithOnlyTheOldRootRefusesANewCertificateWithoutTheLink() async throws {
+  @Test func theOldRootRefusesANewCertificateWithoutTheLinkCertificate() async throws {
     let leaf = try #require(try new.issue(.manager).first)
     await #expect(throws: CertificateRefusal.self) {
       try await old.verifier.verify([leaf], as: .server, now: Fixture.now)
@@ -60,7 +60,7 @@ import X509
     #expect(try new.authority.finishedRotation().rotated(now: Fixture.now).trust.isRotating)
   }
 
-  @Test func certificatesOfTheOldRootAreDueAtOnceDuringARotation() throws {
+  @Test func aRotationMakesOldCertificatesDueForRenewal() throws {
     let key = P256.Signing.PrivateKey().publicKey
     let before = try #require(try old.authority.issue(old.identity(.worker), for: key, now: Fixture.now).first)
     let after = try #require(try new.authority.issue(old.identity(.worker), for: key, now: Fixture.now).first)

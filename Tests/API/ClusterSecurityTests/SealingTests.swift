@@ -5,7 +5,7 @@ import Glibc
 import Testing
 
 @Suite struct SealingTests {
-  @Test func aKeyringOpensWhatItSealed() throws {
+  @Test func aKeyringDecryptsItsOwnSealedData() throws {
     let keys = SealingKeyring()
     let box = try keys.seal([1, 2, 3], for: .nodeKey)
     #expect(try keys.open(box, for: .nodeKey) == [1, 2, 3])
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func aRotatedKeyringOpensOldBoxesUntilItsOldKeysAreDropped() throws {
+  @Test func aRotatedKeyringDecryptsOldDataUntilTheOldKeysAreDropped() throws {
     let old = SealingKeyring()
     let box = try old.seal([7], for: .nodeKey)
     let both = old.rotated()
@@ -57,7 +57,7 @@ import Testing
     #expect(new.adopting(new) == new)
   }
 
-  @Test func aKeyringSurvivesAsTextAndItsDescriptionHidesTheKeys() throws {
+  @Test func aKeyringRoundTripsAsTextAndItsDescriptionHidesTheKeys() throws {
     let keys = SealingKeyring().rotated()
     #expect(try SealingKeyring(text: keys.text) == keys)
     let shown = "\(keys) \(keys.keys) \(String(reflecting: keys.keys))"

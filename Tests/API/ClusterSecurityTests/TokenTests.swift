@@ -81,7 +81,7 @@ import Testing
         && error.message.contains(other.authority.pin.text))
   }
 
-  @Test func rotatingJoinTokensInvalidatesThoseOfOneRoleOnly() throws {
+  @Test func rotatingJoinTokensInvalidatesOnlyOneRolesTokens() throws {
     let (first, second, manager) = (try issue(.worker), try issue(.worker), try issue(.manager))
     let before = first.puts + second.puts + manager.puts
     let rotation = try issue(.worker, rotate: true, among: before)

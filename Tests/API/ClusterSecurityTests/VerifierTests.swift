@@ -45,7 +45,7 @@ import X509
     #expect(error?.error.code == .unauthenticated)
   }
 
-  @Test func certificateOfThisAuthorityForAnotherClusterIsRefused() async throws {
+  @Test func aCertificateWithTheRightAuthorityButTheWrongClusterIsRefused() async throws {
     let verifier = CertificateVerifier(cluster: "c2", roots: fixture.authority.trust.roots)
     await #expect(throws: CertificateRefusal.foreignCluster(try fixture.identity(.worker), "c2")) {
       try await verifier.verify(fixture.issue(.worker), as: .client, now: Fixture.now)
@@ -98,7 +98,7 @@ import X509
     }
   }
 
-  @Test func aCertificateExpiresToTheSecondAndCanBeRenewedWithinTheGrace() async throws {
+  @Test func anExpiredCertificateVerifiesOnlyWithinTheGracePeriod() async throws {
     let chain = try fixture.issue(.worker)
     let end = Fixture.now + CertificateAuthority.nodeValidity
     #expect(await refusal(chain, now: end) == nil)

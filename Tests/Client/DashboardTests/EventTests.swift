@@ -26,7 +26,7 @@ import WarrenProto
     }
   }
 
-  @Test func `The overview has only the fields of a task that a tile needs`() throws {
+  @Test func `The overview has only the task fields that a tile needs`() throws {
     var task = Warren_V1_Task()
     task.id = "t1"
     task.slot = 2

@@ -68,24 +68,24 @@ private final class FakeBackend: DashboardBackend {
   }
 
   @Test(arguments: [nil, "", "example.com:4000", "127.0.0.1.example.com", "localhost:4000@example.com", "localhost:"])
-  func anotherHostIsRefused(host: String?) async throws {
+  func aRequestWithAForeignHostHeaderIsRefused(host: String?) async throws {
     #expect(try await ask(.get, "/TOKEN/", host: host).status == 403)
   }
 
-  @Test func aForwardedPortIsAccepted() async throws {
+  @Test func aRequestThroughAForwardedPortIsAccepted() async throws {
     #expect(
       try await ask(.post, "/TOKEN/actions/drain?name=n1", host: "localhost:9", origin: "http://localhost:9").status
         == 204)
   }
 
   @Test(arguments: [nil, "null", "http://example.com", "http://127.0.0.1:4001"])
-  func anActionNeedsThePagesOwnOrigin(origin: String?) async throws {
+  func anActionFromAnotherOriginIsRefused(origin: String?) async throws {
     #expect(try await ask(.post, "/TOKEN/actions/restart?name=web", origin: origin).status == 403)
     if origin != nil { #expect(try await ask(.get, "/TOKEN/feeds/cluster", origin: origin).status == 403) }
     #expect(calls.isEmpty)
   }
 
-  @Test func actionsReachTheCluster() async throws {
+  @Test func dashboardActionsCallTheCluster() async throws {
     for action in ["scale?name=web&value=3", "rollback?name=web&value=2", "promote?name=a%20b"] {
       #expect(try await ask(.post, "/TOKEN/actions/\(action)", origin: Self.origin).status == 204)
     }

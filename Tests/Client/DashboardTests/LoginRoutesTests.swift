@@ -120,7 +120,7 @@ private struct Site: Sendable {
   }
 
   @Test(arguments: IssuedContext.Role.allCases)
-  func everyFeedOfARoleHasNoVariablesValueAndCausesNoRefusal(_ role: IssuedContext.Role) async throws {
+  func everyRoleCanReadItsFeedsWithoutSeeingVariableValues(_ role: IssuedContext.Role) async throws {
     try await Site.run { site in
       let token = try await site.logIn(role, "ann", stacks: role == .deployer ? ["shop"] : [])
       for (feed, events) in Self.feeds {
@@ -170,7 +170,7 @@ private struct Site: Sendable {
     }
   }
 
-  @Test func ofTwoUsesOfOneLinkOnTwoManagersOneWins() async throws {
+  @Test func aLoginLinkUsedOnTwoManagersAtOnceWorksOnlyOnce() async throws {
     try await Site.run { site in
       let code = try await site.fixture.invite(.admin, "ann")
       async let first = site.ask(.post, "/session/login", with: code).status
@@ -180,7 +180,7 @@ private struct Site: Sendable {
     }
   }
 
-  @Test func aLinkEndsAfterTenMinutesOrWhenItsNameIsRevoked() async throws {
+  @Test func aLoginLinkStopsWorkingWhenItExpiresOrIsRevoked() async throws {
     try await Site.run { site in
       let withdrawn = try await site.fixture.invite(.admin, "bob")
       let late = try await site.fixture.invite(.admin, "ann")
@@ -283,7 +283,7 @@ private struct Site: Sendable {
     }
   }
 
-  @Test func theTokenOfADeployerOfManyStacksIsAsShortAsAnyOther() async throws {
+  @Test func aDeployerWithManyStacksGetsAShortLoginToken() async throws {
     try await Site.run { site in
       let stacks = (1...40).map { "a-stack-with-a-rather-long-name-\($0)" }
       for stack in stacks { try await Site.deploy(stack, in: site.fixture) }

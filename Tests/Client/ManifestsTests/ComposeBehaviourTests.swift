@@ -14,20 +14,20 @@ struct ComposeBehaviourTests {
   private func spec(_ service: String) throws -> ServiceSpec { try Documents().stack(file(service)).services[0].spec }
 
   @Test(arguments: [("", true), ("deploy: {resources: {}}", true), ("deploy: {replicas: 1}", false)])
-  func deployKeysOtherThanResourcesSelectSwarmsLifeCycle(_ line: String, followsCompose: Bool) throws {
+  func aDeployKeyOtherThanResourcesSelectsSwarmDefaults(_ line: String, followsCompose: Bool) throws {
     let task = try spec(line).task
     #expect(task.restart.condition == (followsCompose ? .onFailure : .any))
     #expect(task.container.options.keepsFiles == followsCompose)
     #expect(task.container.allowNewPrivileges == followsCompose)
   }
 
-  @Test func explicitSettingsOverrideTheDefaultsOfComposesLifeCycle() throws {
+  @Test func explicitSettingsOverrideComposeDefaults() throws {
     let task = try spec("restart: always, security_opt: [no-new-privileges]").task
     #expect(task.restart.condition == .any)
     #expect(!task.container.allowNewPrivileges)
   }
 
-  @Test func applyReadsAComposeFileWithoutTheRulesForStacks() throws {
+  @Test func applyDoesNotGiveAComposeFileStackDefaults() throws {
     let text = file(
       "command: a && b, environment: [A], cpu_shares: 5, depends_on: [b], healthcheck: {test: x}, "
         + "secrets: [{source: key, mode: 0400}]")
@@ -54,7 +54,7 @@ struct ComposeBehaviourTests {
     #expect(sameDriver.services[0].spec.task.container.options.logMaxFiles == 7)
   }
 
-  @Test func linksOrderTheStartUnlessTheyFormACycle() throws {
+  @Test func composeLinksSetTheStartOrderUnlessTheyFormACycle() throws {
     #expect(try spec("links: [b]").startsAfterStart == ["shop_b"])
     let set = try Documents().stack(file("links: [b]"), "services: {b: {links: [a]}}")
     #expect(set.services.flatMap(\.spec.startsAfter).isEmpty)

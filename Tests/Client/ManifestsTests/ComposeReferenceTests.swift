@@ -10,12 +10,12 @@ struct ComposeReferenceTests {
     try Documents().stack("services: {\(services)}").services.map(\.spec.startsAfter)
   }
 
-  @Test func aDependencyCycleBehindAnotherServiceIsNamedInTheError() throws {
+  @Test func anIndirectDependencyCycleIsNamedInTheError() throws {
     let services = "a: {image: x, depends_on: [b]}, b: {image: x, depends_on: [c]}, c: {image: x, depends_on: [b]}"
     #expect(try Documents().refusal("services: {\(services)}").contains("the next: b after c after b;"))
   }
 
-  @Test func sharedDependencyIsNoCycle() throws {
+  @Test func aSharedDependencyIsNotACycle() throws {
     let services = "a: {image: x, depends_on: [c, b]}, b: {image: x, depends_on: [c]}, c: {image: x}"
     #expect(try startOrder(services) == [["shop_c", "shop_b"], ["shop_c"], []])
   }

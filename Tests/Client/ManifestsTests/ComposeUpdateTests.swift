@@ -5,7 +5,7 @@ import Testing
 @testable import Manifests
 
 @Suite struct ComposeUpdateTests {
-  @Test func aServicesUpdatePolicyOverridesItsStacks() throws {
+  @Test func aServicesUpdatePolicyOverridesTheStacksPolicy() throws {
     let file = """
       x-warren: {update: notify}
       services:

@@ -31,7 +31,7 @@ import Testing
     #expect(refusal.hasPrefix("dir/.env:24:1: variables and env files add up"), "\(refusal)")
   }
 
-  @Test func fuzzedEnvFilesAreReadOrRefusedWithALine() {
+  @Test func aFuzzedEnvFileParsesOrFailsWithALineNumber() {
     var read = 0
     for text in Fuzzer.texts("# note\nexport A=1 # c\nB='x\ny'\r\nC=\"a\\n\\$ \\\"\"\nD\né=ü\n") {
       do {
@@ -43,7 +43,7 @@ import Testing
     #expect(read > 100)
   }
 
-  @Test func fuzzedInterpolationTerminatesAndEscapedTextExpandsToTheOriginal() throws {
+  @Test func fuzzedInterpolationTerminatesAndEscapingRoundTrips() throws {
     var expanded = 0
     for text in Fuzzer.texts("$A ${A} $$ ${B:-${A:+x$$}} ${A?é} ${C-}") {
       let variables = ComposeVariables { $0 == "A" ? "${A}" : nil }

@@ -52,13 +52,13 @@ import Testing
       ])
   }
 
-  @Test func `A volume plugin is refused, and its volume is not dropped`() throws {
+  @Test func `A volume plugin is reported as unsupported, and its mount is kept`() throws {
     let set = try documents.stack(Self.shop, profiles: ["debug"])
     #expect(
       set.unsupported.count == 1 && set.services.last?.spec.task.container.mounts.map(\.source) == ["shop_unused"])
   }
 
-  @Test func `A stack gets Warren's Docker socket, unless it asks for the node's`() throws {
+  @Test func `A stack gets Warren's Docker socket unless it asks for the node's socket`() throws {
     let text = "services: {a: {image: a, expose: [80, 90-99/udp], volumes: ['/run/docker.sock:/tmp/docker.sock:ro']}}"
     let container = try Documents().stack(text).services[0].spec.task.container
     #expect(container.mounts.isEmpty && container.options.dockerAPIPaths == ["/tmp/docker.sock"])
@@ -171,7 +171,7 @@ import Testing
     #expect(try Documents().stack(try Documents().reader.mergedJSON("shop", from: sources)).services[0].spec == spec)
   }
 
-  @Test(arguments: 1...100 as ClosedRange<UInt64>) func `Nested variables expand as a shell's do`(seed: UInt64) throws {
+  @Test(arguments: 1...100 as ClosedRange<UInt64>) func `Nested variables expand as in a shell`(seed: UInt64) throws {
     var random = SeededGenerator(seed: seed)
     let values = ["SET": "$v}", "EMPTY": ""]
     func expression(_ depth: Int) throws -> (text: String, value: String) {

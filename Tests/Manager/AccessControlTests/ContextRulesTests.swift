@@ -33,7 +33,7 @@ import Testing
     #expect(cluster.view.cluster?.revoked.map(\.serial).sorted() == ["sa", "sb", "sc"])
   }
 
-  @Test mutating func aContextOfAnEarlierReleaseIsListedAtItsFirstUseWithOneWrite() throws {
+  @Test mutating func aLegacyContextIsRecordedOnceAtItsFirstUse() throws {
     let start = cluster.now
     let context = IssuedContext(serial: "1", name: "old", role: .admin, expiresAt: start + .seconds(86_400))
     let before = cluster.view.index

@@ -81,7 +81,7 @@ import WarrenProto
     #expect(try refusal(of: file).contains("create volume \(name)"))
   }
 
-  @Test mutating func aDeployerKeepsItsBuildWhenALaterStacksPrefixMatchesTheName() throws {
+  @Test mutating func aDeployerCanStillLoadItsImageWhenANewStackSharesThePrefix() throws {
     try stack.deploy(Self.file { $0.task.container.image = "localhost/shop-api-worker:1" })
     try stack.deploy(Self.file("shop-api"))
     let ownership = StackOwnership(stacks: ["shop"], view: stack.view)
@@ -97,7 +97,7 @@ import WarrenProto
     #expect(try refusal(of: file, prunes: true).contains("remove service shop_app, which has 'ports: 81/tcp'"))
   }
 
-  @Test mutating func aDeployerCannotChangeOrEnterAServiceThatHasRoot() throws {
+  @Test mutating func aDeployerCannotChangeOrExecIntoARootService() throws {
     func file(_ word: String) -> StackFixture.File {
       Self.file {
         $0.task.container.capAdd = ["SYS_ADMIN"]

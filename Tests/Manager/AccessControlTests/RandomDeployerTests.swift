@@ -173,14 +173,14 @@ import Testing
     return ([], run.accepted)
   }
 
-  @Test func randomDeployerCommandsSendNodesNothingBeyondWhatWasGranted() throws {
+  @Test func randomDeployerCommandsNeverExceedTheGrantedAccess() throws {
     let teams = try TwoTeams()
     let results = try (1...Self.seeds).map { try play(seed: $0, from: teams) }
     #expect(results.flatMap(\.faults) == [])
     #expect(results.map(\.accepted).reduce(0, +) > 3 * results.count)
   }
 
-  @Test func randomDeployerCommandsAreCaughtByTheCheckerWhenTheGuardIsOff() throws {
+  @Test func theCheckerCatchesViolationsWhenTheDeployerGuardIsOff() throws {
     var teams = try TwoTeams()
     teams.isGuarded = false
     #expect(try (1...5).count { try !play(seed: $0, from: teams).faults.isEmpty } >= 4)

@@ -112,7 +112,7 @@ import WarrenProto
     #expect(refusal { try $0.deploy(shop) }.contains("'ports: 8090/tcp on node n2' of service shop_more"))
   }
 
-  @Test mutating func aDeployersFailingUpdateCannotRestoreAMountThatWasTakenAway() throws {
+  @Test mutating func aDeployersFailingUpdateCannotRestoreARemovedMount() throws {
     var file = TwoTeams.shop
     file.services[0].task.container.mounts.removeLast()
     file.services[0].update.failureAction = .rollback
@@ -124,7 +124,7 @@ import WarrenProto
     #expect(refusal { try $0.rollBack(service: "shop_app", to: nil) }.contains("'volumes: /srv/extra'"))
   }
 
-  @Test mutating func aDeployerCannotPlantANetworkOrSecretForALaterStack() throws {
+  @Test mutating func aLaterStackNeverAdoptsADeployersNetworkOrSecret() throws {
     var file = TwoTeams.shop
     file.networks.append("shop_eu_default")
     #expect(refusal { try $0.deploy(file) }.contains("create network shop_eu_default"))
@@ -139,7 +139,7 @@ import WarrenProto
     #expect(refusal { try $0.deployAsAdministrator(later) }.contains("secret shop_eu_key belongs to stack shop"))
   }
 
-  @Test func aDeployersNewServiceMayUseWhatItsStackAlreadyHas() {
+  @Test func aDeployersNewServiceMayUseItsStacksExistingAccess() {
     let worker = TwoTeams.service("shop_worker", in: ["shop_default", "shop_link", "edge"]) {
       $0.task.container.mounts = [TwoTeams.path("/srv/data"), TwoTeams.path("/etc/localtime", readOnly: true)]
       $0.task.container.capDrop = ["ALL"]
@@ -149,7 +149,7 @@ import WarrenProto
     #expect(refusal(adding: worker) == "")
   }
 
-  @Test func aRefusalNamesEveryKeyIncludingThoseThatOnlyARootServiceHas() {
+  @Test func aDeployerRefusalListsEveryForbiddenKey() {
     let greedy = TwoTeams.service("shop_greedy", in: ["blog_default"]) {
       $0.task.container.mounts = [TwoTeams.path("/srv/agent")]
       $0.task.container.options.isPrivileged = true
@@ -163,7 +163,7 @@ import WarrenProto
     ("/etc/app.conf", true), ("/usr/local/bin/tool", true), ("/etc", false), ("/etc/shadow", false),
     ("/etc/ssh/ssh_host_rsa_key", false), ("/run/containerd/containerd.sock", false), ("/root/.ssh", false),
   ])
-  func onlySomeReadOnlySystemPathsMakeAServiceRoot(path: String, isConfined: Bool) {
+  func onlySensitiveSystemPathsGrantRootWhenReadOnly(path: String, isConfined: Bool) {
     var task = StackFixture.service("shop_app").task
     task.container.mounts = [TwoTeams.path(path, readOnly: true)]
     #expect((RootSetting.find(in: task, teams.view) == nil) == isConfined)

@@ -15,7 +15,7 @@ struct ClusterStoreTests {
     return (store, MemoryLog(store))
   }
 
-  @Test func setsVersionsAndTimes() async throws {
+  @Test func aWriteSetsTheObjectsVersionAndTimestamps() async throws {
     let (store, _) = makeStore()
     try await store.update { try $0.put(makeService("a")) }
     try await store.update { try $0.put(makeNode("n")) }
@@ -57,7 +57,7 @@ struct ClusterStoreTests {
     #expect(log.commands.count == 1)
   }
 
-  @Test func throwingBodyChangesNothing() async throws {
+  @Test func aTransactionThatThrowsChangesNothing() async throws {
     struct Stop: Error {}
     let (store, log) = makeStore()
     await #expect(throws: Stop.self) {
@@ -123,7 +123,7 @@ struct ClusterStoreTests {
     #expect(store.view.cluster?.id == "one")
   }
 
-  @Test func staleCopyIsAConflictWithoutRetry() async throws {
+  @Test func aStaleObjectCausesAConflictWithoutARetry() async throws {
     let (store, _) = makeStore()
     try await store.update { try $0.put(makeService("a")) }
     let stale = try #require(store.view.service("a"))
@@ -220,7 +220,7 @@ struct ClusterStoreTests {
     #expect(error?.code == .conflict)
   }
 
-  @Test func indexesFollowTheTasks() async throws {
+  @Test func taskIndexesAreUpdatedWhenTasksChange() async throws {
     let (store, _) = makeStore()
     try await store.update { transaction in
       for number in 1...4 { try transaction.put(makeTask("t\(number)", service: number < 3 ? "a" : "b")) }
@@ -281,7 +281,7 @@ struct ClusterStoreTests {
     #expect(store.view.service("s")?.spec.mode == .replicated(replicas: 1))
   }
 
-  @Test func keepsTheNewestRequestRecords() async throws {
+  @Test func theStoreKeepsTheNewestRequestRecords() async throws {
     let (store, _) = makeStore()
     for batch in 0..<50 {
       try await store.update { transaction in
@@ -304,7 +304,7 @@ struct ClusterStoreTests {
     #expect(restored.request("r904") == nil)
   }
 
-  @Test func keepsRecentRequestRecordsBeyondTheUsualLimit() throws {
+  @Test func theStoreKeepsRecentRequestRecordsBeyondTheUsualLimit() throws {
     var view = StoreView()
     func remember(_ numbers: Range<Int>, at now: Timestamp) throws {
       var transaction = StoreTransaction(base: view)

@@ -6,7 +6,7 @@ import Testing
 
 struct StoreIndexTests {
   /// Readers drop their views of the store on other threads. With the tree's in-place subscript, this test crashes.
-  @Test func aMemberMovesWhileAnotherThreadReleasesACopy() {
+  @Test func anIndexCanBeUpdatedWhileAnotherThreadReleasesACopy() {
     // More owners than one node of the tree holds.
     let owners = 200
     let rounds = 20

@@ -18,7 +18,7 @@ import Testing
     (try? metrics.expectCounter(label, state.map { [("state", $0)] } ?? []))?.totalValue
   }
 
-  @Test func gaugesFollowTheStateAndCountersItsChanges() async throws {
+  @Test func storeGaugesTrackStateAndCountersTrackChanges() async throws {
     let store = ClusterStore(metrics: StoreMetrics(factory: metrics)) { .epoch }
     _ = MemoryLog(store)
     #expect(gauge("warren_services") == 0)
@@ -81,7 +81,7 @@ import Testing
     #expect(gauge("warren_tasks", "failed") == 1)
   }
 
-  @Test(arguments: 1...5) func theIncrementalCensusMatchesARecount(seed: UInt64) {
+  @Test(arguments: 1...5) func incrementalObjectCountsMatchARecount(seed: UInt64) {
     var random = SeededGenerator(seed: seed)
     var view = StoreView()
     var census = StoreCensus(view)

@@ -14,7 +14,7 @@ import WarrenProto
 struct StoreReplayTests {
   /// Runs random transactions on a real log, with restarts and snapshots, and compares the store with a dictionary. A
   /// restart must give the same state, whether from entries, a snapshot, or both.
-  @Test(arguments: 1...10) func behavesLikeADictionaryAcrossRestarts(seed: UInt64) async throws {
+  @Test(arguments: 1...10) func theStoreBehavesLikeADictionaryAcrossRestarts(seed: UInt64) async throws {
     var generator = SeededGenerator(seed: seed)
     let scratch = ScratchStore()
     scratch.limits.entriesPerSnapshot = Int.random(in: 5...60, using: &generator)
@@ -93,7 +93,7 @@ struct StoreReplayTests {
   }
 
   /// The same commands give the same state: applied one by one, in a batch, or after a snapshot at any point.
-  @Test(arguments: 1...5) func applyIsDeterministic(seed: UInt64) async throws {
+  @Test(arguments: 1...5) func applyingCommandsIsDeterministic(seed: UInt64) async throws {
     var generator = SeededGenerator(seed: seed)
     let ticks = TestTicks()
     let store = ClusterStore { ticks.next() }
@@ -127,7 +127,7 @@ struct StoreReplayTests {
   }
 
   /// A field that a newer version wrote survives an update of the object, a snapshot and a restart.
-  @Test func unknownFieldsSurvive() async throws {
+  @Test func theStorePreservesUnknownFields() async throws {
     let scratch = ScratchStore()
     scratch.limits.entriesPerSnapshot = 2
     var (store, log) = try await scratch.open()
@@ -165,7 +165,7 @@ struct StoreReplayTests {
     #expect(try view.encodeSnapshot() == StoreView().encodeSnapshot() + unknown)
   }
 
-  @Test func commandsOfANewerFormatAreNotMisapplied() throws {
+  @Test func theStoreDoesNotApplyCommandsOfANewerFormat() throws {
     var newer = Warren_V1_StoreCommand()
     newer.format = 2
     var unknownChange = Warren_V1_StoreCommand()

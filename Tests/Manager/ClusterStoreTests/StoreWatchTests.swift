@@ -10,7 +10,7 @@ import Testing
 struct StoreWatchTests {
   /// Watches start at arbitrary moments during writes. Each one's initial view and its events must add up to the
   /// store's state.
-  @Test func aWatchMissesAndRepeatsNoChange() async throws {
+  @Test func aWatchDeliversEachChangeExactlyOnce() async throws {
     let ticks = TestTicks()
     let store = ClusterStore { ticks.next() }
     let log = MemoryLog(store)
@@ -56,7 +56,7 @@ struct StoreWatchTests {
   }
 
   /// A replay publishes its changes in several parts, and a watch may start between them.
-  @Test func aWatchMissesAndRepeatsNoChangeDuringAReplay() async throws {
+  @Test func aWatchDeliversEachChangeExactlyOnceDuringAReplay() async throws {
     let ticks = TestTicks()
     let (original, entries) = try await Self.replayed(1000, ticks)
     let store = ClusterStore { ticks.next() }
@@ -110,7 +110,7 @@ struct StoreWatchTests {
     return (store, log.commands.enumerated().map { CommittedEntry(index: UInt64($0.offset) + 1, command: $0.element) })
   }
 
-  @Test func eventsCarryOldAndNew() async throws {
+  @Test func aWatchEventHasTheOldAndNewObject() async throws {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     let (_, changes) = store.watch()
@@ -167,7 +167,7 @@ struct StoreWatchTests {
     #expect(try await batch.isEmpty)
   }
 
-  @Test func untilWaitsForAConditionOnTheState() async throws {
+  @Test func theUntilMethodWaitsForAConditionOnTheState() async throws {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     let looks = NIOLockedValueBox(0)
@@ -186,7 +186,7 @@ struct StoreWatchTests {
     withExtendedLifetime(log) {}
   }
 
-  @Test func droppedWatchIsForgotten() async throws {
+  @Test func theStoreUnregistersADroppedWatch() async throws {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     for _ in 0..<10 { _ = store.watch() }
@@ -196,7 +196,7 @@ struct StoreWatchTests {
     withExtendedLifetime(log) {}
   }
 
-  @Test func restoreEndsWatches() async throws {
+  @Test func aRestoreEndsAllWatches() async throws {
     let store = ClusterStore { .epoch }
     let (_, changes) = store.watch()
     try store.restore(StoreView().encodeSnapshot(), index: 0)

@@ -52,7 +52,7 @@ import Testing
     #expect(!"\(site.received)".contains("PRIVATE"))
   }
 
-  @Test mutating func aFlappingConditionsRecoveryIsHeldBackUntilItStaysAway() throws {
+  @Test mutating func aFlappingConditionSendsItsRecoveryOnlyOnceStable() throws {
     for _ in 0..<12 {
       try fail(for: 90, then: 200)
       site.changeLeader()
@@ -87,7 +87,7 @@ import Testing
   }
 
   @Test(arguments: ["", "n1", "shop", "web", "service/web"])
-  mutating func aSilenceDelaysAnAlertAndSendsNoRecovery(_ target: String) throws {
+  mutating func silencingDelaysAnAlertWithoutSendingARecovery(_ target: String) throws {
     try site.silence(target, seconds: 300)
     try site.setHealthy(false)
     try site.pass(290)
@@ -111,7 +111,7 @@ import Testing
     #expect(site.messages == ["+node-down"])
   }
 
-  @Test mutating func deliveryRetriesBackOffAndAnIncidentThatEndedMeanwhileIsStillSent() throws {
+  @Test mutating func alertRetriesBackOffAndDeliverAnIncidentThatHasEnded() throws {
     site.refusal = DeliveryError("down")
     try fail(for: 1200, then: 100)
     #expect(pauses == [2, 4, 8, 16, 32, 64, 128, 256, 300, 300])

@@ -49,7 +49,7 @@ import Testing
     #expect(site.messages == ["+out-of-memory", "-out-of-memory"])
   }
 
-  @Test mutating func aContainerThatCannotStartOrHasGivenUpIsACondition() throws {
+  @Test mutating func aContainerThatCannotStartOrHasGivenUpRaisesACondition() throws {
     try site.crash(times: 3, code: -1, cause: .couldNotStart)
     #expect(site.kinds == ["cannot-start"])
     try site.report { $0.state = .failed }
@@ -70,7 +70,7 @@ import Testing
     if mode != .global { #expect(site.conditions.first?.since == start) }
   }
 
-  @Test mutating func aNodeThatIsDownIsOneCondition() throws {
+  @Test mutating func aDownNodeRaisesOnlyOneCondition() throws {
     try site.deploy("db") { $0.task.container.mounts = [Mount(kind: .volume, source: "data", target: "/data")] }
     try site.cluster.addNode("n2")
     try site.lose("n1")
@@ -83,7 +83,7 @@ import Testing
   }
 
   @Test(arguments: [(29, false), (31, true), (121, false)])
-  mutating func anOrderedRestartIsListedWhileItIsOverdue(_ age: Int, _ isListed: Bool) throws {
+  mutating func anOverdueNodeRestartRaisesATemporaryCondition(_ age: Int, _ isListed: Bool) throws {
     let restart = OrderedRestart(.upgrade, deadline: site.cluster.now + (OrderedRestart.limit - .seconds(age)))
     try site.change(node: "n1") { $0.orderedRestart = restart }
     #expect(site.kinds.contains("restart-overdue") == isListed)
@@ -106,7 +106,7 @@ import Testing
     #expect(site.kinds == ["node-down"])
   }
 
-  @Test mutating func aTaskThatLeavesAPathOnADownNodeIsReportedAsDataLeftBehind() throws {
+  @Test mutating func aPathAbandonedOnADownNodeIsReportedAsDataLeftBehind() throws {
     try site.deploy("cache") { $0.task.container.mounts = [Mount(kind: .bind, source: "/srv/cache", target: "/c")] }
     try site.cluster.addNode("n2")
     try site.lose("n1")
@@ -169,7 +169,7 @@ import Testing
     #expect(site.conditions.map(\.services) == [["job", "web"]])
   }
 
-  @Test mutating func aServiceThatWaitsForAStoppedDependencyIsACondition() throws {
+  @Test mutating func waitingForAStoppedDependencyRaisesACondition() throws {
     try site.deploy("api") {
       $0.startsAfter = ["web"]
       $0.startsAfterCompletion = ["web"]
@@ -179,7 +179,7 @@ import Testing
     #expect(site.conditions.map(\.id) == ["service/api/health"])
   }
 
-  @Test mutating func lostDataIsAConditionEvenWithoutAService() throws {
+  @Test mutating func lostDataRaisesAConditionEvenWithoutAService() throws {
     var volume = ClusterVolume(id: "v", name: "rows")
     volume.hold = .lost
     try site.cluster.update { try $0.put(volume) }
@@ -194,7 +194,7 @@ import Testing
     #expect(site.kinds.isEmpty)
   }
 
-  @Test(arguments: [true, false]) mutating func aFailedRolloutIsReportedWhilePausedOrForADay(rollsBack: Bool) throws {
+  @Test(arguments: [true, false]) mutating func aFailedRolloutRaisesACondition(rollsBack: Bool) throws {
     let now = site.cluster.now
     try site.change("web") {
       $0.spec.update.order = .startFirst
@@ -220,7 +220,7 @@ import Testing
   }
 
   @Test(arguments: [(2, 0, ""), (3, 0, ""), (3, 1, "quorum-at-risk"), (5, 1, ""), (5, 2, "quorum-at-risk")])
-  mutating func aQuorumThatIsAtRiskOrLostIsACondition(managers: Int, away: Int, expected: String) throws {
+  mutating func anAtRiskOrLostQuorumRaisesACondition(managers: Int, away: Int, expected: String) throws {
     let members = (1...managers).map { MemberID(rawValue: UInt64($0)) }
     site.raft.configuration = ConfigurationState(voters: MemberSet(members))
     for member in members {
@@ -257,7 +257,7 @@ import Testing
     #expect(site.kinds == ["node-down"])
   }
 
-  @Test mutating func aServiceThatAlsoRunsInDockerIsACondition() throws {
+  @Test mutating func aServiceThatAlsoRunsInDockerRaisesACondition() throws {
     try site.run()
     var faults = NodeFaults()
     faults.dockerCopies = ["unknown"]
@@ -268,7 +268,7 @@ import Testing
     #expect(site.kinds == ["docker-copy-running"])
   }
 
-  @Test mutating func anUnreachableMeshPeerIsNoConditionWithOnlyOneWorker() throws {
+  @Test mutating func anUnreachableMeshPeerRaisesNoConditionWithOnlyOneWorker() throws {
     try site.cluster.addNode("m1")
     try site.change(node: "m1") { $0.roles = [.manager] }
     var faults = NodeFaults()
@@ -279,7 +279,7 @@ import Testing
     #expect(site.kinds == ["mesh-broken"])
   }
 
-  @Test mutating func anExpiringContextIsAConditionUntilItIsExportedAgain() throws {
+  @Test mutating func anExpiringContextRaisesAConditionUntilItIsExportedAgain() throws {
     let authority = try CertificateAuthority.create(cluster: "c", now: site.cluster.now)
     func export(_ name: String, days: Int) throws {
       let chain = try authority.issue(

@@ -94,7 +94,7 @@ import WarrenProto
     }
   }
 
-  @Test(arguments: [false, true]) func `Prune spares what a rollback or a deploy needs`(allNodes: Bool) async throws {
+  @Test(arguments: [false, true]) func `Prune keeps images for rollbacks and deploys`(allNodes: Bool) async throws {
     try await run(["app:1", "app:2", "dropped:1", "other:1"]) { fixture in
       try await deploy(["app:1", "app:2"], fixture)
       var kept = StackDeploy(stack: "shop", number: 1)

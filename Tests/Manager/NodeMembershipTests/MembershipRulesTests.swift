@@ -90,7 +90,7 @@ import Testing
     #expect(try Self.rules(managers: 2, workers: [Self.worker()]).promotion(of: Self.worker()).isEmpty)
   }
 
-  @Test func aRunningWorkerIsRemovedOnlyByForceOrWhenItLeavesIdle() throws {
+  @Test func aRunningWorkerIsRemovedOnlyByForceOrIfIdleAndLeaving() throws {
     let idle = try Self.rules(managers: 1, workers: [Self.worker()])
     #expect(throws: WarrenError.self) { try idle.removal(of: Self.worker(), force: false) }
     #expect(try idle.removal(of: Self.worker(), force: true).isEmpty)

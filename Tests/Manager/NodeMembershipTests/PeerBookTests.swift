@@ -29,7 +29,7 @@ import Testing
     #expect(mode == 0o600)
   }
 
-  @Test func aManagersAnnouncedAddressAppliesUntilTheStoreHasANewOne() throws {
+  @Test func anAnnouncedManagerAddressIsUsedUntilTheStoredOneChanges() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let first = try book()
     first.update(from: [manager("m1", 1, at: "a:1"), manager("m2", 2, at: "b:1")])
@@ -69,7 +69,7 @@ import Testing
     #expect(book.entries.map(\.node) == ["m1"])
   }
 
-  @Test func aDamagedPeerBookFileIsRefusedByName() throws {
+  @Test func theErrorForADamagedPeerBookNamesTheFile() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try PeerBook.write([], dataDirectory: directory)
     try Data("nonsense".utf8).write(to: URL(fileURLWithPath: directory + "/managers.json"))

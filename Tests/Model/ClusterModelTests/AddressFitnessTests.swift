@@ -27,12 +27,12 @@ import Testing
     #expect(fitness(.init(hasSession: hasSession, peers: 2, silentPeers: 1, lostServices: 1)).isFit)
   }
 
-  @Test func aCutOffNodeWithAllServicesStaysFitButYieldsToAnotherHolder() {
+  @Test func anIsolatedNodeWithAllServicesStaysFitButDefersToOtherHolders() {
     let fitness = fitness(.init(hasSession: false, peers: 2, silentPeers: 2))
     #expect(fitness.isFit && fitness.yieldsToOtherHolder)
   }
 
-  @Test func fitnessOutweighsHoldingAndHoldingOutweighsRank() {
+  @Test func fitnessOutweighsHoldingTheAddressWhichOutweighsRank() {
     #expect(AddressFitness.highestRank < AddressFitness.holderWeight)
     #expect(AddressFitness.highestRank + AddressFitness.holderWeight < AddressFitness.fitWeight)
   }

@@ -20,11 +20,11 @@ import Testing
     ("node.labels.zone!=b", true),
     ("node.labels.none==a", false), ("node.labels.none!=a", true), ("node.labels.zone==a==b", false),
   ])
-  func matchesNodeAttributes(_ text: String, _ expected: Bool) throws {
+  func aConstraintMatchesNodeAttributes(_ text: String, _ expected: Bool) throws {
     #expect(try Constraint(parsing: text).matches(Self.node) == expected)
   }
 
-  @Test func theDescriptionOmitsSpaces() throws {
+  @Test func aConstraintPrintsWithoutSpaces() throws {
     #expect(try Constraint(parsing: " node.labels.zone ==  a ").description == "node.labels.zone==a")
   }
 
@@ -36,7 +36,7 @@ import Testing
     ("zone==a", "\"zone\" is not a node attribute"), ("node.rank==worker", "\"node.rank\" is not a node attribute"),
     ("node.role==master", "\"master\" is not a role"), ("==a", "\"\" is not a node attribute"),
   ])
-  func refusesMalformedConstraints(_ text: String, _ why: String) {
+  func aMalformedConstraintIsRefused(_ text: String, _ why: String) {
     let error = #expect(throws: WarrenError.self) { try Constraint(parsing: text) }
     #expect(error?.code == .invalidArgument)
     #expect(error?.message.contains(why) == true, "\(error?.message ?? "")")

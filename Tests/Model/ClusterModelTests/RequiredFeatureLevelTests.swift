@@ -9,11 +9,11 @@ import Testing
     return ServiceSpec(name: "web", task: task)
   }
 
-  @Test func aPlainServiceNeedsNoLevel() {
+  @Test func aPlainServiceNeedsNoFeatureLevel() {
     #expect(ServiceSpec(name: "web", task: TaskSpec(container: .init(image: "web"))).requiredFeatureLevel == .base)
   }
 
-  @Test func backupsAndSchedulesDoNotHideTheLevelOfTheTemplate() {
+  @Test func backupsAndSchedulesDoNotLowerTheRequiredFeatureLevel() {
     var spec = spec
     spec.schedule = JobSchedule("0 3 * * *")
     #expect(spec.requiredFeatureLevel == .verification)
@@ -23,7 +23,7 @@ import Testing
     #expect(spec.requiredFeatureLevel == .safeguards)
   }
 
-  @Test func aRunNeedsTheHigherOfItsOwnLevelAndThatOfItsTemplate() {
+  @Test func aRunNeedsBothItsOwnAndItsTemplatesFeatureLevel() {
     var run = ClusterTask(id: "t", TaskRun(), of: ClusterService(id: "s", spec: spec), at: .epoch)
     #expect(run.requiredFeatureLevel == .verification)
     run.spec.container.options.logDriver = nil

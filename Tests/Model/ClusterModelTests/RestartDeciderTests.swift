@@ -27,14 +27,14 @@ import Testing
     decisions.map { if case .restart(let delay) = $0 { delay.components.seconds } else { -1 } }
   }
 
-  @Test func theDelayDoublesUpToAMinute() {
+  @Test func theRestartDelayDoublesUpToAMinute() {
     #expect(
       Self.delays(Self.decisions(9, .exited(code: 1), policy: Self.policy())) == [1, 2, 4, 8, 16, 32, 60, 60, 60])
     #expect(
       Self.delays(Self.decisions(4, .couldNotStart, policy: Self.policy(delay: .seconds(25)))) == [25, 50, 60, 60])
   }
 
-  @Test func aFirstDelayAboveAMinuteStaysConstant() {
+  @Test func anInitialRestartDelayAboveAMinuteStaysConstant() {
     #expect(
       Self.delays(Self.decisions(3, .exited(code: 1), policy: Self.policy(delay: .seconds(300)))) == [300, 300, 300])
   }
@@ -59,7 +59,7 @@ import Testing
     (.none, .couldNotStart, .failed),
     (.onFailure, .exited(code: 0), .complete),
   ])
-  func givesUpWhenTheConditionForbidsARestart(
+  func aTaskGivesUpWhenItsPolicyForbidsARestart(
     _ condition: RestartPolicy.Condition, _ outcome: RestartDecider.Outcome, _ state: TaskState
   ) {
     guard case .giveUp(let given, _)? = Self.decisions(1, outcome, policy: Self.policy(condition)).first else {
@@ -74,11 +74,11 @@ import Testing
     (.any, .couldNotStart),
     (.onFailure, .exited(code: 1)), (.onFailure, .couldNotStart),
   ])
-  func restartsWhenTheConditionAllowsIt(_ condition: RestartPolicy.Condition, _ outcome: RestartDecider.Outcome) {
+  func aTaskRestartsWhenItsPolicyAllowsIt(_ condition: RestartPolicy.Condition, _ outcome: RestartDecider.Outcome) {
     #expect(Self.decisions(1, outcome, policy: Self.policy(condition)) == [.restart(after: .seconds(1))])
   }
 
-  @Test func givesUpAfterMaxAttempts() {
+  @Test func aTaskGivesUpAfterMaxAttempts() {
     let decisions = Self.decisions(4, .exited(code: 1), policy: Self.policy(max: 3))
     #expect(Self.delays(decisions) == [1, 2, 4, -1])
     #expect(decisions.last == .giveUp(state: .failed, reason: "stopped retrying after 3 restarts"))
@@ -87,7 +87,7 @@ import Testing
         == .giveUp(state: .complete, reason: "stopped retrying after 1 restart"))
   }
 
-  @Test func onlyRestartsWithinTheWindowCount() {
+  @Test func restartsOutsideTheWindowAreNotCounted() {
     var decider = RestartDecider()
     let policy = Self.policy(max: 2, window: .seconds(100))
     func end(at seconds: Int64) -> Bool {

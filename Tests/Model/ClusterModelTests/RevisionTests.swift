@@ -45,14 +45,14 @@ struct RevisionTests {
     #expect(service.revision == 2 && service.spec.task.container.image == "web:2")
   }
 
-  @Test func aRollbackOfAnUnfinishedUpdateComesFromThatUpdatesRevision() throws {
+  @Test func rollingBackAnUnfinishedUpdateRecordsItAsTheSourceRevision() throws {
     var service = service()
     service.update(to: template("web:2"), at: now)
     try service.rollBack(to: nil, at: now)
     #expect(service.revision == 1 && service.rollout?.from == 2)
   }
 
-  @Test func anUpdateThatInterruptsARollbackRollsBackToThatRollbacksTarget() throws {
+  @Test func anUpdateDuringARollbackKeepsTheSameRollbackTarget() throws {
     var service = service()
     service.update(to: template("web:2"), at: now)
     try service.rollBack(to: nil, because: "web.1 failed", at: now)

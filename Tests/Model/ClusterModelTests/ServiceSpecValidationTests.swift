@@ -55,7 +55,7 @@ import Testing
       $0.task.container.env = (0..<3).map { "K\($0)=" + String(repeating: "v", count: 100_000) }
     },
   ])
-  func refusesInvalidServiceFields(_ refused: Case) { Self.expectRefusal(refused) }
+  func invalidServiceFieldsAreRefused(_ refused: Case) { Self.expectRefusal(refused) }
 
   @Test(arguments: [
     Case("memory limit 3.9MiB is not valid") { $0.task.limits.memoryBytes = 4095 << 10 },
@@ -97,7 +97,7 @@ import Testing
       $0.task.ports = [PublishedPort(hostPort: 8080, containerPort: 80)]
     },
   ])
-  func refusesInvalidTaskFields(_ refused: Case) { Self.expectRefusal(refused) }
+  func invalidTaskFieldsAreRefused(_ refused: Case) { Self.expectRefusal(refused) }
 
   @Test(arguments: [
     Case("environment entry \"NAME\" is not valid; it has no =; write it as KEY=VALUE") {
@@ -139,9 +139,9 @@ import Testing
       $0.task.container.mounts = [Mount(kind: .tmpfs, target: "/x/"), Mount(kind: .tmpfs, target: "//x")]
     },
   ])
-  func refusesInvalidContainerFields(_ refused: Case) { Self.expectRefusal(refused) }
+  func invalidContainerFieldsAreRefused(_ refused: Case) { Self.expectRefusal(refused) }
 
-  @Test func acceptsValidSpecs() throws {
+  @Test func validSpecsAreAccepted() throws {
     try Self.spec().validate()
     try Self.spec {
       $0.name = "Web-2"
@@ -179,7 +179,7 @@ import Testing
     try spec.validate()
   }
 
-  @Test func passesTheImageToTheCallersSyntaxCheck() {
+  @Test func validationPassesTheImageToTheCallersSyntaxCheck() {
     let error = #expect(throws: WarrenError.self) {
       try Self.spec().validate { image throws(WarrenError) in throw WarrenError(.invalidArgument, "image \(image)") }
     }
@@ -193,7 +193,7 @@ import Testing
     #expect(error?.message.contains("hunter2") == false)
   }
 
-  @Test func warnsThatHostNetworkPortsNeedANodePerReplica() {
+  @Test func validationWarnsThatHostNetworkPortsNeedANodePerReplica() {
     let port = PublishedPort(hostPort: 8080, containerPort: 8080)
     var spec = Self.spec {
       $0.mode = .replicated(replicas: 2)
@@ -214,7 +214,7 @@ import Testing
     ("::ffff:1.2.3.4", true), ("12345::", false),
     (":1", false), ("", false), ("host", false), ("1:2:3:4:5:6:7::8", false),
   ])
-  func validatesIPAddressSyntax(_ text: String, _ valid: Bool) { #expect(IPAddressText.isValid(text) == valid) }
+  func ipAddressSyntaxIsValidated(_ text: String, _ valid: Bool) { #expect(IPAddressText.isValid(text) == valid) }
 
   @Test(arguments: [
     ("10.0.0.1", "10.0.0.1"), ("::ffff:10.0.0.1", "10.0.0.1"), ("2001:db8:1:2:3:4:5:6", "2001:db8:1:2::/64"),
@@ -222,7 +222,7 @@ import Testing
     ("2001:db8::1:0:0:1", "2001:db8:0:0::/64"),
     ("::1", "0:0:0:0::/64"), ("::", "0:0:0:0::/64"), ("", ""), ("unknown", "unknown"),
   ])
-  func groupsSourcesByIPv4AddressOrIPv6Prefix(_ address: String, _ source: String) {
+  func sourcesAreGroupedByIPv4AddressOrIPv6Prefix(_ address: String, _ source: String) {
     #expect(IPAddressText.source(of: address) == source)
   }
 
@@ -232,5 +232,5 @@ import Testing
       (3 << 30, "3GiB"),
       ((5 << 30) / 2, "2.5GiB"), (-(4 << 20), "-4MiB"), (Int64.max, "7.9EiB"),
     ] as [(Int64, String)])
-  func formatsByteCounts(_ bytes: Int64, _ text: String) { #expect(ByteCount.text(bytes) == text) }
+  func byteCountsAreFormatted(_ bytes: Int64, _ text: String) { #expect(ByteCount.text(bytes) == text) }
 }

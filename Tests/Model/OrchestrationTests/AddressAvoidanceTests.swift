@@ -11,14 +11,14 @@ import Testing
     return node
   }
 
-  @Test func theRangeAvoidsRemoteHostsIfItCan() throws {
+  @Test func theClusterRangeAvoidsRemoteHostsIfPossible() throws {
     let one = node(using: "10.73.0.53")
     #expect(try AddressAllocator.chooseRange(requested: nil, nodes: [one]) == ClusterRange.defaults[1])
     let all = node(using: "10.73.0.53", "10.200.0.1", "10.168.0.1", "198.18.0.1")
     #expect(try AddressAllocator.chooseRange(requested: nil, nodes: [all]) == ClusterRange.defaults[0])
   }
 
-  @Test func blocksAndLanesAvoidThemAndALaterClashKeepsItsNodeOutside() {
+  @Test func addressAllocationAvoidsRemoteHostsAndRefusesAClashingNode() {
     var first = node(using: "10.72.1.53", "10.79.128.53")
     var allocator = AddressAllocator(range: ClusterRange.defaults[0], nodes: [first])
     allocator.admit(&first)

@@ -17,12 +17,12 @@ struct PromotionTests {
       standby: seen)
   }
 
-  @Test func aPowerCutIsAnsweredAsSoonAsTheLeaseEnds() {
+  @Test func aStandbyIsPromotedAsSoonAsADeadPrimarysLeaseEnds() {
     #expect(obstacle(silence: 13, connectedFor: 1000) == nil)
     #expect(obstacle(silence: 15, connectedFor: 10) == nil, "the primary was also the leader")
   }
 
-  @Test func aStandbyThatReturnsFirstWaits() {
+  @Test func aStandbyThatBootsFirstWaitsForThePrimary() {
     #expect(obstacle(silence: 1, connectedFor: 5) == .primaryMayReturn)
     #expect(obstacle(silence: 300, connectedFor: 29) == .primaryMayReturn)
     #expect(obstacle(silence: 300, connectedFor: 30) == nil)
@@ -30,5 +30,5 @@ struct PromotionTests {
     #expect(obstacle(silence: 120, connectedFor: 116, hasHeard: false) == nil)
   }
 
-  @Test func anOldStandbyIsNotPromoted() { #expect(obstacle(silence: 13, connectedFor: 1000, age: 901) == .tooOld) }
+  @Test func aStaleStandbyIsNotPromoted() { #expect(obstacle(silence: 13, connectedFor: 1000, age: 901) == .tooOld) }
 }

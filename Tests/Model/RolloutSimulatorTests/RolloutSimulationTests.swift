@@ -6,7 +6,7 @@ import Testing
 @Suite struct RolloutSimulationTests {
   /// The last three seeds cover a task on a draining node, a slot that loses its turn with its node, and a new pinned
   /// slot in a blue-green rollout.
-  @Test(arguments: Array(1...20) + [3256, 4020, 4111]) func aRunViolatesNoProperty(seed: UInt64) throws {
+  @Test(arguments: Array(1...20) + [3256, 4020, 4111]) func aRolloutSimulationViolatesNoProperty(seed: UInt64) throws {
     let simulation = RolloutSimulation(seed: seed)
     try simulation.run()
     #expect(simulation.transactions > 0)
@@ -22,7 +22,7 @@ import Testing
     #expect(one.digest != other.digest)
   }
 
-  @Test func theTraceDoesNotChangeTheRun() throws {
+  @Test func tracingDoesNotChangeTheSimulation() throws {
     let silent = RolloutSimulation(seed: 7)
     let traced = RolloutSimulation(seed: 7, traceLines: 10)
     try silent.run()

@@ -247,7 +247,7 @@ import Testing
     #expect(try await manager.run("service", "list", "-q").output == "")
   }
 
-  @Test func `Output that cannot be written is an error`() throws {
+  @Test func `A failure to write the output is an error`() throws {
     let process = try ChildProcess("/bin/sh", ["-c", "exec \"$0\" version >/dev/full", WarrenProcess.binary.path])
     #expect(
       process.errors.readToEnd()

@@ -69,7 +69,7 @@ struct HealthOptionsTests {
     ["--readiness", "tcp://:80", "--readiness-interval", "1ms"],
     ["--readiness", "tcp://:80", "--readiness-retries", "0"], ["--readiness", "exec:"],
     ["--liveness", "http://:80/a b"], ["--liveness", "tcp://:80", "--liveness-start-period", "25h"],
-  ]) func anInvalidHealthCheckIsRefusedByName(_ arguments: [String]) async throws {
+  ]) func theErrorForAnInvalidHealthCheckNamesIt(_ arguments: [String]) async throws {
     let error = await #expect(throws: WarrenError.self) { try await spec(arguments).validate() }
     #expect(error?.code == .invalidArgument && error?.message.contains(arguments[0].dropFirst(2)) == true)
   }

@@ -96,7 +96,7 @@ import Testing
     for manager in managers + [dead] { #expect(manager.stop().code == 0) }
   }
 
-  @Test func withoutAQuorumWritesFailNamingTheMissingManagersAndNothingIsLost() async throws {
+  @Test func writesWithoutAQuorumFailSafelyAndNameTheMissingManagers() async throws {
     let managers = try await three()
     #expect(try await create("before", at: managers[2]) == 0)
     _ = managers[0].stop(SIGKILL)

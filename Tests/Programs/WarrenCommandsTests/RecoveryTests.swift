@@ -223,7 +223,7 @@ import Testing
     }
   }
 
-  @Test func aManagerWhosePeersAllMovedResumesWhenGivenOneAddress() async throws {
+  @Test func aManagerRejoinsItsMovedPeersGivenOneAddress() async throws {
     let managers = try await three()
     let addresses = managers.map { _ in ("127.0.0.1:\(unusedPort())", "127.0.0.1:\(unusedPort())") }
     func verb(_ number: Int, _ words: [String]) -> [String] {

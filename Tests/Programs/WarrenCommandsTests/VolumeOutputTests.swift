@@ -54,7 +54,7 @@ import WarrenProto
     "stack delete shop --volumes", "service delete db --volumes", "service update db --renew-anonymous-volumes",
     "volume import v - --replace",
   ])
-  func `The flag --now needs the flag that deletes`(command: String) async throws {
+  func `The --now flag requires a flag that deletes data`(command: String) async throws {
     let words = command.split(separator: " ").map(String.init)
     _ = try await WarrenCommand.asyncParseAsRoot(words + ["--now"])
     await #expect(throws: (any Error).self) {
@@ -68,7 +68,7 @@ import WarrenProto
     #expect(report(anonymous: ["/var/d"], mounts: mounts).notes.count == 1)
   }
 
-  @Test func `An anonymous volume that running tasks no longer have is reported`() {
+  @Test func `An anonymous volume that is no longer mounted gets a warning`() {
     let old = [volume { $0.owner.target = "/old" }]
     #expect(report(anonymous: ["/new"]).warnings(about: old).first?.hasSuffix("mount it by name: v:/old") == true)
     #expect(report(anonymous: ["/old"]).warnings(about: old).isEmpty)

@@ -19,7 +19,7 @@ struct CommitNoticesTests {
     return outbox
   }
 
-  @Test mutating func onlyTheNewestNoticeForEachFollowerIsReleased() {
+  @Test mutating func onlyTheNewestCommitNoticeIsSentToEachFollower() {
     let (notice, newer, others) = (
       Self.append(to: Self.one, commit: 4), Self.append(to: Self.one, commit: 5), Self.append(to: Self.other, commit: 4)
     )
@@ -41,7 +41,7 @@ struct CommitNoticesTests {
     #expect(notices.release().isEmpty)
   }
 
-  @Test mutating func aFollowerThatProposedGetsItsNoticeAtOnce() {
+  @Test mutating func aProposingFollowerGetsItsCommitNoticeAtOnce() {
     notices.expect(5, for: Self.one)
     let entries = Self.append(to: Self.one, entries: [Entry()], commit: 3)
     let (notice, last, next) = (
@@ -50,7 +50,7 @@ struct CommitNoticesTests {
     #expect(pass(Self.append(to: Self.other, commit: 3), entries, notice, last, next) == [entries, notice, last])
   }
 
-  @Test func followersLearnOfACommitAtTheNextTickUnlessItIsUrgentOrTheirOwn() async throws {
+  @Test func commitNoticesWaitForATickUnlessUrgentOrForTheProposer() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1, 2, 3], founders: [1, 2, 3])
     try #require(await cluster.run { cluster.leader != nil } != nil)

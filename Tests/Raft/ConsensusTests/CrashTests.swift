@@ -66,7 +66,7 @@ import Testing
     }
   }
 
-  @Test func secondProcessIsRefused() async throws {
+  @Test func aSecondProcessCannotOpenTheLog() async throws {
     let scratch = ScratchStore()
     let directory = scratch.directory
     let writer = try StoreWriterProcess(dataDirectory: directory, prefix: "c")
@@ -79,7 +79,7 @@ import Testing
   }
 
   /// After a failed sync the process acknowledges nothing more and exits. A restart finds every acknowledged write.
-  @Test func failedSyncEndsTheProcess() async throws {
+  @Test func aFailedSyncEndsTheProcess() async throws {
     let scratch = ScratchStore()
     let directory = scratch.directory
     let (acknowledged, words, exit) = try await onOwnThread {

@@ -31,7 +31,7 @@ import Testing
     try await cluster.close()
   }
 
-  @Test func aFollowerThatHearsNothingTicksSinglyLongBeforeItsElectionTimeout() async throws {
+  @Test func aFollowerStopsDeferringTicksWellBeforeItsElectionTimeout() async throws {
     let cluster = try await idleCluster()
     let follower = try #require(cluster.members.values.first { $0.id != cluster.leaderID })
     let ticks = deferrable(follower)

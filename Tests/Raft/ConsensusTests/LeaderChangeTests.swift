@@ -27,7 +27,7 @@ struct LeaderChangeTests {
   }
 
   /// Pending proposals are sent again to the next leader, even if the old one had them. Each is applied once.
-  @Test func proposalsOutliveTheLeader() async throws {
+  @Test func proposalsSurviveTheLossOfTheLeader() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let old = try #require(cluster.leaderID)
     let followers = cluster.members.filter { $0.key != old }

@@ -47,7 +47,7 @@ struct RaftMemberTests {
     try await log.close()
   }
 
-  @Test func refusesACommandOverTheSizeLimit() async throws {
+  @Test func aCommandOverTheSizeLimitIsRefused() async throws {
     let scratch = ScratchStore()
     let (store, log) = try await scratch.open()
     let tooLarge = SecretValue(
@@ -61,7 +61,7 @@ struct RaftMemberTests {
     try await log.close()
   }
 
-  @Test func queueIsBounded() async throws {
+  @Test func theProposalQueueIsBounded() async throws {
     let scratch = ScratchStore()
     scratch.limits.waitingProposals = 3
     let (store, log) = try await scratch.open()
@@ -80,7 +80,7 @@ struct RaftMemberTests {
     try await log.close()
   }
 
-  @Test func compactsWhileWritesGoOn() async throws {
+  @Test func theLogIsCompactedWhileWritesContinue() async throws {
     let scratch = ScratchStore()
     scratch.limits.entriesPerSnapshot = 50
     var (store, log) = try await scratch.open()
@@ -155,7 +155,7 @@ struct RaftMemberTests {
     try await cluster.close()
   }
 
-  @Test func aChangeOfMembersWhileASnapshotIsStoredIsInTheNextOne() async throws {
+  @Test func aMembershipChangeDuringASnapshotIsInTheNextSnapshot() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1])
     let member = try #require(cluster.members[1])
@@ -214,7 +214,7 @@ struct RaftMemberTests {
     try await log.close()
   }
 
-  @Test func failedApplyEndsTheLog() async throws {
+  @Test func aFailedApplyClosesTheLog() async throws {
     let (store, log) = try await ScratchStore().open()
     let runner = Task { try await log.run() }
     await #expect(throws: WarrenError.self) { try await log.propose([0xff, 0xff]) }
@@ -223,7 +223,7 @@ struct RaftMemberTests {
   }
 
   /// A leader's reads wait until an entry of its own term has committed the entries of earlier terms.
-  @Test func eachStartIsANewTermAndReadsSeeEverything() async throws {
+  @Test func aRestartBeginsANewTermAndKeepsAllWrites() async throws {
     let scratch = ScratchStore()
     for term in 1...3 as ClosedRange<UInt64> {
       let (store, log) = try await scratch.open()
@@ -236,7 +236,7 @@ struct RaftMemberTests {
   }
 
   /// An earlier version wrote this log: commands without session envelopes, all of one term.
-  @Test func opensTheLogOfASingleManagerOfAnEarlierVersion() async throws {
+  @Test func aSingleManagersLogFromAnEarlierVersionOpens() async throws {
     let scratch = ScratchStore()
     let commands = try ["a", "b", "c"].map { name -> [UInt8] in
       var transaction = StoreTransaction(base: StoreView())

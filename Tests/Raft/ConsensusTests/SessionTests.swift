@@ -62,7 +62,7 @@ struct SessionTests {
       "a command without an envelope, from before there were sessions")
   }
 
-  @Test func snapshotsRememberSessions() throws {
+  @Test func snapshotsIncludeClientSessions() throws {
     let first = SessionStateMachine(Recorder())
     _ = try first.apply([entry(1, session: 7, sequence: 1, 10), entry(2, session: 7, sequence: 3, 30)])
     let picture = try first.snapshot()()

@@ -26,7 +26,7 @@ import Testing
     #expect(times.flatMap { $0 } != times.flatMap { $0 }.sorted())
   }
 
-  @Test func aCutIsOneWay() {
+  @Test func aNetworkCutBlocksOnlyOneDirection() {
     var network = Network(random: SimulationRandom(seed: 1))
     network[1, 2].isCut = true
     #expect(network.send(from: 1, to: 2, at: 0) { _ in }.isEmpty)

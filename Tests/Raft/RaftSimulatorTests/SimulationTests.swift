@@ -3,7 +3,7 @@ import Testing
 
 /// A few whole runs. `scripts/sim.sh` runs thousands in an optimised build, and checks that seeded bugs are found.
 @Suite struct SimulationTests {
-  @Test(arguments: 1...20) func aRunViolatesNoProperty(seed: UInt64) throws {
+  @Test(arguments: 1...20) func aRaftSimulationViolatesNoProperty(seed: UInt64) throws {
     let simulation = Simulation(seed: seed)
     try simulation.run()
     #expect(simulation.operations > 0)
@@ -19,7 +19,7 @@ import Testing
     #expect(one.digest != other.digest)
   }
 
-  @Test func theTraceDoesNotChangeTheRun() throws {
+  @Test func tracingDoesNotChangeTheSimulation() throws {
     let silent = Simulation(seed: 5)
     let traced = Simulation(seed: 5, traceLines: 10)
     try silent.run()

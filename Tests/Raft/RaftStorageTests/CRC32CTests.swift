@@ -10,7 +10,7 @@ struct CRC32CTests {
       ([UInt8](repeating: 0xff, count: 32), 0x62a8_ab43),
       (Array(0..<32), 0x46dd_794e),
     ] as [([UInt8], UInt32)])
-  func matchesTheKnownVectors(_ bytes: [UInt8], _ expected: UInt32) {
+  func crc32cMatchesTheKnownVectors(_ bytes: [UInt8], _ expected: UInt32) {
     var checksum = CRC32C()
     checksum.update(bytes)
     #expect(checksum.value == expected)

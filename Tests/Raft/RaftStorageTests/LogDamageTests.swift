@@ -120,7 +120,7 @@ struct LogDamageTests {
   }
 
   /// A mark that came with a copy proves nothing, because the files may have been copied at different times.
-  @Test func theMarkOfAnotherFileIsIgnored() throws {
+  @Test func anotherFilesAcknowledgementMarkIsIgnored() throws {
     let (scratch, log) = try original()
     let image = try scratch.crashImage(mark: nil)
     try AcknowledgedMark(path: image.location.mark, of: FileSystem.identity(of: scratch.location.database)).record(60)
@@ -128,7 +128,7 @@ struct LogDamageTests {
   }
 
   /// A file system may give a copy the inode number of the removed original.
-  @Test func theMarkOfAnEarlierFileWithTheSameInodeIsIgnored() throws {
+  @Test func anAcknowledgementMarkIsIgnoredIfItsInodeWasReused() throws {
     let scratch = ScratchLog()
     try scratch.create().close()
     let own = try FileSystem.identity(of: scratch.location.database)
@@ -142,7 +142,7 @@ struct LogDamageTests {
   }
 
   /// The first format had no creation time. Its marks must stay valid in clusters that are upgraded.
-  @Test func aMarkInTheFirstFormatIsStillValid() throws {
+  @Test func anAcknowledgementMarkInTheFirstFormatIsStillValid() throws {
     let (scratch, log) = try original()
     let lost = log.lastIndex + 1
     try log.close()
@@ -182,7 +182,7 @@ struct LogDamageTests {
     }
   }
 
-  @Test func unknownFormatIsRefused() throws {
+  @Test func anUnknownLogFormatIsRefused() throws {
     let (scratch, log) = try original()
     try log.queue.write {
       try $0.execute(

@@ -7,7 +7,7 @@ import Testing
 @testable import RaftStorage
 
 struct LogDatabaseTests {
-  @Test func keepsEntriesAndIdentityAcrossRestarts() throws {
+  @Test func theLogKeepsItsEntriesAndIdentityAcrossRestarts() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append(entries(1...3))
@@ -22,7 +22,7 @@ struct LogDatabaseTests {
     #expect(try again.readEntries(after: 10, byteLimit: 1) == [])
   }
 
-  @Test func usesWALModeWithFullSync() throws {
+  @Test func theLogUsesWALModeWithFullSync() throws {
     let log = try ScratchLog().create()
     let (mode, synchronous) = try log.queue.read {
       (try String.fetchOne($0, sql: "PRAGMA journal_mode"), try Int.fetchOne($0, sql: "PRAGMA synchronous"))
@@ -43,7 +43,7 @@ struct LogDatabaseTests {
       try FileManager.default.attributesOfItem(atPath: scratch.location.directory)[.posixPermissions] as? Int == 0o700)
   }
 
-  @Test func refusesEntriesThatLeaveAGap() throws {
+  @Test func entriesThatLeaveAGapAreRefused() throws {
     let log = try ScratchLog().create()
     try log.append(entries(1...2))
     #expect(throws: WarrenError.self) { try log.append(entries(4...4)) }
@@ -51,7 +51,7 @@ struct LogDatabaseTests {
     #expect(try log.everything() == entries(1...2))
   }
 
-  @Test func cannotBeOpenedTwiceAtOnce() throws {
+  @Test func aLogCannotBeOpenedTwiceAtOnce() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     let error = #expect(throws: WarrenError.self) { try scratch.open() }
@@ -61,7 +61,7 @@ struct LogDatabaseTests {
     try scratch.open().close()
   }
 
-  @Test func cannotBeCreatedTwice() throws {
+  @Test func aLogCannotBeCreatedTwice() throws {
     let scratch = ScratchLog()
     #expect(!LogDatabase.exists(dataDirectory: scratch.directory))
     #expect(#expect(throws: WarrenError.self) { try scratch.open() }?.code == .notFound)
@@ -117,7 +117,7 @@ struct LogDatabaseTests {
     #expect(try again.queue.read { try Int.fetchOne($0, sql: "SELECT count(*) FROM snapshot_chunks") } == 1)
   }
 
-  @Test func writesNothingWhenIdle() throws {
+  @Test func anIdleLogWritesNothing() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append(entries(1...5))
@@ -135,7 +135,7 @@ struct LogDatabaseTests {
     #expect(try files() == before)
   }
 
-  @Test func writeAheadLogStaysSmall() throws {
+  @Test func theWriteAheadLogStaysSmall() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     for batch in 0..<60 {
@@ -148,7 +148,7 @@ struct LogDatabaseTests {
   }
 
   /// A list of entries is the model; the log must agree with it after each step.
-  @Test(arguments: 1...20) func behavesLikeAList(seed: UInt64) throws {
+  @Test(arguments: 1...20) func theLogBehavesLikeAList(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed)
     let scratch = ScratchLog()
     var log = try scratch.create()

@@ -8,7 +8,7 @@ import Testing
 /// Needs root: mounts a small tmpfs.
 struct LogDiskFullTests {
   /// The failure must be reported, because a log without a mark is taken for a copy at the next start.
-  @Test func establishingAMarkOnAFullDiskThrows() throws {
+  @Test func creatingAnAcknowledgementMarkOnAFullDiskThrows() throws {
     let mark = try AcknowledgedMark(path: "/dev/full", of: try FileSystem.identity(of: "/dev/full"))
     let error = #expect(throws: WarrenError.self) { try mark.establish(1, in: "/tmp") }
     #expect(error?.code == .resourceExhausted)
@@ -44,7 +44,7 @@ struct LogDiskFullTests {
     try log.close()
   }
 
-  @Test func refusesWhileFullAndRecoversByItself() throws {
+  @Test func theLogRefusesWritesOnAFullDiskAndThenRecovers() throws {
     let scratch = ScratchLog()
     try FileManager.default.createDirectory(atPath: scratch.directory, withIntermediateDirectories: true)
     try #require(mount("tmpfs", scratch.directory, "tmpfs", 0, "size=2m") == 0, "run the tests as root")

@@ -58,7 +58,7 @@ struct LogRecoveryTests {
     }
   }
 
-  @Test func interruptedRecoveryIsNotTakenForAnEmptyDirectory() throws {
+  @Test func anInterruptedRecoveryIsNotMistakenForAnEmptyDirectory() throws {
     let scratch = try damaged("UPDATE entries SET data = x'00' WHERE \"index\" = 25")
     try LogSchema.build(
       in: scratch.location.unfinished, identity: scratch.identity,
@@ -72,7 +72,7 @@ struct LogRecoveryTests {
     #expect(try scratch.open().everything() == entries(11...24))
   }
 
-  @Test func anInterruptedRecoveryRestoresTheLogSetAsideLast() throws {
+  @Test func anInterruptedRecoveryRestoresTheLatestSavedLog() throws {
     let scratch = try damaged("UPDATE entries SET data = x'00' WHERE \"index\" = 25")
     let recovery = LogRecovery(dataDirectory: scratch.directory)
     // There were two earlier recoveries, and the first one's files have been removed.

@@ -82,7 +82,7 @@ struct LogRejoinTests {
   }
 
   /// After a partial recovery the member would keep its vote, but forget entries that it acknowledged.
-  @Test func oneOfSeveralManagersCannotRecoverPartOfItsLog() throws {
+  @Test func partialLogRecoveryIsRefusedWithSeveralManagers() throws {
     let log = try make()
     try log.queue.write { try $0.execute(sql: "UPDATE entries SET data = x'00' WHERE \"index\" = 5") }
     try log.close()
@@ -97,7 +97,7 @@ struct LogRejoinTests {
 
   /// A copy's age is unknown. A power failure is not mistaken for a copy, because the mark was synced when the database
   /// was created and still matches that file.
-  @Test func oneOfSeveralManagersRefusesACopiedLog() throws {
+  @Test func aCopiedLogIsRefusedWithSeveralManagers() throws {
     let log = try make()
     defer { withExtendedLifetime(log) {} }
     let error = #expect(throws: WarrenError.self) { try scratch.crashImage(mark: nil).open() }

@@ -26,7 +26,7 @@ struct LogReplacementTests {
   }
 
   /// The mark covered six entries. It must be lowered when they are overwritten, or the shorter log would look damaged.
-  @Test func aLogThatBecameShorterIsNotTakenForDamaged() throws {
+  @Test func aLogShortenedByAnOverwriteIsNotReportedAsDamaged() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append((1...6).map { entry($0, term: 1) })
@@ -48,7 +48,7 @@ struct LogReplacementTests {
     #expect(try log.everything().count == 6)
   }
 
-  @Test func keepsTermAndVote() throws {
+  @Test func theLogKeepsTheTermAndVote() throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     #expect(log.hardState.isEmpty)
@@ -97,7 +97,7 @@ struct LogReplacementTests {
   }
 
   /// The format from before replication stored no hard state and no configuration, and all its entries are committed.
-  @Test(arguments: [false, true]) func upgradesALogOfTheFirstFormat(withSnapshot: Bool) throws {
+  @Test(arguments: [false, true]) func aLogInTheFirstFormatIsUpgraded(withSnapshot: Bool) throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append(entries(1...20))

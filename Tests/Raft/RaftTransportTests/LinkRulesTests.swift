@@ -21,7 +21,7 @@ import Testing
   /// Wraps the mutating call, which `#expect` cannot make.
   private func hurry(_ backoff: inout Backoff, at now: Duration) -> Bool { backoff.hurry(at: now) }
 
-  @Test func backoffResetsAreLimitedToABurstAndThenFourASecond() {
+  @Test func backoffResetsAreRateLimitedToFourPerSecondAfterABurst() {
     var dice = SeededGenerator(seed: 1)
     var backoff = Backoff()
     for _ in 0..<8 {
@@ -64,7 +64,7 @@ import Testing
     }.map { $0.offset + 1 }
   }
 
-  @Test func aMemberIsReportedLostOnceAfterItClosesAndThreeReconnectsFail() {
+  @Test func aDisconnectedMemberIsReportedLostAfterThreeFailedReconnects() {
     #expect(losses([.failed, .failed, .failed, .failed]) == [], "it never was there")
     #expect(
       losses([.connected, .ended(.byPeer), .failed, .failed, .failed, .failed]) == [5],

@@ -34,7 +34,7 @@ import Testing
     (1...count).map { Message(.heartbeat, to: 2, from: 1, term: 1, commit: UInt64($0)) }
   }
 
-  @Test func deliversInOrderWithoutFaults() async throws {
+  @Test func messagesArriveInOrderWithoutFaults() async throws {
     let pair = Pair()
     pair.firstTransport.send(Self.heartbeats(100))
     try await eventually("100 messages") { pair.second[\.received.count] == 100 }
@@ -73,7 +73,7 @@ import Testing
     #expect(pair.first[\.lost].isEmpty && pair.first[\.unreachable].isEmpty)
   }
 
-  @Test func reportsADeadMemberAsLostAndAnUnknownOneAsUnreachable() async throws {
+  @Test func aDeadMemberIsReportedLostAndAnUnknownOneUnreachable() async throws {
     let pair = Pair()
     pair.network.kill(2)
     pair.firstTransport.send([Message(.heartbeat, to: 9, from: 1, term: 1)])

@@ -72,7 +72,7 @@ import Testing
   }
 
   /// Connections that never send a `Hello` cannot crowd out members, from however many addresses they come.
-  @Test func silentStrangersLeaveRoomForMembers() async throws {
+  @Test func idleUnauthenticatedConnectionsDoNotLockOutMembers() async throws {
     let authority = try TestAuthority()
     let first = try await TestMember.listen(1, authority) { ($0.strangers, $0.strangersOfOneSource) = (4, 2) }
     let second = try await TestMember.listen(2, authority)

@@ -57,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func aTransferFailsIfRefusedOrWithoutASnapshotOrAPeer() async throws {
+  @Test func aSnapshotTransferFailsOnRefusalOrAMissingSnapshotOrPeer() async throws {
     let offer = SnapshotOffer(metadata: Self.metadata, size: 1000, chunkSize: 100)
     let refusing = RecordingUser(wants: false)
     try await Self.withPair(RecordingUser(offer: offer), refusing) { first, _ in

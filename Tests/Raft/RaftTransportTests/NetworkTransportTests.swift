@@ -36,7 +36,7 @@ import Testing
     }
   }
 
-  @Test func controlOvertakesData() async throws {
+  @Test func controlMessagesOvertakeQueuedAppends() async throws {
     try await TestMember.withPair { first, second in
       try await first.reach(second)
       let payload = [UInt8](repeating: 7, count: 1 << 20)

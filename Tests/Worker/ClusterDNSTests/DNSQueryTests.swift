@@ -47,7 +47,7 @@ import Testing
 
   @Test func aDotInsideADNSLabelIsNotASeparator() { #expect(DNSQuery(Self.query("tasks.web"))?.name != "tasks.web") }
 
-  @Test func anyInputGetsAValidReplyOrNone() {
+  @Test func aFuzzedQueryGetsAValidReplyOrIsDropped() {
     var zone = Zone()
     zone.range = try? IPv4Subnet("10.72.0.0/13")
     let corpus = [

@@ -98,7 +98,7 @@ import Testing
   }
 
   @Test(arguments: ["web", "shop_web", "web.warren.internal", "shop_web-1", "web.1"])
-  mutating func aStacksTaskResolvesItsOwnNamesToItself(_ name: String) {
+  mutating func aStackTaskResolvesItsServicesNamesToItsOwnAddress(_ name: String) {
     zone.set("w", to: Self.stackService)
     #expect(ask(name, from: 7) == only(7))
     #expect(ask("web", from: 6) == only(103))
@@ -113,7 +113,7 @@ import Testing
     #expect(ask("db.back", from: 2) == .forward, "outside a stack")
   }
 
-  @Test mutating func roundRobinReplicasSeeThemselvesFirst() {
+  @Test mutating func aRoundRobinReplicaGetsItsOwnAddressFirst() {
     var web = Self.stackService
     web.isRoundRobin = true
     zone.set("w", to: web)
@@ -122,7 +122,7 @@ import Testing
     }
   }
 
-  @Test mutating func aFixedAddressIsTheAnswerInItsNetwork() {
+  @Test mutating func aServiceResolvesToItsFixedAddressWithinThatNetwork() {
     let fixed = IPv4Address(bytes: [172, 28, 0, 2])
     var web = Self.stackService
     web.networks[0].address = fixed

@@ -77,12 +77,12 @@ import Testing
     ("/containers/t1/json", "State.FinishedAt", "0001-01-01T00:00:00Z"),
   ]
 
-  @Test(arguments: fields) func `Each endpoint has what its clients read`(path: String, keys: String, expected: String)
+  @Test(arguments: fields) func `Endpoints return the fields clients read`(path: String, keys: String, expected: String)
   {
     #expect(value(path, keys) == expected)
   }
 
-  @Test func `Nothing that is redacted is in the catalog or in an answer`() {
+  @Test func `Redacted values appear in neither the catalog nor a response`() {
     #expect("\(service) \(task) \(node)".contains(Self.hidden) && !"\(catalog.records)".contains(Self.hidden))
     for (path, _, _) in Self.fields { #expect(!"\(answer(path, in: catalog).body)".contains(Self.hidden)) }
   }
@@ -109,12 +109,12 @@ import Testing
     }
   }
 
-  @Test func `Without a catalog there is an error, never an empty list`() {
+  @Test func `A request without a catalog fails instead of returning an empty list`() {
     #expect(answer("/services", in: nil).status == 503 && answer("/_ping", method: "HEAD", in: nil).status == 200)
     #expect(answer("/nodes/n1", in: Catalog([.init(task)])).status == 200, "a task still names it")
   }
 
-  @Test(arguments: ["standby", "stopping", "down"]) mutating func `Only a task that takes connections is running`(
+  @Test(arguments: ["standby", "stopping", "down"]) mutating func `An out-of-service task is not shown as running`(
     reason: String
   ) {
     let before = DockerDocuments(catalog: catalog)
@@ -129,7 +129,7 @@ import Testing
       } == ["die", "start"])
   }
 
-  @Test mutating func `A changed label is an event, and all replicas have it`() {
+  @Test mutating func `A label change produces one event and shows on running containers`() {
     let before = DockerDocuments(catalog: catalog)
     service.spec.labels["rule"] = "new"
     #expect(
@@ -139,7 +139,7 @@ import Testing
     #expect(before.labels(of: task)["com.docker.compose.service"] == "web")
   }
 
-  @Test func `A restart, a short run and a removal are events`() {
+  @Test func `A restart, a short run and a removal each produce events`() {
     func actions(from old: ClusterTask?, to new: ClusterTask?) -> [String?] {
       let states = [old, new].map { task in
         DockerDocuments(catalog: Catalog([.init(node)] + (task.map { [.task($0)] } ?? [])))
@@ -181,7 +181,7 @@ import Testing
     #expect(answer(path, in: both).status == 404)
   }
 
-  @Test mutating func `A container has its container_name, and a one-off command does not take it`() {
+  @Test mutating func `A container_name applies to a service's task but not to a one-off run`() {
     service.spec.labels[ServiceSpec.containerNameLabel] = "front"
     #expect(value("/containers/json", "0.Names.0") == "/front")
     for name in ["front", "t1", "shop_web.1.t1"] { #expect(value("/containers/\(name)/json", "Name") == "/front") }

@@ -40,7 +40,7 @@ import Testing
     (accept(input, #""warren0""#), ["wrn*", "warren-mesh"]),
     (accept(#"{"ct":{"key":"state"}}"#, #"["established","related"]"#, op: "in"), ["warren0", "wrn*", "warren-mesh"]),
   ])
-  func aChainIsClosedOnlyIfNoRuleCouldAccept(rule: String, closed: [String]) {
+  func aChainCountsAsBlockingOnlyIfNoRuleCouldAccept(rule: String, closed: [String]) {
     let published = Self.accept(#"{"ct":{"key":"status"}}"#, #""dnat""#, op: "in")
     let json = ruleset(
       hook: "forward", policy: "drop", [("base", published), ("base", #"{"jump":{"target":"own"}}"#), ("own", rule)])

@@ -37,7 +37,7 @@ import Testing
     #expect(commands("-A FORWARD -j list", "-A list -s 192.0.2.7/32 -j RETURN", "-A list -j DROP").isEmpty)
   }
 
-  @Test func anAdministratorsListOfClientsIsNotWidened() {
+  @Test func anAdministratorsClientAllowListIsNotWidened() {
     #expect(commands("-A FORWARD -s 192.0.2.7/32 -o wr0 -j ACCEPT", reject).isEmpty)
     #expect(commands("-A FORWARD -s 192.0.2.7/32 -j ACCEPT", reject).isEmpty)
     #expect(commands("-A FORWARD -j list", reject, "-A list -s 192.0.2.7/32 -j ACCEPT").isEmpty)

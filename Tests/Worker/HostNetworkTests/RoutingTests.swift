@@ -40,7 +40,7 @@ import Testing
 
   private mutating func backends() -> [IPv4Address]? { router.takeUpdate()?.routes["s0"]?.backends.map(\.address) }
 
-  @Test mutating func aSilentNodesTasksAreALastResort() {
+  @Test mutating func aSilentNodesTasksGetTrafficOnlyAsALastResort() {
     router.apply(Changes(updated: [Self.task(on: 1), Self.task(on: 2)]))
     #expect(backends() == [Self.address(1), Self.address(2)])
     router.observe(["n1": PeerHealth(isSilent: true)])
@@ -50,7 +50,7 @@ import Testing
     #expect(backends() == [Self.address(1), Self.address(2)])
   }
 
-  @Test mutating func aNodesOwnReportOfItsTasksOverridesTheManagers() {
+  @Test mutating func aNodesOwnTaskReportOverridesTheManagersReport() {
     router.apply(
       Changes(updated: [
         Self.task(on: 0), Self.task(on: 1), Self.task(on: 1, 3, .notReady), Self.task(on: 1, 4, .stopping),
@@ -62,7 +62,7 @@ import Testing
     #expect(backends() == nil, "the same news changes nothing")
   }
 
-  @Test mutating func aCompleteViewRemovesTheRecordsThatItLacks() {
+  @Test mutating func aCompleteViewReplacesAllEarlierRecords() {
     router.apply(Changes(updated: [Self.task(on: 1)]))
     let kept = router.records.values.filter { $0 != Self.task(on: 1) }
     #expect(router.apply(Changes(updated: kept), isComplete: true) == ["task/t1.2"])
@@ -120,7 +120,7 @@ import Testing
     #expect(kernel == whole)
   }
 
-  @Test func aProbeSurvivesItsEncodingAndNoInputCrashesIt() {
+  @Test func aProbeRoundTripsAndNoInputCrashesItsDecoder() {
     let probe = MeshProbe(
       isInterested: true, trial: 0, yourEndpoint: HostPort("[2001:db8::1]:5"),
       serving: [Self.address(0), Self.address(1, 254)],
@@ -144,7 +144,7 @@ import Testing
     return router.takeUpdate()?.routes["s0"]?.targets.map(\.address)
   }
 
-  @Test mutating func aStacksNameLeadsToRunningTasksUntilOneIsReady() {
+  @Test mutating func aStackServiceRoutesToRunningTasksUntilOneIsReady() {
     #expect(targets(after: Self.task(on: 1, 9, .notReady)) == [], "outside a stack")
     #expect(targets(after: Self.stackTask(on: 1)) == [Self.address(1)], "it may run unreported")
     #expect(targets(after: Self.stackTask(on: 2) { $0.isRunning = true }) == [Self.address(2)])
@@ -153,12 +153,12 @@ import Testing
     #expect(targets() == [Self.address(2)], "a running task is better than a ready one on a dead node")
   }
 
-  @Test mutating func standbyAndStoppingTasksAreNoFallback() {
+  @Test mutating func standbyAndStoppingTasksAreNotFallbackBackends() {
     let standby = Self.stackTask(on: 1) { $0.isStandby = true }
     #expect(targets(after: standby, Self.stackTask(on: 2) { $0.state = .stopping }) == [])
   }
 
-  @Test mutating func aLocalTaskIsAFallbackWhileItHasAContainer() throws {
+  @Test mutating func aLocalTaskIsAFallbackBackendWhileItHasAContainer() throws {
     #expect(targets(after: Self.stackTask(on: 0) { $0.isRunning = true }) == [])
     router.setAttached([Self.address(0)])
     let route = router.takeUpdate()?.routes["s0"]
@@ -192,7 +192,7 @@ import Testing
     #expect(rules.takeScript().text.contains("net0_destinations { 172.28.0.2 : 10.72.3.2 }"))
   }
 
-  @Test mutating func aLastBackendStaysOnlyWhileItDrains() {
+  @Test mutating func aServicesLastBackendIsKeptOnlyWhileItDrains() {
     router.apply(Changes(updated: [Self.task(on: 1)]))
     router.observe(["n1": PeerHealth(serving: [], tasks: PeerTasks(draining: [Self.address(1)]))])
     #expect(backends() == [Self.address(1)])
@@ -202,14 +202,14 @@ import Testing
     #expect(backends() == [Self.address(1)], "0.2.0 does not say what drains")
   }
 
-  @Test mutating func aTaskThatTheManagersReportAsServingIsABackendDespiteALostProbe() {
+  @Test mutating func aTaskReportedAsServingStaysABackendDespiteALostProbe() {
     router.observe(["n1": PeerHealth(serving: [], tasks: PeerTasks())])
     #expect(targets(after: Self.task(on: 1)) == [Self.address(1)])
     router.observe(["n1": PeerHealth(serving: [Self.address(1, 9)], tasks: PeerTasks())])
     #expect(backends() == [])
   }
 
-  @Test mutating func anAddressThatAnotherTaskHasTakenLeavesItsService() throws {
+  @Test mutating func aReassignedAddressIsRemovedFromItsFormerService() throws {
     router.apply(Changes(updated: [Self.task(on: 1)]))
     for (owner, expected) in [("t1.2", [Self.address(1)]), ("other", [])] {
       let sent = MeshProbe(serving: [Self.address(1)], tasks: PeerTasks([Self.address(1): TaskID(owner)]))
@@ -235,7 +235,7 @@ import Testing
     #expect(route?.backends == [] && route?.absent == ["t1.2"])
   }
 
-  @Test mutating func aSilentPeerIsLostAtOnceWhenItsTasksAreGivenUp() {
+  @Test mutating func aSilentPeerIsLostAsSoonAsItsTasksAreRemoved() {
     router.apply(Changes(updated: [Self.task(on: 1), Self.task(on: 2)]))
     var loss = PeerLoss()
     #expect(loss.update(["n1": PeerHealth(isSilent: true)], in: router) == [])
@@ -245,14 +245,14 @@ import Testing
     #expect(loss.update([:], in: router) == [Self.range.blocks[2]])
   }
 
-  @Test mutating func onlyHandedOutAddressesAreRouted() {
+  @Test mutating func onlyAllocatedAddressesAreRouted() {
     #expect(router.nodeRoutes?.subnets == Set(Self.range.blocks.prefix(3)))
     #expect(router.nodeRoutes?.virtualIPs.map(\.description) == ["10.79.0.1/32"])
     router.apply(Changes(updated: (1...NodeRoutes.maximumVirtualIPs).map(Self.service)))
     #expect(router.nodeRoutes?.virtualIPs == [Self.range.virtualIPs])
   }
 
-  @Test mutating func aWithdrawnVirtualIPIsRefusedUntilAServiceTakesItAgain() {
+  @Test mutating func aDeletedServicesVirtualIPRefusesTrafficUntilItIsReused() {
     var rules = ClusterRules(Self.configuration)
     router.apply(Changes(updated: [Self.task(on: 1)]))
     #expect(rules.apply(router.takeUpdate()!).map(\.backend) == [Self.range.virtualIPs[1]])
@@ -266,7 +266,7 @@ import Testing
     #expect(rules.takeScript().text.contains("delete element ip warren0.cluster idle { 10.79.0.1 }"))
   }
 
-  @Test mutating func `The route of a deleted service goes after a while`() {
+  @Test mutating func `A deleted service's route is removed after a delay`() {
     let address = IPv4Subnet(address: Self.range.virtualIPs[1], prefixLength: 32)
     router.apply(Changes(removed: [Self.service(0).id]))
     let early = (1..<ServiceRouter.withdrawnTicks).map { _ in router.tick() }

@@ -42,7 +42,7 @@ struct ArchiveImportTests {
     ("tar -c in | sed s/css/CSS/", "is damaged"),
     (#"printf '\3757zXZ\0 and so on'"#, "xz -dc"), ("printf BZh91AY", "bzip2 -dc"), (#"printf 'PK\3\4'"#, "unzip"),
   ])
-  func anArchiveThatIsNotWholeIsRefused(command: String, words: String) async throws {
+  func anIncompleteArchiveIsRefused(command: String, words: String) async throws {
     let error = await #expect(throws: WarrenError.self) { try await load(command) }
     #expect(error?.code == .invalidArgument)
     #expect(error?.message.contains(words) == true, "\(error?.message ?? "")")
@@ -54,7 +54,7 @@ struct ArchiveImportTests {
     "(tar -C in/site -cz f; tar -C in/site -cz css zeros)", "(tar -C in/site -cz .; head -c 999 /dev/zero)",
     "tar -C in/site -c -V label --pax-option=comment=c --format=posix .", "(tar -C in/site -c .; head -c 9 /dev/zero)",
   ])
-  func wholeArchivesAreImportedWithoutRemarks(command: String) async throws {
+  func completeArchivesAreImportedWithoutRemarks(command: String) async throws {
     #expect(try await load(command) == [])
     try await node.shell("diff -r in/site volumes/a/data")
   }

@@ -128,7 +128,7 @@ import Testing
     }
   }
 
-  @Test func aBusyLargeFileIsUpToDateBeforeItsFreeze() async throws {
+  @Test func aChangingLargeFileIsCopiedBeforeTheFreeze() async throws {
     try await scratch.shell("head -c 9000001 /dev/urandom >source/big")
     try await copy()
     try await scratch.shell("printf ab | dd of=source/big bs=1 seek=5000000 conv=notrunc")

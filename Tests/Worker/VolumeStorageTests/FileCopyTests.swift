@@ -112,7 +112,7 @@ struct FileCopyTests {
     #expect(try await words("ls -A root/to/n; cat outside/* root/to/file") == "l secret old")
   }
 
-  @Test func aDirectoryThatBecomesALinkIsNotWrittenThrough() async throws {
+  @Test func aCopyDoesNotWriteThroughADirectoryReplacedByALink() async throws {
     let archive: ArchiveSource = { write in
       try await write(TarMember(name: RawPath("dir".utf8), kind: .directory).header)
       try await scratch.shell("mv root/to/dir root/to/moved; ln -s $PWD/outside root/to/dir")
@@ -124,7 +124,7 @@ struct FileCopyTests {
     #expect(try await words("cat outside/*; ls root/to/moved") == "secret a")
   }
 
-  @Test func aDirectoryThatBecomesALinkIsNotReadThrough() async throws {
+  @Test func aCopyDoesNotReadThroughADirectoryReplacedByALink() async throws {
     try await scratch.shell("for name in a c; do seq 99999 >root/src/$name; echo secret >outside/$name; done")
     try await unpack { write in
       try await archive("src")({ piece in

@@ -51,7 +51,7 @@ import Testing
     #expect(try status("d/a").st_mode & 0o777 == 0o751 && text("\(data)/d/b") == "new")
   }
 
-  @Test func `The cluster's versions are saved before the client's win`() async throws {
+  @Test func `An overwrite first saves the cluster's changed files`() async throws {
     try await send(["d/a": "one", "b": "one", "c": "one"])
     for name in ["d/a", "b", "d/own"] { try write("own", "\(data)/\(name)") }
     #expect(try await send(["d/a": "two"]).conflicts == ["d/a"] && text("\(data)/d/a") == "own")
@@ -60,7 +60,7 @@ import Testing
     #expect(["d/a", "b", "c"].map { text("\(root)/saved/data/\($0)") } == ["own", "own", nil])
   }
 
-  @Test func `A file becomes a directory and back, unless the cluster has added to it`() async throws {
+  @Test func `A sync swaps a file and a directory unless the cluster added files`() async throws {
     try await send(["thing": "one"])
     #expect(try await send(["thing/a": "two"]).conflicts == [] && text("\(data)/thing/a") == "two")
     try write("own", "\(data)/thing/own")
@@ -80,7 +80,7 @@ import Testing
     #expect(["\(data)/d/a", "\(data)/f", "\(root)/outside/a"].map(text) == ["two", "two", "one"])
   }
 
-  @Test func `A database is replaced whole, and only while no container has it`() async throws {
+  @Test func `A database is replaced as a whole, and only while it is not in use`() async throws {
     try await send(["PG_VERSION": "16", "base/1": "one"])
     try write("own", "\(data)/base/2")
     let new = ["PG_VERSION": "16", "base/1": "two"]

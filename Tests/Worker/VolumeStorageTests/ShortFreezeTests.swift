@@ -54,11 +54,11 @@ import Testing
   }
 
   @Test(arguments: [":", "echo new >busy/new", "rm busy/quiet", "mv cold moved", "rm -r cold"])
-  func oneFreezeIsEnoughForChangesInTheDirectoriesThatItVisits(_ change: String) async throws {
+  func changesInActiveDirectoriesNeedOnlyOneFreeze(_ change: String) async throws {
     #expect(try await copy(before: change) == 1)
   }
 
-  @Test(arguments: changes) func aSkippedEntryThatChangedBeforeTheFreezeIsCopiedByASecond(_ change: String) async throws
+  @Test(arguments: changes) func aSkippedEntryChangedBeforeTheFreezeCausesASecondFreeze(_ change: String) async throws
   {
     #expect(try await copy(before: change) == 2)
   }

@@ -79,7 +79,7 @@ import Testing
     #expect(try await mounting("link", "cat $source/file") == "inside\n")
   }
 
-  @Test func aLinkThatAppearsBeforeTheRuntimeMountsChangesNothing() async throws {
+  @Test func aLinkSwappedInJustBeforeTheMountIsNotFollowed() async throws {
     #expect(try await mounting("in", "mv in moved; ln -s \(base)/outside in; cat $source/file") == "inside\n")
     await #expect(throws: WarrenError.self, "a restart opens it again") { try await self.mounting("in") }
   }
@@ -102,7 +102,7 @@ import Testing
     #expect(try await shell("cat \(base)/run/point/file") == "inside\n")
   }
 
-  @Test func aMissingSubpathIsMadeOnlyIfTheBindingSaysSo() async throws {
+  @Test func aMissingSubpathIsCreatedOnlyOnRequest() async throws {
     try await shell("ln -s in link")
     await #expect(throws: WarrenError.self) { try await self.mounting("link/a/b") }
     try await mounting("link/a/b", creates: true, "touch $source/new")
@@ -110,7 +110,7 @@ import Testing
     #expect(try await mounting("in/file", creates: true, "cat $source") == "inside\n")
   }
 
-  @Test func theNextDaemonUnmountsWhatACrashLeft() async throws {
+  @Test func theNextDaemonRemovesMountsLeftByACrash() async throws {
     try Subpath(path: "in", root: root, volume: "data").mount(on: "\(base)/run/a.directory", creates: false)
     try Subpath(path: "in/file", root: root, volume: "data").mount(on: "\(base)/run/a.file", creates: false)
     _ = mounter()

@@ -61,12 +61,12 @@ import Testing
     ["ibdata1=1", "ibdata1=1 t=1", "ibdata1=2", "conflict .", "write ibdata1 t, save ibdata1"],
     ["p/", "p/", "p/ p/PG_VERSION=1", "", ""],
   ])
-  func `Only what the cluster has not changed is sent, unless the client wins`(row: [String]) {
+  func `A sync keeps the cluster's changes unless told to overwrite`(row: [String]) {
     #expect(summary(plan(base: tree(row[0]), row[1], row[2])) == row[3])
     #expect(summary(plan(base: tree(row[0]), row[1], row[2], rules: ["": .overwrite])) == row[4])
   }
 
-  @Test func `Without a base only identical files become the base`() {
+  @Test func `A first sync records only identical files as its base`() {
     let first = plan(base: nil, "same=1 differs=1 missing=1", "same=1 differs=2")
     #expect(summary(first) == "conflict differs missing")
     let second = plan(base: first.base, "same=2 differs=1 missing=1 new=1", "same=1 differs=2")
@@ -86,13 +86,13 @@ import Testing
     #expect(plan.base == tree("a/x=1 b/x=2 b/c/x=1 d/x=1"))
   }
 
-  @Test func `A mount point is created, and what it hides is not touched`() {
+  @Test func `A sync creates a mount point and leaves the files below it alone`() {
     let rules: [String: FileSync.Rule] = ["": .overwrite, "new": .skip, "old": .skip]
     let plan = plan(base: tree("old/ old/x=1"), "new/ old/", "old/ old/x=2", rules: rules)
     #expect(summary(plan) == "write new")
   }
 
-  @Test func `Replacing a database needs its users stopped`() {
+  @Test func `A sync plan reports whether it replaces a database`() {
     #expect(plan(base: tree("a.db=1"), "a.db=2", "a.db=1").report.replacesDatabase)
     #expect(!plan(base: tree("a.db=1 b=1"), "a.db=1 b=2", "a.db=2 b=1").report.replacesDatabase)
   }

@@ -36,7 +36,7 @@ struct VerificationLogTests {
     }
   }
 
-  @Test mutating func onlyAWholeLaterPassClearsADifference() throws {
+  @Test mutating func aRecordedDifferenceIsClearedOnlyByALaterFullVerification() throws {
     copy(at: 0)
     log.noteDifferences(["rows/a"])
     log.noteDifferences(["rows/a", "rows/b"])

@@ -20,7 +20,7 @@ struct VolumeRecordTests {
 
   private func list() async -> [VolumeCopy] { await node.directories.list(nil, withSizes: false) }
 
-  @Test func anImportKeepsTheRecordAndAMountOnlyAdvancesItsLastUse() async throws {
+  @Test func aVolumeRecordSurvivesAnImportAndItsLastUseNeverDecreases() async throws {
     var volume = volume()
     volume.labels = ["backup": "daily"]
     volume.origin = .init(project: "shop", path: "./data")
@@ -44,7 +44,7 @@ struct VolumeRecordTests {
     #expect(await list() == [VolumeCopy(volume())])
   }
 
-  @Test func anAnonymousVolumeKnowsItsOwnerAndIsNotMadeTwice() async throws {
+  @Test func anAnonymousVolumeRecordsItsOwnerAndIsCreatedOnce() async throws {
     var anonymous = volume()
     anonymous.owner = owner
     var restarted = TaskStatus()
@@ -80,7 +80,7 @@ struct VolumeRecordTests {
     #expect(try await node.shell("ls volumes; cat volumes/a/data/f") == "a\nx\n")
   }
 
-  @Test func deleteRemovesATrashedVolumeAndPurgeSparesALiveOne() async throws {
+  @Test func deleteRemovesATrashedVolumeAndPurgeKeepsALiveOne() async throws {
     try await node.start(volume())
     try await trash.purge("a")
     try await trash.add(VolumeCopy(volume()))
@@ -91,7 +91,7 @@ struct VolumeRecordTests {
     #expect([restoring?.code, adding?.code] == [.notFound, .notFound])
   }
 
-  @Test func aSecondStayInTheTrashBeginsAtAgeZero() async throws {
+  @Test func trashingAVolumeAgainResetsItsAge() async throws {
     try await node.start(volume())
     try await trash.add(VolumeCopy(volume()))
     for _ in 1...3 { await trash.advanceAges(by: .seconds(60)) }

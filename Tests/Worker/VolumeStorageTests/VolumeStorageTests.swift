@@ -77,7 +77,7 @@ import Testing
     #expect(try await shell("find out volumes -mindepth 1") == "")
   }
 
-  @Test func aVolumeIsFilledFromTheImageOnceUnlessThatWasInterrupted() async throws {
+  @Test func aVolumeIsRefilledFromTheImageOnlyAfterAnInterruptedFill() async throws {
     try await shell("mkdir -m 750 image; echo first >image/f")
     let task = task(ClusterVolume(id: "a", name: "data"))
     try await start(task)

@@ -42,14 +42,14 @@ import Testing
     #expect(error?.message.hasPrefix("cannot mount \(base)/\(path); ") == true)
   }
 
-  @Test func linksThatStayInOrLieOutsideAWritableDirectoryAreFollowed() async throws {
+  @Test func aLinkIsFollowedUnlessItEscapesAWritableDirectory() async throws {
     try await shell("ln -s conf app/in; ln -s secret own; ln -s app current")
     #expect(try await mounting("current/in") == "inside\n")
     #expect(try await mounting("own") == "outside\n")
     #expect(try await mounting("app", "echo $source") == "\(base)/app\n")
   }
 
-  @Test func aLinkThatAppearsBeforeTheRuntimeMountsChangesNothing() async throws {
+  @Test func aLinkSwappedInJustBeforeTheMountIsNotFollowed() async throws {
     let swap = "mv app/conf app/moved; ln -s ../secret app/conf; cat $source/file"
     #expect(try await mounting("app/conf", swap) == "inside\n")
     await #expect(throws: WarrenError.self, "a restart opens it again") { try await self.mounting("app/conf") }
@@ -61,7 +61,7 @@ import Testing
     await #expect(throws: WarrenError.self) { try await self.mounting("app/conf/link") }
   }
 
-  @Test func aLinkThatWasMountedBeforeItsDirectoryBecameWritableKeepsItsTarget() async throws {
+  @Test func aMountedLinkStaysAllowedWhenItsDirectoryBecomesWritable() async throws {
     try await shell("mkdir apps; ln -s ../secret apps/data")
     #expect(try await mounting("apps/data") == "outside\n")
     try await mounter().noteWritable("\(base)/apps")

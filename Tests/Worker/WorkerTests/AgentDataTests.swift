@@ -45,7 +45,7 @@ struct AgentDataTests {
     }
   }
 
-  @Test func aRestoredTaskWaitsForTheSuccessorThatHasItsAnonymousVolume() async throws {
+  @Test func aRestoredTaskWaitsUntilItsAnonymousVolumeIsFree() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         let restored = node.task("restored")

@@ -24,7 +24,7 @@ import Testing
     #expect(order(["a": ["b"], "b": ["a"]]) == [["a", "b"]])
   }
 
-  @Test func aTaskStoppedForAShutdownReturnsWithoutManagersWhateverItsExitCode() async throws {
+  @Test func aTaskStoppedByAShutdownRestartsAtBootWithoutManagers() async throws {
     try await AgentFixture.with { node in
       await node.manager.assign(node.task { $0.restart.condition = .onFailure })
       try await node.life { agent in

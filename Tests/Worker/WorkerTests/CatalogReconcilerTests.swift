@@ -86,7 +86,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func containersThatMountALostDockerSocketCannotBeAdopted(isServing: Bool) async throws {
+  func aContainerWithAStaleDockerSocketIsNotAdopted(isServing: Bool) async throws {
     var stopping = ClusterTask.sample("stopping") { $0 = user.spec.container }
     stopping.status.state = .stopping
     let running = [adopted(user, isServing: isServing), adopted(.sample("other")), adopted(stopping, isServing: false)]

@@ -37,7 +37,7 @@ struct CheckupTests {
 
   private func at(_ seconds: Double) -> Timestamp { start + .milliseconds(Int64(seconds * 1000)) }
 
-  @Test func oneProbeDecidesEqualReadinessAndLivenessChecks() {
+  @Test func identicalReadinessAndLivenessChecksShareOneProbe() {
     let shared = check { $0.retries = 1 }
     var (machine, begun) = running {
       $0.readiness = shared
@@ -220,7 +220,7 @@ struct CheckupTests {
     #expect(later.last == .stop)
   }
 
-  @Test func aServicesHealthTimingsOverrideThoseOfTheImagesCheck() {
+  @Test func aServicesHealthTimingsOverrideTheImagesTimings() {
     var timings = HealthTimings()
     timings.retries = 9
     let begun = running(imageCheck: check()) { $0.imageCheckTimings = timings }.1

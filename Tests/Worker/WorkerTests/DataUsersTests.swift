@@ -13,7 +13,7 @@ import Testing
     _ = users.add(.init(service: "admin", written: ["/srv/db2"], read: ["/srv/db"]), as: "admin")
   }
 
-  @Test func aMoveWaitsForWritersInsideItsDataAndNoticesLinksOutOfIt() {
+  @Test func dataUsersFindNestedWritersAndEscapingLinks() {
     var users = DataUsers()
     _ = users.add(.init(service: "monitor", written: ["/"]), as: "m")
     #expect(!users.hasWriter(within: ["/mnt/x"]))

@@ -22,7 +22,7 @@ struct LinkPulseTests {
     #expect(Self.untilLost(&pulse).0 == .seconds(2))
   }
 
-  @Test func aResponsiveManagerThatOpensNoSessionIsLeftAfterFiveSeconds() {
+  @Test func aWorkerLeavesAManagerThatOpensNoSessionInFiveSeconds() {
     var pulse = LinkPulse()
     pulse.heard()
     #expect(Self.untilLost(&pulse, heardEach: true).0 == .seconds(5))

@@ -100,7 +100,7 @@ final class OwnPortReconcilerTests: Sendable {
     }
   }
 
-  @Test func aMeshPortOnAnotherNodeClaimsOnlyTheOwnPortOfItsProtocol() {
+  @Test func aRemoteMeshPortClaimsADaemonPortOnlyIfTheProtocolMatches() {
     var endpoint = TaskEndpoint(id: "t", service: "s", node: "other", address: IPv4Address(rawValue: 2))
     endpoint.meshPorts = [8080, 51820].map { PublishedPort(hostPort: $0, containerPort: 80) }
     var state = Assignment()

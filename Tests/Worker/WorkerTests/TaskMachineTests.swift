@@ -238,7 +238,7 @@ import Testing
     #expect(machine.handle(.forgotten, now: start) == [.forget])
   }
 
-  @Test func theRuntimeLearnsThatAStoppingTaskLingers() {
+  @Test func aStoppingTasksLingerFlagIsPassedToTheRuntime() {
     var machine = running()
     var task = unwanted()
     task.lingers = true

@@ -106,7 +106,7 @@ import Testing
     try await eventually("nothing stays mounted") { names(in: "\(base)/run").isEmpty }
   }
 
-  @Test func aTaskBehindAMountThatHangsCanBeStopped() async throws {
+  @Test func aTaskWaitingForAHungMountCanBeStopped() async throws {
     let volumes = reconciler(timeout: .seconds(3600))
     try await HungFileSystem.with { hung in
       let task = task(device: "\(hung)/export")

@@ -4,7 +4,7 @@ import NIOEmbedded
 import Testing
 
 struct StallWatchTests {
-  @Test func aTrickleKeepsTheConnectionAndSilenceClosesIt() throws {
+  @Test func aConnectionStaysOpenOnSlowTrafficAndClosesOnSilence() throws {
     let channel = EmbeddedChannel(handler: StallWatch())
     let traffic = ConnectionTraffic()
     try traffic.observe(channel)

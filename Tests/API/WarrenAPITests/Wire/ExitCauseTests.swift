@@ -14,7 +14,7 @@ struct ExitCauseTests {
     return Exit(wire: wire).cause
   }
 
-  @Test func anExitsCauseIsDerivedFromTheReasonOfAnOlderRelease() {
+  @Test func anExitFromAnOlderReleaseGetsItsCauseFromTheReasonText() {
     let reasons: [Exit.Cause: [String]] = [
       .exited: ["exited", "exited with 3", "killed by SIGKILL"],
       .outOfMemory: ["out of memory", "exited with 1 after running out of memory"],
@@ -36,7 +36,7 @@ struct ExitCauseTests {
     #expect(decoded(.UNRECOGNIZED(99), "out of memory") == .outOfMemory)
   }
 
-  @Test func theReasonStoppedOnRequestOverridesAStaleExitCause() {
+  @Test func aRequestedStopOverridesAStaleExitCause() {
     #expect(decoded(.outOfMemory, "stopped on request") == .stoppedOnRequest)
   }
 }

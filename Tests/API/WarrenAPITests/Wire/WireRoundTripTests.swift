@@ -83,7 +83,7 @@ struct WireRoundTripTests {
     #expect(Set(members).subtracting(Self.kinds.map(\.message)).isEmpty, "add a row to `kinds`")
   }
 
-  @Test func coverageReportsUnsetAndConstantFields() throws {
+  @Test func fieldCoverageReportsUnsetAndConstantFields() throws {
     var coverage = FieldCoverage(try ProtoSchema())
     for id in ["a", "b"] {
       var network = Warren_V1_Network()
@@ -137,7 +137,7 @@ struct WireRoundTripTests {
     #expect(throws: WarrenError.self) { _ = try assembly.add(Warren_V1_AssignmentPart()) }
   }
 
-  @Test func aSessionErrorKeepsAKnownCodeAndIsOtherwiseInternal() {
+  @Test func anUnknownSessionErrorCodeBecomesInternalError() {
     let error = WarrenError(wire: Warren_V1_SessionError(WarrenError(.notFound, "no task t; look elsewhere")))
     #expect(error.code == .notFound && error.message == "no task t; look elsewhere")
     #expect(WarrenError(wire: Warren_V1_SessionError(CancellationError())).code == .internalError)

@@ -13,7 +13,7 @@ import Testing
     #expect(error?.message.contains("hunter2") == false)
   }
 
-  @Test func aRemoteCommandIsEncodedSoThatAnyLoginShellRunsItUnchanged() async throws {
+  @Test func aRemoteCommandSurvivesShellQuoting() async throws {
     let text = "it's $HOME\n\\' !1"
     let arguments = try SSHDestination("me@[::1]:22").arguments(running: ["printf", "%s", text])
     #expect(arguments.dropLast().suffix(2) == ["--", "::1"])

@@ -7,7 +7,7 @@ import Testing
 
 struct BuildArgumentsTests {
   @Test(arguments: ["HOME", "PATH", "TMPDIR", "DOCKER_HOST", "http_proxy", "LD_LIBRARY_PATH", "XDG_DATA_HOME"])
-  func aBuildArgumentThatWouldConfigureTheBuilderStaysOutOfItsEnvironment(_ name: String) throws {
+  func aBuildArgumentSuchAsPATHStaysOutOfTheBuildersEnvironment(_ name: String) throws {
     let arguments = try BuildArguments([name: "/app"], inherited: ["HOME": "/root"])
     #expect(arguments.flags == ["--build-arg=\(name)=/app"])
     #expect(arguments.environment.isEmpty)
@@ -27,7 +27,7 @@ struct BuildArgumentsTests {
     #expect(try BuildArguments(proxy, inherited: proxy).flags == ["--build-arg=HTTPS_PROXY"])
   }
 
-  @Test func imageIsBuiltForThePlatformOfItsService() throws {
+  @Test func anImageIsBuiltForItsServicesPlatform() throws {
     let set = try Documents().stack("services: {a: {platform: linux/arm64, build: .}}")
     #expect(set.services[0].build?.arguments == ["--platform=linux/arm64"])
   }

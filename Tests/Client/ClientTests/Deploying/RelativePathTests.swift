@@ -54,7 +54,7 @@ import WarrenProto
     }
   }
 
-  @Test func `A path that is deployed as configs stays so even if it has a data record`() async throws {
+  @Test func `A path deployed as configs is not mounted even if it has a data record`() async throws {
     try await withStack(["./conf:/a:ro"]) { set, _ in
       var records = LocalPaths.Records()
       records.names = [ClusterVolume.Origin(project: "shop", path: "./conf").name]

@@ -59,7 +59,7 @@ struct DockerPruneTests {
     #expect(throws: WarrenError.self) { try PruneFilter(prune.options.filter, for: prune.kinds) }
   }
 
-  @Test func systemPruneNeverTakesNamedVolumes() throws {
+  @Test func systemPruneNeverDeletesNamedVolumes() throws {
     #expect(try DockerSystemPrune.parse(["-a"]).kinds == [.containers, .networks, .images])
     #expect(try DockerSystemPrune.parse(["-a", "--volumes"]).kinds.contains(.volumes(includingNamed: false)))
   }

@@ -63,7 +63,7 @@ struct ProjectTests {
     #expect(inventory.lastBuild(of: "localhost/web", deployed: deployed) == "localhost/web:c")
   }
 
-  @Test func `The latest build is found from the cluster's records, not from what workers report`() {
+  @Test func `The latest build is found from the cluster's records, not from workers' reports`() {
     var inventory = ImageInventory()
     for (time, tag) in ["new", "old", "unrecorded"].enumerated() {
       var image = Warren_V1_Image()
@@ -75,7 +75,7 @@ struct ProjectTests {
     #expect(inventory.lastBuild(of: "localhost/web") == "localhost/web:new")
   }
 
-  @Test func `down -v takes only the volumes that the file has and the stack owns`() throws {
+  @Test func `down -v deletes only volumes that the file declares and the stack owns`() throws {
     var choice = VolumeChoice(stack: "shop", takesAll: false)
     choice.add(try Documents().stack(text).services.map(\.spec))
     func takes(_ name: String, of stack: String = "shop") -> Bool {

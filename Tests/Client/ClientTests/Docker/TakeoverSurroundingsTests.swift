@@ -73,7 +73,7 @@ final class TakeoverSurroundingsTests {
     ("allow 172.16.0.0/12;\n  allow 10.72.0.0/13; # Warren", 0),
     ("[\n\"172.16.0.0/12\",\n\"10.72.0.0/13\"\n]", 0),
   ])
-  func `A Docker range is reported unless a matching line admits Warren's`(text: String, count: Int) throws {
+  func `A Docker range is reported unless Warren's range is also allowed`(text: String, count: Int) throws {
     try write(text, to: "a.conf")
     #expect(try addressFindings("init: false", mounts: ["\(directory):/conf"]).count == count)
   }

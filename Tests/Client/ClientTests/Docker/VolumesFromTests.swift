@@ -74,7 +74,7 @@ struct VolumesFromTests {
     return spec
   }
 
-  @Test func dockerRunSharesAnonymousVolumesByNameAndPathsOnTheirNode() throws {
+  @Test func dockerRunVolumesFromSharesAnonymousVolumesAndHostPaths() throws {
     let task = try source()
     let anonymous = task.newAnonymousVolume(at: "/image").name
     let spec = try run(["-v", "/image"], from: task)

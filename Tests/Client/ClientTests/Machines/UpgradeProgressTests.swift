@@ -17,7 +17,7 @@ import WarrenProto
     progress = UpgradeProgress(nodes: nodes, info: .with { $0.leaderID = "b" })
   }
 
-  @Test func anUpgradeTakesTheFollowersThenTheLeaderThenTheWorkers() {
+  @Test func anUpgradeRestartsFollowersThenTheLeaderThenWorkers() {
     #expect(progress.order(of: ["a-worker", "b", "c", "d"]).map(\.id) == ["c", "d", "b", "a-worker"])
     #expect(progress.order(of: ["b"]).map(\.id) == ["b"])
   }
@@ -31,7 +31,7 @@ import WarrenProto
     #expect(progress.onlyCasualty == nil)
   }
 
-  @Test mutating func anUpgradeCanSkipAWorkerThatIsDownButNotAManager() {
+  @Test mutating func anUpgradeCanSkipADownWorkerButNotADownManager() {
     progress.nodes[0].state = .down
     #expect(progress.absentWorkers.map(\.id) == ["a-worker"] && progress.without(["a-worker"]).obstacle == nil)
     progress.nodes[0].orderedRestart = OrderedRestart(.upgrade, orderedAt: .epoch)

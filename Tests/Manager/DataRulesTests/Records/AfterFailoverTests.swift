@@ -67,7 +67,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"] && cluster.data(of: "shop_db") == data)
   }
 
-  @Test(arguments: [false, true]) func aPathInsideAnotherFailsOverWithIt(hasOwnRecord: Bool) throws {
+  @Test(arguments: [false, true]) func aNestedPathFailsOverWithItsParentPath(hasOwnRecord: Bool) throws {
     let inner = DataService("db", .path("./data/db"))
     if hasOwnRecord { try cluster.up(DataFile(inner), from: .on(1)) }
     let file = DataFile(inner, DataService("app", .path("./data")))
@@ -81,7 +81,7 @@ import Testing
   }
 
   @Test(arguments: [DataMount.volume("data"), .path("./data")])
-  func aRestoreOfEarlierStateFindsThePromotedData(mount: DataMount) throws {
+  func restoringPreFailoverStateKeepsThePromotedData(mount: DataMount) throws {
     try cluster.up(DataFile(DataService("db", mount)), from: .on(1))
     try failOver()
     try cluster.reconnect(1)

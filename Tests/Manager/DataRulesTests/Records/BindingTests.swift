@@ -21,7 +21,7 @@ import WarrenProto
     return record
   }
 
-  @Test func legacyClaimsOnOneDirectoryBecomeOneKeyOfTheirStack() {
+  @Test func legacyClaimsOnOneDirectoryMergeIntoOneStackKey() {
     let records = [claimed(on: "n1", by: ("db", 1), ("job", 0)), claimed(on: "n2", by: ("db", 2))]
     let bindings = DataBindings(records, nodes: [])
     #expect(bindings.record("n1")?.allKeys == [.path("/srv", ofStack: "shop")])
@@ -35,7 +35,7 @@ import WarrenProto
     #expect(bindings.record("n2")?.allKeys == [.path("/srv", ofService: "job", slot: 1)])
   }
 
-  @Test func aKeysCounterRisesEvenWhenTheClockIsSetBack() throws {
+  @Test func aDataKeyCounterIncreasesAfterTheClockIsSetBack() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     let bindings = DataBindings(cluster.view)
     let counter = try #require(bindings.counter(of: .volume("shop_data")))
@@ -51,7 +51,7 @@ import WarrenProto
     #expect(try cluster.find("shop_db").pins.isEmpty)
   }
 
-  @Test func servicesOfAStackThatAreConstrainedApartKeepADirectoryEach() throws {
+  @Test func servicesConstrainedToDifferentNodesKeepSeparateDirectories() throws {
     for (name, machine) in [("one", 1), ("two", 2), ("one", nil), ("two", nil)] {
       try cluster.up(DataFile(DataService(name, .path("/srv/db")), machine: machine))
     }
@@ -65,7 +65,7 @@ import WarrenProto
     #expect(cluster.nodes(of: "db") == ["n2", "n1"])
   }
 
-  @Test func aSurvivingSecondReplicaRunsUntilARolloutReplacesItWithSlotOne() throws {
+  @Test func aLoneSecondReplicaRunsUntilARolloutReplacesIt() throws {
     try cluster.up(DataFile(DataService("db", replicas: 2), stack: nil))
     let first = try cluster.task(of: "db").id
     for machine in cluster.machines { machine.crash(first) }
@@ -82,7 +82,7 @@ import WarrenProto
   }
 
   @Test(arguments: [DataService("db", .anonymous), DataService("db", .existingPath), DataService("db", image: "db:1")])
-  func aScaleDownKeepsTheFirstReplicaThoughItHasRestarted(service: DataService) throws {
+  func aScaleDownKeepsTheDataOfARestartedFirstReplica(service: DataService) throws {
     try cluster.up(DataFile(service, stack: nil))
     let data = cluster.data(of: "db")
     let first = try cluster.task(of: "db").id

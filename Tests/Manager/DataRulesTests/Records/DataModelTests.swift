@@ -73,7 +73,7 @@ import Testing
   }
 
   /// This test fails once an open fault is fixed. Move its trace to the fixed ones then.
-  @Test func theTraceOfEachOpenFaultStillBreaksItsStatedRule() throws {
+  @Test func openFaultTracesStillViolateTheirStatedRules() throws {
     for trace in try Self.traces(in: "\(Self.traceDirectory)/\(Self.openFaults)") {
       let name = trace.prefix { $0 != "\n" }
       let violation = try DataRun(DataStep.parse(trace: trace)).violation
@@ -100,7 +100,7 @@ import Testing
   }
 
   /// The search begins at a seed that is known to show the bug, and goes on in case the planner has changed since.
-  @Test(arguments: SeededDataBug.allCases) func theJudgeCatchesEachSeededBug(_ bug: SeededDataBug) throws {
+  @Test(arguments: SeededDataBug.allCases) func theDataCheckerCatchesEachSeededBug(_ bug: SeededDataBug) throws {
     let known: [SeededDataBug: UInt64] = [
       .emptySurvey: 8, .dropsPaths: 7, .skipsVerification: 5, .prunesByUsers: 36, .deletesCopies: 11,
       .keepsOldRecord: 6, .hidesLeftBehind: 3, .hidesVolumeNote: 3, .makesMissingPaths: 74, .makesMissingVolumes: 8,

@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func replicasThatSpreadAfterTheBackupKeepTheirDirectoriesInARestore() throws {
+  @Test func aRestoreKeepsTheDirectoriesOfReplicasSpreadAfterTheBackup() throws {
     var db = DataService("db", .path("/srv/db"), replicas: 2)
     try cluster.deploy(DataFile(db), from: .on(1))
     cluster.backUp()
@@ -22,7 +22,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func aFurtherReplicaCanBeGivenTheDirectoryOfTheFirst() throws {
+  @Test func aSecondReplicaCanShareTheFirstReplicasDirectory() throws {
     var db = DataService("db", .path("/srv/db"))
     try cluster.up(DataFile(db), from: .on(1))
     try cluster.choose(PathChoice(path: "/srv/db", user: "shop_db.2"), on: 1)
@@ -32,7 +32,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1", "n1"])
   }
 
-  @Test func aPathRestoredOnAnotherNodeStaysThereWhenTheStoreIsRestored() throws {
+  @Test func aClusterRestoreKeepsARestoredPathOnItsNewNode() throws {
     try cluster.up(DataFile(DataService("db", .path("./data"))), from: .on(2))
     cluster.backUp()
     cluster.backUpVolumes()
@@ -45,7 +45,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1"])
   }
 
-  @Test func useLocalReplacesAForgottenDirectoryForAllItsUsers() throws {
+  @Test func useLocalReplacesADirectoryCreatedAfterTheBackup() throws {
     let file = DataFile(DataService("db", .path("./data")), DataService("job", .path("./data")))
     cluster.backUp()
     try cluster.up(file, from: .on(1))
@@ -56,7 +56,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") + cluster.nodes(of: "shop_job") == ["n2", "n2"])
   }
 
-  @Test func aVolumeMovedAfterTheBackupIsUsedWhileItsFormerNodeIsSilent() throws {
+  @Test func aRestoreFindsAMovedVolumeWhileItsFormerNodeIsUnreachable() throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
     let data = cluster.data(of: "shop_db")
     cluster.backUp()
@@ -66,7 +66,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func aRestoreDropsTheRecordOfAReplacedAnonymousVolumeThatWasDeleted() throws {
+  @Test func aRestoreDropsTheRecordOfADeletedAnonymousVolume() throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
     try cluster.cutOff(1)
     try cluster.settle()
@@ -87,7 +87,7 @@ import Testing
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
   }
 
-  @Test func aRelativePathKeepsTheDirectoryThatItGotAfterTheBackup() throws {
+  @Test func aRestoreKeepsARelativePathsNewerDirectory() throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.deploy(file, from: .on(1, "/mnt/b"))
     cluster.backUp()

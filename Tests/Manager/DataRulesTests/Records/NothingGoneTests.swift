@@ -30,7 +30,7 @@ import Testing
     return (file, data)
   }
 
-  @Test(arguments: Deletion.allCases) func deletedDataComesBackFromTheTrash(deletion: Deletion) throws {
+  @Test(arguments: Deletion.allCases) func deletedDataCanBeRestoredFromTheTrash(deletion: Deletion) throws {
     let (file, data) = try perform(deletion, now: false)
     #expect(cluster.trash.count == 1)
     try cluster.undelete(try #require(cluster.trash.first), replaces: true)

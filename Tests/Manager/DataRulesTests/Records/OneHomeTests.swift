@@ -78,7 +78,7 @@ import Testing
     #expect(cluster.data(of: "shop_db").contains(data))
   }
 
-  @Test func aUsersConstraintMovesAServiceAwayFromItsImagesVolume() throws {
+  @Test func aConstraintCanMoveAServiceAwayFromItsImageVolume() throws {
     _ = try deployDatabase()
     let findings = try cluster.up(DataFile(database, machine: 2))
     #expect(findings.text(.dataMissing).contains("which its constraints exclude; its task may start without it"))

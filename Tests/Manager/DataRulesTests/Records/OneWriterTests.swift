@@ -20,7 +20,7 @@ import WarrenProto
     #expect(cluster.nodes(of: "one") == ["n1"] && cluster.nodes(of: "agent") == ["n2"])
   }
 
-  @Test(arguments: [nil, 2]) func aSharedPathIsWarnedOfBeforeTheSchedulerChoosesNodes(replicas: Int?) throws {
+  @Test(arguments: [nil, 2]) func aSharedPathGetsAWarningBeforeScheduling(replicas: Int?) throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 2))
     let other = DataService("agent", .path("/srv/db/wal"), replicas: replicas)
     let findings = try cluster.deploy(DataFile(other, stack: nil), from: .on(1))
@@ -60,7 +60,7 @@ import WarrenProto
     #expect(refusal.hasPrefix("blue-green is not possible for db"))
   }
 
-  @Test func aSecondStackWithTheSameVolumeNameIsWarned() throws {
+  @Test func reusingAnotherStacksVolumeNameGivesAWarning() throws {
     try cluster.up(DataFile(DataService("db", .named("common"))))
     let findings = try cluster.up(DataFile(DataService("db", .named("common")), stack: "blog"))
     #expect(findings.text(.dataShared).contains("volume common was created by stack shop, and blog shares its data"))
@@ -72,7 +72,7 @@ import WarrenProto
     #expect(refusal.hasPrefix("volume a_b_c belongs to stack a,"))
   }
 
-  @Test func collidingVolumeNamesFromAnOldReleaseAreOnlyWarnedOf() throws {
+  @Test func collidingVolumeNamesFromAnOldReleaseOnlyGiveAWarning() throws {
     let cluster = try DataCluster(isOld: true)
     let second = DataFile(DataService("db", .volume("c")), stack: "a_b")
     try cluster.up(DataFile(DataService("db", .volume("b_c")), stack: "a"))
@@ -81,7 +81,7 @@ import WarrenProto
     #expect(try cluster.up(second).text(.dataShared).contains("a_b shares its data"))
   }
 
-  @Test func sharingAVolumeIsWarnedOfBeforeItsFirstTask() throws {
+  @Test func aSharedVolumeGetsAWarningBeforeItsFirstTask() throws {
     try cluster.deploy(DataFile(DataService("one", .volume("data")), stack: nil))
     let findings = try cluster.up(DataFile(DataService("two", .volume("data")), stack: nil))
     #expect(findings.text(.dataShared) == "two writes to volume data, and so does service one")

@@ -11,14 +11,14 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aConstraintThatExcludesABindVolumeIsWarnedOf() throws {
+  @Test func aConstraintThatExcludesABindVolumeGivesAWarning() throws {
     try cluster.choose(.init(path: DataMount.device, user: "shop_db"), on: 1)
     let db = DataService("db", .bindVolume("device"))
     try cluster.up(DataFile(db), from: .on(1))
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
   }
 
-  @Test func aNewWriterOfAPathJoinsItsStacksReplicatedWriterNotTheGlobalOne() throws {
+  @Test func aNewWriterIsPlacedWithTheReplicatedWriterNotTheGlobalOne() throws {
     let db = DataService("db", .path("/srv/db"))
     let agent = DataService("agent", .path("/srv/db"), replicas: nil)
     try cluster.up(DataFile(db, agent), from: .on(2))
@@ -26,7 +26,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_web") == ["n2"])
   }
 
-  @Test func aFirstPathDoesNotPinAServiceWhereItsConstraintsExcludeIt() throws {
+  @Test func aServicesFirstPathIsPlacedWithinItsConstraints() throws {
     try cluster.cutOff(2)
     try cluster.up(DataFile(DataService("db")))
     try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 2))
@@ -35,7 +35,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
 
-  @Test func aConstraintThatExcludesTheDataOfADeletedStackIsWarnedOf() throws {
+  @Test func aConstraintThatExcludesADeletedStacksDataGivesAWarning() throws {
     let db = DataService("db", .path("/srv/db"))
     try cluster.up(DataFile(db), from: .on(1))
     try cluster.down()
@@ -43,7 +43,7 @@ import Testing
     #expect(findings.text(.dataLeftBehind).contains("/srv/db on node n1 is left behind"))
   }
 
-  @Test func replicasThatARestoredStoreHasForgottenGetTheirDirectoriesBack() throws {
+  @Test func replicasMissingFromARestoredStoreGetTheirDirectoriesBack() throws {
     let file = DataFile(DataService("db", .path("/srv/db"), replicas: 2), stack: nil)
     cluster.backUp()
     try cluster.up(file, from: .on(2))
@@ -65,13 +65,13 @@ import Testing
     #expect(cluster.data(of: "shop_store") == data)
   }
 
-  @Test func replicasWithANewVolumeStayTogetherThoughSeveralNodesHaveTheirPath() throws {
+  @Test func replicasSharingANewVolumeStayOnOneNodeDespiteTheirPath() throws {
     for machine in cluster.machines { cluster.judge.write("/srv/db", on: machine) }
     try cluster.up(DataFile(DataService("db", .path("/srv/db"), .volume("data"), replicas: 2), stack: nil))
     #expect(cluster.nodes(of: "db") == ["n1", "n1"])
   }
 
-  @Test func writersThatAreDeployedWhileNoNodeFitsShareTheirPath() throws {
+  @Test func writersDeployedWithNoAvailableNodeLaterShareOneDirectory() throws {
     for number in 1...2 { try cluster.cutOff(number) }
     try cluster.up(DataFile(DataService("db", .path("/srv/db"), replicas: 2), DataService("job", .path("/srv/db"))))
     for number in 1...2 { try cluster.reconnect(number) }
@@ -85,7 +85,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_job") == ["n1"])
   }
 
-  @Test func aRollbackMountsTheDirectoryThatHasReplacedARelativePathsCopy() throws {
+  @Test func aRollbackMountsARelativePathsCurrentDirectory() throws {
     try cluster.up(DataFile(DataService("db", .path("./data"))))
     try cluster.up(DataFile(DataService("db", .anonymous)))
     try cluster.delete(volume: cluster.volume("./data"))
@@ -95,7 +95,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == cluster.data(of: "shop_job"))
   }
 
-  @Test func aReleaseFreesAServiceThatHasTwoPathsOnALostNode() throws {
+  @Test func releasingOneOfTwoPathsMovesAServiceOffALostNode() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/db"), .path("/srv/www"))), from: .on(1))
     try cluster.cutOff(1)
     let findings = try cluster.release(cluster.volume("/srv/db"))
@@ -104,7 +104,7 @@ import Testing
     #expect(try cluster.task(of: "shop_db").nodeID == "n2")
   }
 
-  @Test func aConstraintDoesNotTakeARunningServiceFromItsData() throws {
+  @Test func aServiceWaitsIfANewConstraintExcludesItsData() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
     let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
     try cluster.deploy(DataFile(db))
@@ -113,7 +113,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db").isEmpty)
   }
 
-  @Test func aGlobalServiceLeavesItsDataOnNodesThatItNoLongerRunsOn() throws {
+  @Test func aGlobalServicesDataStaysOnANodeThatItNoLongerUses() throws {
     let agent = DataService("agent", .path("/mnt/db"), replicas: nil)
     try cluster.up(DataFile(agent))
     cluster.reboot(1, without: "/mnt")
@@ -149,7 +149,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
 
-  @Test func aConstraintThatExcludesTheDataOfOneReplicaIsWarnedOf() throws {
+  @Test func aConstraintThatExcludesOneReplicasDataGivesAWarning() throws {
     var db = DataService("db", .path("/srv/db"), replicas: 2)
     db.spreads = true
     try cluster.up(DataFile(db), from: .on(1))

@@ -31,7 +31,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1r1"])
   }
 
-  @Test func aDeployFindsAPathOnARenamedMachineEvenIfAnotherServiceMountedIt() throws {
+  @Test func aDeployFindsASharedPathOnARenamedMachine() throws {
     let file = DataFile(DataService("db", .path("/srv/db")))
     try cluster.up(file, from: .on(1))
     let data = cluster.data(of: "shop_db")

@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func releasingAPathLeavesItsReadersOwnDataInPlace() throws {
+  @Test func releasingAPathDoesNotMoveAReadersOtherData() throws {
     let db = DataService("db", .path("/srv/db"), .reads("/srv/www"))
     try cluster.up(DataFile(db, DataService("web", .path("/srv/www"))), from: .on(1))
     try cluster.release(cluster.volume("/srv/www"))
@@ -19,7 +19,7 @@ import Testing
     #expect(try cluster.volume("/srv/db").hasUser("shop_db"))
   }
 
-  @Test func releasingAPathKeepsTheServicesPathThatIsNoLongerMounted() throws {
+  @Test func releasingAPathKeepsTheServicesUnmountedPath() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
     try cluster.up(DataFile(DataService("db", .path("/srv/db"))))
     try cluster.release(cluster.volume("/srv/db"))
@@ -60,7 +60,7 @@ import Testing
     #expect(findings.map(\.text) == ["no service uses /srv/www on node n1; its files stay there"])
   }
 
-  @Test func releasingABindVolumeLetsItsUsersFollowTheirRenamedMachine() throws {
+  @Test func releasingABindVolumeMovesItsServiceToTheRenamedMachine() throws {
     try cluster.choose(PathChoice(path: DataMount.device, user: "shop_db"), on: 1)
     try cluster.up(DataFile(DataService("db", .bindVolume("device"), .volume("data"))))
     try cluster.rejoin(1)
@@ -77,14 +77,14 @@ import Testing
     #expect(try cluster.release(cluster.volume("n2:/srv/db")).text(.dataShared).contains("shop_db"))
   }
 
-  @Test func aRelativePathIsNotDeletedWhileOneInsideItIsMounted() throws {
+  @Test func aRelativePathIsNotDeletedWhileANestedPathIsMounted() throws {
     try cluster.up(DataFile(DataService("db", .path("./data"))), from: .on(1))
     try cluster.up(DataFile(DataService("db", .path("./data/db"))), from: .on(1))
     let refusal = try cluster.refusal { try cluster.delete(volume: cluster.volume("./data")) }
     #expect(refusal.contains("is in use by service shop_db"))
   }
 
-  @Test func aRecreatedServiceJoinsItsStackOnTheNodeThatAReleaseMovedItTo() throws {
+  @Test func aRecreatedServiceRunsOnItsStacksNewNodeAfterARelease() throws {
     let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
     let file = DataFile(db, DataService("job", .path("/srv/db")))
     try cluster.up(file, from: .on(1))

@@ -13,7 +13,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aVolumeDeletedAfterTheBackupDoesNotBlockAFailoverAfterARestore() throws {
+  @Test func aVolumeDeletedAfterTheBackupBlocksNoLaterFailover() throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
     try cluster.cutOff(1)
     try cluster.settle()
@@ -37,7 +37,7 @@ import Testing
     #expect(cluster.data(of: "shop_agent") == data)
   }
 
-  @Test func aServiceThatHadNotStartedAtTheBackupKeepsTheVolumeOfItsImage() throws {
+  @Test func aRestoreKeepsAnImageVolumeCreatedAfterTheBackup() throws {
     try cluster.deploy(DataFile(DataService("db", .path("/srv/db"), image: "db:1")))
     cluster.backUp()
     try cluster.settle()
@@ -97,7 +97,7 @@ import Testing
     #expect(refusal.contains("a global service mounts it only on node n1"))
   }
 
-  @Test func aWorkerIsToldWhenItsTaskIsVerified() throws {
+  @Test func aWorkerIsNotifiedWhenItsTasksDataIsVerified() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     let verified = try cluster.task(of: "shop_db")
     var held = verified
@@ -126,7 +126,7 @@ import Testing
     #expect(refusal.hasPrefix("volume shop_data has data already"))
   }
 
-  @Test func aRestoredRecordGetsTheLastUseThatItsNodeHasNoted() throws {
+  @Test func aRestoredVolumeRecordGetsItsLastUseTimeFromItsNode() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     cluster.backUp()
     try cluster.restart("shop_db")

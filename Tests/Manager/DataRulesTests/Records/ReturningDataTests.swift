@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aHoldOnAPathThatNoTaskHasMountedEndsWhenItsNodeReturns() throws {
+  @Test func aNeverMountedPathIsNoLongerLostWhenItsNodeReturns() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     cluster.backUpVolumes()
     try cluster.cutOff(1)
@@ -22,13 +22,13 @@ import Testing
     #expect(try cluster.volume("/srv/db").hold == nil)
   }
 
-  @Test func aRollbackReturnsToTheAnonymousVolumeThatItMounts() throws {
+  @Test func aRollbackRemountsTheEarlierAnonymousVolume() throws {
     let first = try leaveAnAnonymousVolume()
     try perform("rollBackService shop_db; wait")
     #expect(cluster.data(of: "shop_db") == first)
   }
 
-  @Test(arguments: [true, false]) func remountingAnotherNodesAnonymousVolumeNeedsAMoveOrRelease(moved: Bool) throws {
+  @Test(arguments: [true, false]) func reusingARemoteAnonymousVolumeNeedsAMoveOrRelease(moved: Bool) throws {
     let first = try leaveAnAnonymousVolume()
     let second = cluster.data(of: "shop_db")
     let deploy = "deploy shop from=2:/home/a | db db:1 1 anonymous; wait"
@@ -64,7 +64,7 @@ import Testing
     for step in try DataStep.parse(trace: trace) { try step.perform(on: cluster) }
   }
 
-  @Test func anAdoptedDirectoryFollowsItsMachineThoughAnotherWasMountedLater() throws {
+  @Test func anAdoptedVolumeIsPreferredToANewerOneAfterANodeRename() throws {
     let file = DataFile(DataService("db", .volume("data")), machine: 1)
     try cluster.up(file)
     let data = cluster.data(of: "shop_db")
@@ -77,7 +77,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func aGlobalServicesAnonymousVolumeDoesNotReplaceThatOfAnotherNode() throws {
+  @Test func aGlobalServicesAnonymousVolumeIsNotRestoredOverAnother() throws {
     try cluster.up(DataFile(DataService("agent", .anonymous, replicas: nil)))
     cluster.backUpVolumes()
     try cluster.rejoin(1)
@@ -87,7 +87,7 @@ import Testing
     #expect(try cluster.refusal { try cluster.restore(volume: volume) }.contains("has its own volume on node"))
   }
 
-  @Test func remountingAPathOnAnotherNodeThanTheAnonymousVolumeIsRefused() throws {
+  @Test func remountingAPathIsRefusedIfTheAnonymousVolumeHasMoved() throws {
     try cluster.up(DataFile(DataService("db", .existingPath, image: "db:1")), from: .on(1))
     try cluster.up(DataFile(DataService("db", image: "db:1")))
     try cluster.move(try #require(cluster.records.first { !$0.isPath }), to: 2)
@@ -96,7 +96,7 @@ import Testing
     #expect(refusal.contains("is on node n2, but it has had /opt/existing on node n1"))
   }
 
-  @Test func aRollbackDoesNotReturnToADirectoryThatARelativePathHasLeft() throws {
+  @Test func aRollbackDoesNotMountARelativePathsFormerDirectory() throws {
     let file = DataFile(DataService("db", .path("./data")), DataService("job", .reads("./data")))
     try cluster.up(file, from: .on(1))
     var newer = file
@@ -110,7 +110,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_job") == ["n2"] && cluster.data(of: "shop_db") == data)
   }
 
-  @Test func useLocalReportsALeftBehindDirectoryThatOnlyAnEarlierTemplateMounted() throws {
+  @Test func useLocalReportsALeftBehindDirectoryThatIsNoLongerMounted() throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.up(file, from: .on(1))
     try cluster.deploy(file, from: .on(1, "/mnt/b"), usesLocal: true)
@@ -120,7 +120,7 @@ import Testing
     #expect(findings.text(.dataLeftBehind).contains("/mnt/b/shop/data on node n1 is left behind"))
   }
 
-  @Test func thePinOfASlotThatWasScaledAwayIsNotTakenForData() throws {
+  @Test func aRemovedSlotsNodeIsNotRecordedAsHavingData() throws {
     try cluster.up(DataFile(DataService("db", .anonymous, replicas: 2), stack: nil))
     try cluster.up(DataFile(DataService("db", .path("/srv/db")), stack: nil))
     let id = try cluster.find("db").id
@@ -128,7 +128,7 @@ import Testing
     #expect(cluster.records.filter { $0.isPath && $0.hasData }.map(\.nodeID) == cluster.nodes(of: "db"))
   }
 
-  @Test func aServiceThatWritesToAPathAgainWaitsForTheDownNodeThatHasIt() throws {
+  @Test func aFormerWriterWaitsForTheDownNodeThatHasItsPath() throws {
     let writer = DataFile(DataService("one", .path("/srv/db")), stack: nil)
     try cluster.up(writer, from: .on(1))
     try cluster.up(DataFile(DataService("one", .reads("/srv/db")), stack: nil, machine: 2))

@@ -30,7 +30,7 @@ import WarrenProto
     #expect(findings.text(.dataKept) == "/m0 of shop_db is /srv/db on node n2, with its data")
   }
 
-  @Test(arguments: [DataClient.laptop, .on(1), .on(2)]) func aFirstDeployRunsWhereThePathHasFiles(client: DataClient)
+  @Test(arguments: [DataClient.laptop, .on(1), .on(2)]) func aFirstDeployRunsOnTheNodeWithTheFiles(client: DataClient)
     throws
   {
     let marker = cluster.judge.write("/srv/db", on: cluster.machine(2))
@@ -45,7 +45,7 @@ import WarrenProto
   }
 
   @Test(arguments: [DataClient.on(2, "/home/fresh"), .on(1), .laptop], [false, true])
-  func aRelativePathKeepsItsDataFromEveryCheckout(client: DataClient, isDeleted: Bool) throws {
+  func aRelativePathKeepsItsDataWhenDeployedFromAnotherCheckout(client: DataClient, isDeleted: Bool) throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.up(file, from: .on(2))
     let data = cluster.data(of: "shop_db")
@@ -76,7 +76,7 @@ import WarrenProto
     #expect(try cluster.task(of: "shop_db").status.state == .waiting)
   }
 
-  @Test func aServiceFollowsItsConstraintToANodeThatHasThePath() throws {
+  @Test func aNewConstraintMovesAServiceToANodeThatHasItsPath() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 1))
     let copy = cluster.judge.write("/srv/db", on: cluster.machine(2))
     let findings = try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 2))

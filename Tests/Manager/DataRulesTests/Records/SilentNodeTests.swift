@@ -43,7 +43,7 @@ import Testing
     #expect(cluster.starts.count { $0.hasPrefix("blog_db") } == 1)
   }
 
-  @Test func dataThatTheOperatorChoseAndUsedStaysWhenTheSilentNodeAnswers() throws {
+  @Test func chosenDataInUseIsKeptWhenASilentNodeReturns() throws {
     try cluster.followChoices()
     try cluster.settle()
     try cluster.reconnect(2)
@@ -64,7 +64,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == older)
   }
 
-  @Test func chosenDataThatNoTaskHasUsedGivesWayToASilentNodesNewerData() throws {
+  @Test func unusedChosenDataIsReplacedByAReturningNodesNewerData() throws {
     let record = try cluster.volume("./data")
     try cluster.update { try Rebinding.keep(record, in: &$0) }
     try cluster.reconnect(2)
@@ -81,12 +81,12 @@ import Testing
     #expect(try cluster.refusal { try cluster.importVolume("files", on: 1) }.contains("n2 may have newer data"))
   }
 
-  @Test func aTaskWithAPathExpectedOnEveryNodeWaitsWhileARestoreAwaitsANode() throws {
+  @Test func aTaskWithAPreexistingPathWaitsWhileARestoreAwaitsANode() throws {
     try cluster.up(DataFile(DataService("one", .existingPath), stack: nil))
     #expect(try cluster.task(of: "one").dataFindings.map(\.remedy) == [.adopt])
   }
 
-  @Test func aNewTaskAvoidsANodeThatARestoreAwaitsEvenIfItCountsAsReady() throws {
+  @Test func aNewTaskAvoidsAReadyNodeThatARestoreStillAwaits() throws {
     var node = try #require(cluster.view.node("n2"))
     node.state = .ready
     try cluster.update { try $0.put(node) }

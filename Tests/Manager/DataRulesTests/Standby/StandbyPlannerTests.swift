@@ -92,7 +92,7 @@ import WarrenProto
     #expect(site.group?.standbyNode == "n3")
   }
 
-  @Test func importedDataIsANewGenerationUnlessAPromotionIsUnderWay() throws {
+  @Test func anImportStartsANewGenerationExceptDuringAPromotion() throws {
     try site.volumes { $0.dataID += "2" }
     var group = try #require(site.group)
     #expect(group.generation == 2)
@@ -108,7 +108,7 @@ import WarrenProto
     #expect(site.view.standbyGroups.isEmpty)
   }
 
-  @Test func automaticFailoverTurnsManualWhileNoQuorumWouldSurviveThePrimary() throws {
+  @Test func failoverIsManualWhileLosingThePrimaryWouldLoseQuorum() throws {
     try site.node("n3") { $0.roles = [.worker] }
     #expect(site.group?.policy.failover == .manual)
     #expect(site.conditions().map(\.kind) == ["standby-unusable"])

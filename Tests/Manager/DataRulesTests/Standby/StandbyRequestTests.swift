@@ -53,7 +53,7 @@ import WarrenProto
     site.refuses("host's network") { try site.enable { $0.failover = .auto } }
   }
 
-  @Test func aSingleManagerIsAvoidedAsTheStandby() throws {
+  @Test func theOnlyManagerIsAvoidedAsAStandbyNode() throws {
     for id: NodeID in ["n1", "n3"] { try site.node(id) { $0.roles = [.worker] } }
     #expect(try site.enable { $0.failover = .auto } == "")
     #expect(site.group?.standbyNode == "n3")
@@ -62,7 +62,7 @@ import WarrenProto
     #expect(site.group?.standbyNode == "n3")
   }
 
-  @Test func theLaterOfComposeFileAndCommandDecidesTheStandbyPolicy() throws {
+  @Test func theLatestFileOrCommandChangeSetsTheStandbyPolicy() throws {
     var policy = StandbyPolicy()
     #expect(try site.deploy { $0.standbys["/rows"] = policy }.contains(StandbyPolicy.lossWarning))
     try site.update { try StandbyPolicies.removeStandby(of: "rows", force: false, in: &$0) }
@@ -75,14 +75,14 @@ import WarrenProto
     #expect(site.group == nil)
   }
 
-  @Test func anotherServiceMountingAVolumeKeepsTheStandbyOfAStackThatIsDown() throws {
+  @Test func aDownStacksStandbyIsKeptWhenAnotherServiceMountsItsVolume() throws {
     try site.deploy { $0.standbys["/rows"] = StandbyPolicy() }
     site.view.remove(try #require(site.view.service("db")))
     try site.deploy("repair", ["rows"])
     #expect(site.group?.volumeIDs == ["rows", "wal"])
   }
 
-  @Test func movingAVolumeWithAStandbyToANodeTooOldForStandbysIsRefused() throws {
+  @Test func aVolumeWithAStandbyCannotMoveToAnOutdatedNode() throws {
     let site = try StandbySite()
     try site.enable()
     try site.node("n3") { $0.description.featureLevel = .volumes }

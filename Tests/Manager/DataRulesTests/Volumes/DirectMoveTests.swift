@@ -9,7 +9,7 @@ import WarrenProto
 @testable import ManagerTestKit
 
 @Suite(.timeLimit(.minutes(10))) struct DirectMoveTests {
-  @Test func aDirectMoveStopsTheUsersOnlyForTheLastChanges() async throws {
+  @Test func aDirectMoveStopsServicesOnlyForTheFinalSync() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.connectNodes()
       try await fixture.addUser()

@@ -22,7 +22,7 @@ extension VolumeFixture {
 
 /// Stored moves, drains and exports.
 @Suite(.timeLimit(.minutes(10))) struct VolumeOperationTests {
-  @Test func aMoveStopsTheUsersAndTakesTiedVolumesAlong() async throws {
+  @Test func aMoveStopsTheServiceAndIncludesItsOtherVolumes() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("logs", "lines")
       try await fixture.addUser(of: ["data", "logs"])
@@ -82,7 +82,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aCopyThatDiffersFailsTheMove() async throws {
+  @Test func aMoveFailsIfTheCopyDiffers() async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.corruptsImports = true }
       let id = try await fixture.startMove()
@@ -160,7 +160,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aDrainMovesWhatCanMoveAndThenDrains() async throws {
+  @Test func aDrainFirstMovesTheNodesMovableVolumes() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("bound", "stays")
       try await fixture.addUser(of: ["bound"], constraints: ["node.id==n1"])

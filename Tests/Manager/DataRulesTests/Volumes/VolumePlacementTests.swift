@@ -111,7 +111,7 @@ import Testing
       ])
   }
 
-  @Test mutating func anAnonymousVolumeSurvivesAnUpdateButStaysOnALostNode() throws {
+  @Test mutating func anAnonymousVolumeSurvivesAnUpdateButNotANodeLoss() throws {
     try add("db")
     try settle(imageVolumes: ["/data"])
     try add("other") { $0.task.placement.constraints = ["node.id==n1"] }
@@ -149,7 +149,7 @@ import Testing
     #expect(wanted("web").flatMap(\.volumes).filter(\.isAnonymous).map(\.volumeID) == [first.id])
   }
 
-  @Test mutating func aGlobalTaskOnARenamedMachineSaysWhereItsDataIs() throws {
+  @Test mutating func aGlobalTaskOnARenamedMachineReportsItsEarlierVolume() throws {
     try add("agent", "state") { $0.mode = .global }
     try settle()
     let old = try #require(view.volumes.first { $0.nodeID == "n3" })
@@ -165,7 +165,7 @@ import Testing
     #expect(noted.first?.volumeNote.hasSuffix("warren volume adopt \(old.dataID) --name state@again") == true)
   }
 
-  @Test mutating func aMovingVolumeGetsNoTaskAndItsUsersFollowIt() throws {
+  @Test mutating func tasksWaitDuringAVolumeMoveAndStartOnTheNewNode() throws {
     try add("db", "data") { $0.task.pin = true }
     try settle()
     var volume = try view.findVolume("data")

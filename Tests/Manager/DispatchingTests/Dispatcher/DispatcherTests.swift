@@ -8,7 +8,7 @@ import Testing
 @testable import ManagerTestKit
 
 @Suite struct DispatcherTests {
-  @Test func sendsTheCompleteAssignmentAndThenChanges() async throws {
+  @Test func theDispatcherSendsAFullAssignmentAndThenChanges() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await fixture.addTask("t1", on: "n1")
       try await fixture.addTask("other", on: "n2")
@@ -71,7 +71,7 @@ import Testing
     }
   }
 
-  @Test func aReportThatCannotBeStoredFailsNoOther() async throws {
+  @Test func anUnstorableReportDoesNotFailOtherReports() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       for node in ["n1", "n2", "n3"] { try await fixture.addTask(TaskID(node), on: NodeID(node)) }
       fixture.log.refuse(longerThan: 3000)
@@ -129,7 +129,7 @@ import Testing
     }
   }
 
-  @Test func refusesReportsOnAnotherNodesTask() async throws {
+  @Test func aReportOnAnotherNodesTaskIsRefused() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await fixture.addTask("mine", on: "n1")
       try await fixture.addTask("theirs", on: "n2")
@@ -142,7 +142,7 @@ import Testing
     }
   }
 
-  @Test func answersAReportOnAnUnknownTaskWithItsRemoval() async throws {
+  @Test func aReportOnAnUnknownTaskIsAnsweredWithARemoval() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)
       _ = try await worker.next()
@@ -151,7 +151,7 @@ import Testing
     }
   }
 
-  @Test func aNewerSessionEndsTheOlder() async throws {
+  @Test func aNewSessionEndsTheNodesPreviousSession() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       var older = try await FakeWorker("n1", fixture.dispatcher)
       var newer = try await FakeWorker("n1", fixture.dispatcher)

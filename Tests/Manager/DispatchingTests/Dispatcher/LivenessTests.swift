@@ -76,7 +76,7 @@ import Testing
     }
   }
 
-  @Test func aNodeWhoseWorkerReturnsWhileItIsMarkedDownIsReadyAgain() async throws {
+  @Test func aNodeThatReconnectsWhileBeingMarkedDownBecomesReady() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await Self.comeAndGo(fixture)
       fixture.log.closeGate()
@@ -94,7 +94,7 @@ import Testing
     }
   }
 
-  @Test func aNodeThatIsMarkedDownJustAfterItsWorkerWasFoundReadyIsReadyAgain() async throws {
+  @Test func aNodeMarkedDownDuringRegistrationBecomesReady() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       fixture.log.afterNext { [store = fixture.store] in
         try await store.update { transaction in
@@ -176,7 +176,7 @@ import Testing
 
   /// If all workers were silent, it was probably the manager that was cut off. The first worker to reconnect must not
   /// get the tasks of those that are about to.
-  @Test func afterAllWorkersWereDownTheFirstToReturnRenewsTheOthersGrace() async throws {
+  @Test func theFirstWorkerBackAfterAnOutageRenewsAllGracePeriods() async throws {
     try await LoopsFixture.run { fixture in
       let sessions = ["n1", "n2"].map { id in
         Task {
@@ -213,7 +213,7 @@ import Testing
 
   /// Both grace periods end together. The first worker reconnects after both nodes are stored as down, but before that
   /// write has returned to the dispatcher.
-  @Test func aWorkerThatReturnsAsAllAreMarkedDownRenewsTheOthersGrace() async throws {
+  @Test func aWorkerReturningAsAllAreMarkedDownRenewsAllGracePeriods() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       for id in ["n1", "n2"] {
         _ = try await FakeWorker(NodeID(id), fixture.dispatcher)
@@ -237,7 +237,7 @@ import Testing
     }
   }
 
-  @Test func aWorkerThatReturnsWhileAllAreSilentRenewsTheOthersGrace() async throws {
+  @Test func aWorkerReturningWhileAllAreSilentRenewsAllGracePeriods() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       let sessions = ["n1", "n2"].map { id in
         Task {

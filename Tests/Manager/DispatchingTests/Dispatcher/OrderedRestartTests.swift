@@ -46,14 +46,14 @@ import Testing
   }
 
   @Test(arguments: [Duration.zero, .seconds(3600)])
-  func aNodeThatDoesNotReturnIsDownAfterTheLimit(skew: Duration) async throws {
+  func aRestartingNodeIsMarkedDownAfterTheTimeLimit(skew: Duration) async throws {
     try await withNewLeader(clockAheadBy: skew) { fixture in
       fixture.clock.advance(by: OrderedRestart.limit)
       try await expectDownAfterUsualGrace(fixture)
     }
   }
 
-  @Test func renewingTheOrderDoesNotExtendTheWait() async throws {
+  @Test func repeatingARestartOrderDoesNotExtendItsTimeLimit() async throws {
     try await withNewLeader { fixture in
       fixture.clock.advance(by: OrderedRestart.limit / 2)
       try await order(OrderedRestart(.upgrade, orderedAt: fixture.clock.timestamp), fixture)
@@ -62,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func endingTheOrderEndsTheWait() async throws {
+  @Test func clearingARestartOrderRestoresTheUsualGracePeriod() async throws {
     try await withNewLeader { fixture in
       try await order(nil, fixture)
       try await expectDownAfterUsualGrace(fixture)
@@ -78,7 +78,7 @@ import Testing
     }
   }
 
-  @Test func aSessionThatEndsDuringAnOrderStartsTheWait() async throws {
+  @Test func aNodeThatDisconnectsUnderARestartOrderStaysReady() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       let worker = try await FakeWorker("n1", fixture.dispatcher)
       try await order(OrderedRestart(.upgrade, orderedAt: fixture.clock.timestamp), fixture)
@@ -89,7 +89,7 @@ import Testing
     }
   }
 
-  @Test func aRebootingNodeGoesDownAsUsual() async throws {
+  @Test func aRebootingNodeIsMarkedDownAfterTheUsualGracePeriod() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       let worker = try await FakeWorker("n1", fixture.dispatcher)
       try await order(OrderedRestart(.reboot, orderedAt: fixture.clock.timestamp), fixture)
@@ -99,7 +99,7 @@ import Testing
     }
   }
 
-  @Test func onlyTheNextDaemonEndsAReboot() {
+  @Test func aRebootEndsOnlyWhenANewDaemonRegisters() {
     var rebooting = PlanFixture.node("n1")
     rebooting.orderedRestart = OrderedRestart(.reboot, orderedAt: .epoch)
     #expect(NodeRegistration.arrived(rebooting, stored: rebooting).isRebooting)
@@ -134,7 +134,7 @@ import Testing
     Arrival(isManager: true, member: 4, hasManagerCertificate: true, endsTheOrder: false),
     Arrival(isManager: false, member: 0, hasManagerCertificate: true, endsTheOrder: false),
   ])
-  func onlyADaemonOfTheNewRoleEndsTheOrder(_ arrival: Arrival) {
+  func onlyADaemonWithTheNewRoleClearsTheRestartOrder(_ arrival: Arrival) {
     var stored = PlanFixture.node("n1")
     stored.roles = arrival.isManager ? [.manager, .worker] : [.worker]
     stored.memberID = 5

@@ -33,7 +33,7 @@ import Worker
     fixture.store.view.task(id)?.status.state
   }
 
-  @Test func tasksOutliveTheirManagerAndAreKnownToTheNext() async throws {
+  @Test func tasksKeepRunningWhenTheWorkerChangesManagers() async throws {
     try await SessionFixture.run(managers: 3) { fixture in
       try await Self.withAgent(fixture) { engine, session in
         for id in ["a", "b"] as [TaskID] { try await fixture.addTask(id) }

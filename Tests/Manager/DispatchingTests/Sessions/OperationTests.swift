@@ -193,7 +193,7 @@ import Worker
     await asking.value
   }
 
-  @Test func hundredsOfFollowedLogsDelayNoOtherOperationAndEndWithoutHarm() async throws {
+  @Test func hundredsOfFollowedLogsDoNotDisturbTheSession() async throws {
     let node = EndlessNode()
     try await Self.run(on: node) { _, remote in
       var logs: [AsyncThrowingStream<LogLine, any Error>] = []

@@ -9,7 +9,7 @@ import WarrenProto
 @Suite struct SessionGateTests {
   private static let heartbeat = Warren_V1_WorkerMessage.with { $0.heartbeat = .init() }
 
-  @Test func silenceIsCountedInTicksAndEndsTheSession() throws {
+  @Test func aSessionEndsAfterTooManySilentTicks() throws {
     var gate = SessionGate(peer: "n1", timing: SessionTiming())
     _ = try gate.take(openMessage())
     for _ in 0..<11 { try gate.tick() }
@@ -21,7 +21,7 @@ import WarrenProto
     #expect(gate.silence == .milliseconds(5500))
   }
 
-  @Test func dataIsASignOfLifeAndPingsAreNot() throws {
+  @Test func dataKeepsASessionAliveButPingsDoNot() throws {
     var gate = SessionGate(peer: "n1", timing: SessionTiming())
     _ = try gate.take(openMessage())
     for tick in 1...100 { try gate.tick(receivedBytes: tick * 1400) }

@@ -21,7 +21,7 @@ import Worker
     #expect(try await assignments.next() != nil)
   }
 
-  @Test func openMustComeFirstAndOnceAndNameTheCaller() async throws {
+  @Test func aSessionMustStartWithOneOpenMessageNamingTheCaller() async throws {
     try await SessionFixture.run { fixture in
       let address = fixture.addresses[0]
       let report = Warren_V1_WorkerMessage.with { $0.report.number = 1 }
@@ -37,7 +37,7 @@ import Worker
     }
   }
 
-  @Test func floodsEndTheSession() async throws {
+  @Test func aMessageFloodEndsTheSession() async throws {
     try await SessionFixture.run { fixture in
       let heartbeats = Array(repeating: Warren_V1_WorkerMessage.with { $0.heartbeat = .init() }, count: 1000)
       #expect(try await ending(of: fixture.addresses[0], [openMessage()] + heartbeats)?.code == .resourceExhausted)
@@ -103,7 +103,7 @@ import Worker
     }
   }
 
-  @Test func garbageAndOversizeEndTheirOwnConnectionOnly() async throws {
+  @Test func invalidOrOversizedInputClosesOnlyItsOwnConnection() async throws {
     try await SessionFixture.run { fixture in
       let session = try fixture.session()
       var assignments = try await session.open(SessionFixture.node).makeAsyncIterator()
@@ -147,7 +147,7 @@ import Worker
     }
   }
 
-  @Test func aNewerSessionEndsTheOlder() async throws {
+  @Test func aNewSessionEndsTheNodesPreviousSession() async throws {
     try await SessionFixture.run { fixture in
       let older = try fixture.session()
       var assignments = try await older.open(SessionFixture.node).makeAsyncIterator()

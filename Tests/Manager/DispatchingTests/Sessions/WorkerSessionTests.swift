@@ -39,7 +39,7 @@ import Worker
     }
   }
 
-  @Test func refusesReportsOnAnotherNodesTaskAndGoesOn() async throws {
+  @Test func aReportOnAnotherNodesTaskIsRefusedAndTheSessionContinues() async throws {
     try await SessionFixture.run { fixture in
       try await fixture.addTask("mine")
       try await fixture.addTask("theirs", on: "n2")
@@ -84,7 +84,7 @@ import Worker
     }
   }
 
-  @Test func movesToAnotherManagerWhenItsOwnDies() async throws {
+  @Test func aWorkerSwitchesManagersWhenItsManagerDies() async throws {
     try await SessionFixture.run(managers: 2) { fixture in
       try await fixture.addTask("t1")
       let session = try fixture.session(seeds: fixture.addresses)
@@ -106,7 +106,7 @@ import Worker
     }
   }
 
-  @Test func leavesAManagerThatFallsSilentWithinTwoSeconds() async throws {
+  @Test func aWorkerLeavesASilentManagerWithinTwoSeconds() async throws {
     try await SessionFixture.run(managers: 2) { fixture in
       let session = try fixture.session(seeds: fixture.addresses)
       let assignments = try await session.open(SessionFixture.node)
@@ -124,7 +124,7 @@ import Worker
     }
   }
 
-  @Test func waitsOutAPauseOfItsOnlyManager() async throws {
+  @Test func aWorkerWaitsWhileItsOnlyManagerIsPaused() async throws {
     try await SessionFixture.run { fixture in
       let session = try fixture.session()
       var assignments = try await session.open(SessionFixture.node).makeAsyncIterator()
@@ -161,7 +161,7 @@ import Worker
     }
   }
 
-  @Test func triesTheNextManagerWhenOneDoesNotAnswer() async throws {
+  @Test func aWorkerTriesTheNextManagerWhenOneDoesNotAnswer() async throws {
     try await SessionFixture.run { fixture in
       // The kernel accepts connections to this port, but nothing reads from them.
       let silent = try SilentListener()
@@ -192,7 +192,7 @@ import Worker
     }
   }
 
-  @Test func learnsTheManagersAndFindsThemAgainAfterARestart() async throws {
+  @Test func aWorkerRemembersTheManagersAcrossARestart() async throws {
     try await SessionFixture.run(managers: 2) { fixture in
       let put: @Sendable (NodeID, String) async throws -> Void = { id, address in
         var node = ClusterNode(id: id, roles: [.manager], description: NodeDescription(hostname: "\(id)"))

@@ -23,14 +23,14 @@ import Testing
   }
 
   @Test(arguments: [("", DashboardSettings.fallbackName), ("nas.lan", "nas.lan")])
-  func thePrivateAuthorityIssuesAndRenewsWithoutTheIngress(host: String, name: String) throws {
+  func theDashboardsPrivateCertificateRenewsWithoutTheIngress(host: String, name: String) throws {
     try enable(host: host, withIngress: false)
     try site.run(hours: 3 * 365 * 24, steps: 12)
     #expect(servedNames == [name] && site.orders.isEmpty && site.conditions.isEmpty)
     #expect(try #require(DashboardCertificate.served(in: site.view)).notAfter > site.now)
   }
 
-  @Test func aPublicHostHasTheFallbackUntilItsOrderSucceeds() throws {
+  @Test func aPublicHostUsesTheFallbackCertificateUntilItsOrderSucceeds() throws {
     try enable(host: "warren.example.com", withIngress: true)
     site.failure = .port80
     try site.run()

@@ -42,7 +42,7 @@ import WarrenProto
   }
 
   @Test(arguments: [OrderError.Cause.dns, .port80, .interrupted])
-  func failedCertificateOrdersBackOffAndLeaveOneAttemptForTheUser(cause: OrderError.Cause) throws {
+  func failedOrdersBackOffAndStillAllowAManualRenewal(cause: OrderError.Cause) throws {
     site.failure = cause
     try site.run(hours: 0.9, steps: 100)
     #expect(site.orders.count == 4 && site.conditions.map(\.severity) == [.critical])
@@ -104,7 +104,7 @@ import WarrenProto
     #expect(site.orders.count == 1 && site.view.certificates.isEmpty)
   }
 
-  @Test func aNewACMEServerReplacesCertificatesUnlessItIsForStaging() throws {
+  @Test func changingToANonStagingACMEServerReplacesCertificates() throws {
     try site.run()
     try site.stack.enableIngress { $0.email = "b@example.com" }
     try site.stack.enableIngress { $0.acmeServer = "https://staging.test/dir" }

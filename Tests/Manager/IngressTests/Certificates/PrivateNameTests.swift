@@ -53,7 +53,7 @@ import Testing
     #expect(try await isTrusted(certificate.chain, by: trusted))
   }
 
-  @Test func aDeployWarnsOnceOfAHostNameThatNeedsANewPrivateRoot() throws {
+  @Test func aDeployWarnsOnceIfAHostNameNeedsANewPrivateRoot() throws {
     try site.publish("nas.lan")
     try site.run()
     let spec = try StackFixture.published("web", "nas.lan:80", "tv.lan:80", "printer:80")

@@ -72,7 +72,7 @@ import WarrenProto
     #expect(error?.message.contains("port 443, which service own publishes") == true)
   }
 
-  @Test func theIngressAndAUsersStackOfTheSameNameNeverReplaceEachOther() throws {
+  @Test func theIngressNeverReplacesOrIsReplacedByAUsersStack() throws {
     var fixture = try StackFixture()
     try fixture.publish(StackFixture.service("own"), stack: IngressProxy.stack)
     #expect(throws: WarrenError.self) { try fixture.enableIngress() }
@@ -105,7 +105,7 @@ import WarrenProto
   @Test(arguments: [
     ("traefik:v3.7.9", "traefik:v3.7"), ("mirror.test:5000/traefik:3.8.1", "mirror.test:5000/traefik:3.8"),
     ("traefik:v3.7", "traefik:v3.7"),
-  ]) func aProxyWithoutUpdateChecksRaisesAConditionUntilItIsEnabledAgain(image: String, minor: String) throws {
+  ]) func aProxyWithoutUpdateChecksRaisesACondition(image: String, minor: String) throws {
     var fixture = try StackFixture()
     func nextStep(in view: StoreView) -> String? {
       Conditions.find(ConditionInputs(view: view, now: .epoch)).first { $0.kind == "proxy-outdated" }?.nextStep

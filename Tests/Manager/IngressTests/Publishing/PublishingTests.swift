@@ -74,7 +74,7 @@ import Testing
     #expect(conditions.map(\.kind) == ["route-broken", "route-broken"])
   }
 
-  @Test func theIngressIgnoresLabelsThatAUsersOwnTraefikReaches() throws {
+  @Test func theIngressIgnoresLabelsMeantForAUsersOwnTraefik() throws {
     var fixture = try enabled()
     let own = StackFixture.service("own", image: "docker.io/traefik:v2")
     try fixture.publish(own, StackFixture.labelled("b", rule: "Host(`y.test`)"), StackFixture.published("a", "x.test"))
@@ -138,7 +138,7 @@ import Testing
     #expect(error?.message.contains("ports 82, 83") == true)
   }
 
-  @Test func aNodeWithAnOrphanedProxyKeepsItsRoutesAndAnExcludedNodeGetsNone() throws {
+  @Test func routesGoToAnOrphanedProxysNodeButNotToAnExcludedNode() throws {
     var fixture = try StackFixture()
     try fixture.enableIngress { $0.constraints = ["node.id==n1"] }
     try fixture.publish(StackFixture.published("a", "x.test:80"))
@@ -151,7 +151,7 @@ import Testing
     #expect(projection.records(of: "n2", in: fixture.view).isEmpty)
   }
 
-  @Test func onlyTheProxyReachesPublishedServicesAndOnlyItsNodeGetsRoutes() throws {
+  @Test func publishedServicesAndRoutesAreVisibleOnlyToTheProxy() throws {
     var fixture = try enabled()
     let guest = try StackFixture.published("guest", "y.test:80") {
       $0.task.network = .none

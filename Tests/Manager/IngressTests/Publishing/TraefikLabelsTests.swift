@@ -29,7 +29,7 @@ import Testing
     #expect(adapted == expected)
   }
 
-  @Test func aLoneHTTPRouterMovesToHTTPSAndAPrivateOneDoesNot() throws {
+  @Test func anHTTPOnlyRouterMovesToHTTPSUnlessItsEntrypointIsCustom() throws {
     #expect(try adapt(["a.rule": "Host(`a.test`)", "a.entrypoints": "web"])["a.entrypoints"] == "websecure")
     #expect(try adapt(["a.rule": "Host(`a.test`)", "a.entrypoints": "vpn"]).isEmpty)
   }

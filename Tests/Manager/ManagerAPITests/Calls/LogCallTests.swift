@@ -189,7 +189,7 @@ import WarrenProto
     }
   }
 
-  @Test func aLogMarkCoversTheLinesThatWereSkippedOrRead() {
+  @Test func aLogMarkRecognizesSkippedAndAlreadyReadLines() {
     var tail = LogMark(at: Timestamp(seconds: 2), isTail: true)
     let passed = [1, 2, 2, 3].map { tail.covers(Timestamp(seconds: $0)) }
     #expect(passed == [true, true, true, false])

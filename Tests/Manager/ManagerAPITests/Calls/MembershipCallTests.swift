@@ -141,7 +141,7 @@ import WarrenProto
     }
   }
 
-  @Test func aChangeOfRoleAndAnUpgradeOrderARestart() async throws {
+  @Test func aRoleChangeOrUpgradeSetsARestartOrder() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       func reason() -> OrderedRestart.Reason? { fixture.store.view.node("w1")?.orderedRestart?.reason }

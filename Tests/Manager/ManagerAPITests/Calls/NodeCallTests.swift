@@ -122,7 +122,7 @@ import WarrenProto
     }
   }
 
-  @Test func aDigestThatOnlyTheNodeReportsIsNotRecorded() async throws {
+  @Test func anImageLoadFailsIfTheNodeReportsADifferentDigest() async throws {
     try await APIFixture.run { fixture in
       let archive = Data(TestImage(name: FakeNode.image.name, layers: [[2]], command: ["web"]).ociArchive())
       let error = await failure {

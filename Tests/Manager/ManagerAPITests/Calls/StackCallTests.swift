@@ -21,7 +21,7 @@ import WarrenProto
     return try await fixture.client.call { [request] in try await $0.applyServices(request) }
   }
 
-  @Test func aDeployIntentIsAnsweredWithItsEffectOnEachService() async throws {
+  @Test func aDeployResponseListsTheEffectOnEachService() async throws {
     try await VolumeFixture.run { fixture in
       try await Self.deploy(["web", "db"], fixture)
       var services = ["WEB", "db", "new"].map { StackFixture.service($0) { $0.mode = .replicated(replicas: 0) } }

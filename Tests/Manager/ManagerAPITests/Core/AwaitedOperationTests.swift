@@ -138,7 +138,7 @@ extension VolumeFixture {
   }
 
   @Test(arguments: [WarrenError.Code.alreadyExists, .cancelled])
-  func anUndeleteThatCannotSwitchReturnsTheDataToTheTrash(code: WarrenError.Code) async throws {
+  func aFailedOrCancelledUndeleteReturnsTheDataToTheTrash(code: WarrenError.Code) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.leading { try await fixture.deleteData() }
       async let error = failure { try await fixture.undelete() }
@@ -155,7 +155,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func anOlderManagerAllowsDeletingAVolumeButNotUndeleteOrImport() async throws {
+  @Test func anOutdatedManagerBlocksUndeleteAndImportButNotDelete() async throws {
     try await VolumeFixture.runLeading { fixture in
       try await fixture.store.update { transaction in
         var manager = PlanFixture.node("m2")

@@ -22,7 +22,7 @@ import Testing
     view.imageSources(view.images[first.id], for: "w3").map(\.rawValue).sorted()
   }
 
-  @Test func workersAreSourcesOfAnUnrecordedImageOnlyWhileAManagerIsOld() throws {
+  @Test func workersSupplyAnUnrecordedImageOnlyWhileAManagerIsOutdated() throws {
     let upgraded = try cluster().view
     let mixed = try cluster(managerLevel: .stacks).view
     #expect(sources(upgraded) == ["m1"])
@@ -76,7 +76,7 @@ import Testing
     #expect(supply("other architecture", own: "old", in: try takenOver(follows: false).view) == .own)
   }
 
-  @Test func loadingOtherContentUnderAFollowedNameMakesTheImageLocal() throws {
+  @Test func loadingNewContentMakesARegistryImageLocal() throws {
     var transaction = try takenOver(follows: true)
     try ImageRecords.record(
       ImageRecord(reference: name, digests: ["mine"], archiveBytes: 1), on: "w1", in: &transaction)

@@ -87,7 +87,7 @@ import Testing
     #expect(passes == 2, "a node does not wake it")
   }
 
-  @Test func theSuccessOfOneSubjectDoesNotHideTheFailureOfAnother() {
+  @Test func successForOneObjectDoesNotHideAFailureForAnother() {
     let both = ["a", "b"].map { LeaderLoop("test", of: $0, in: loops) }
     for _ in 0..<3 {
       for loop in both { loop.recordFailure(full) }
@@ -100,7 +100,7 @@ import Testing
     #expect(conditions.isEmpty)
   }
 
-  @Test func schedulingThatFailsIsAConditionAndResumesWithinASecond() async throws {
+  @Test func failedSchedulingRaisesAConditionAndResumesWithinASecond() async throws {
     let spec = ServiceSpec(name: "web", mode: .replicated(replicas: 1), task: .init(container: .init(image: "web")))
     try await store.update { try $0.put(ClusterService(id: "web", spec: spec)) }
     log.fail(with: full)

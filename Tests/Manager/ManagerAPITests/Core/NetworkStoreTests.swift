@@ -46,7 +46,7 @@ import Testing
     return service
   }
 
-  @Test mutating func theClusterNetworkStartsOnceAllManagersSupportItAndAddressesExistingTasks() throws {
+  @Test mutating func existingTasksGetAddressesOnceAllManagersSupportNetworks() throws {
     try addNode("m1", .manager, level: .base)
     try addNode("w1")
     try addService("web", replicas: 2)
@@ -61,7 +61,7 @@ import Testing
     #expect(view.node("m1")?.relayLane == 1 && view.node("w1")?.relayLane == nil)
   }
 
-  @Test mutating func aNodeWithAClashingRouteStaysOutsideAndGetsNoTaskThatNamesANetwork() throws {
+  @Test mutating func aNodeWithARouteClashGetsNoTaskThatNeedsANetwork() throws {
     try addNode("m1", .manager, routes: ["10.73.0.0/16"])
     #expect(view.cluster?.range?.description == "10.200.0.0/13")
     try addNode("w1", routes: ["10.201.0.0/24"])
@@ -106,7 +106,7 @@ import Testing
     }
   }
 
-  @Test mutating func aNodeIsToldOnlyOfItsOwnNetworksAndOfMeshPorts() throws {
+  @Test mutating func aNodeReceivesOnlyItsOwnNetworksAndMeshPorts() throws {
     try addNode("m1", .manager)
     try NetworkRules.create(ClusterNetwork(id: "b", name: "Back"), in: &transaction)
     let db = try addService("db") { $0.networks = [.init(name: "BACK")] }

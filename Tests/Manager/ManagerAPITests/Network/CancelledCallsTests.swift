@@ -5,7 +5,7 @@ import WarrenAPI
 @testable import ManagerTestKit
 
 @Suite(.timeLimit(.minutes(10))) struct CancelledCallsTests {
-  @Test func aCallEndsWheneverItIsCancelledWhileConnecting() async throws {
+  @Test func aCallCancelledWhileConnectingAlwaysReturns() async throws {
     try await NetworkFixture.run { fixture in
       let credentials = CurrentCredentials(try await fixture.member(.worker, "w1"))
       let calls = CertificateCalls(credentials, patience: NetworkFixture.patience, now: { fixture.clock.now }) {

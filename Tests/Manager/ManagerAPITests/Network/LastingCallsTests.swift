@@ -56,7 +56,7 @@ import WarrenProto
   }
 
   /// A follower forwards each call to the leader in this way.
-  @Test func callsThatEachDialAConnectionAtTheSameTimeAllGetThrough() async throws {
+  @Test func concurrentCallsOnSeparateConnectionsAllSucceed() async throws {
     try await NetworkFixture.run { fixture in
       let dial = ManagerDial(try HostPort(manager: fixture.address), tls: try await Self.tls(fixture), timeout: nil)
       try await Self.whileOpen { opened in

@@ -88,7 +88,7 @@ import WarrenProto
     }
   }
 
-  @Test func anAdministratorsBrowserMayChangeOnlyWhatTheDashboardHasButtonsFor() {
+  @Test func anAdministratorsBrowserCanMakeOnlyDashboardChanges() {
     let methods = RPCPolicy.methods(for: .admin, isBrowser: true)
     let changes = [
       "ChangeRollout", "ControlServices", "LogOut", "RollBackStack", "RunBackup", "SilenceAlerts", "StartUpdate",

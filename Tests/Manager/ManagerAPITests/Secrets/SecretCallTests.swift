@@ -169,7 +169,7 @@ import WarrenProto
     }
   }
 
-  @Test func everyManagerCanOpenWhatAPromotedWorkerSeals() async throws {
+  @Test func everyManagerCanDecryptAPromotedWorkersSecrets() async throws {
     try await SecretFixture.run { fixture in
       let promoted = fixture.network.keys.adopting(SealingKeyring())
       let secret = ClusterSecret(id: "s", name: "db")

@@ -87,7 +87,7 @@ import Testing
   }
 
   /// A worker that was away all the time has a certificate from before the first restore.
-  @Test func aSecondRestoreKeepsTheTimeOfTheFirstRestoresBackup() throws {
+  @Test func aSecondRestoreKeepsTheFirstBackupsTimestamp() throws {
     let first = Timestamp(seconds: 1_799_000_000)
     var once = try refounding(backup: first, now: first + .seconds(60))(before)
     var back = try #require(once.node("w1"))

@@ -136,7 +136,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theTimeLimitOfAClusterRestoreAppliesToLaterRestoresOfLostData() async throws {
+  @Test func aClusterRestoresCutoffTimeAppliesToLaterDataRestores() async throws {
     try await VolumeFixture.run { fixture in
       for second: Int64 in [1, 5] { try await fixture.backUp(["data"], at: second) }
       var first = RestoreRequest(.lost)
@@ -231,7 +231,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test(arguments: [false, true]) func aHalfReplacedPathIsHeldUntilItIsUndone(isCancelled: Bool) async throws {
+  @Test(arguments: [false, true]) func aHalfRestoredPathStaysLockedUntilUndone(isCancelled: Bool) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addRelativePath()
       try await fixture.backUp(["files"], at: 1)

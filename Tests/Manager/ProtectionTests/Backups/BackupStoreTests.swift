@@ -60,7 +60,7 @@ import Testing
     #expect(covered == ["b", "c"])
   }
 
-  @Test mutating func aBackupReportCountsOnlyFromTheVolumesNodeAndNeverReopensAnAttempt() throws {
+  @Test mutating func backupReportsFromOtherNodesOrEndedAttemptsAreIgnored() throws {
     run("db", ["rows"])
     var started = BackupRecord("rows", at: "d")
     started.attemptedAt = hour(1)
@@ -76,13 +76,13 @@ import Testing
     #expect(transaction.view.backupRecords[saved.id]?.isRunning == false)
   }
 
-  @Test mutating func aSidecarWithBackupsOffExcludesOnlyItsOwnOrExplicitlyNamedVolumes() {
+  @Test mutating func aSidecarsOptOutExcludesASharedVolumeOnlyIfItIsNamed() {
     run("db", ["rows", "logs"])
     run("sidecar", ["rows", "logs", "cache"], backups: ["*": BackupPolicy(.off), "/logs": BackupPolicy(.off)])
     #expect(covered == ["rows"])
   }
 
-  @Test mutating func aBackupPolicyOutlivesItsServiceButNotItsRemovalFromTheFile() throws {
+  @Test mutating func aBackupPolicyOutlivesItsServiceUntilARedeployOmitsIt() throws {
     run("app", ["media"], backups: ["/media": BackupPolicy(.off)])
     var transaction = StoreTransaction(base: view)
     try BackupRecords.alignBackups(in: &transaction)
@@ -115,7 +115,7 @@ import Testing
     #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(34))).map(\.kind) == ["backup-overdue"])
   }
 
-  @Test mutating func aBackupFreezeAboveHalfOfItsLimitIsACondition() {
+  @Test mutating func aBackupFreezeAboveHalfOfItsLimitRaisesACondition() {
     run("db", ["rows"])
     for (seconds, kinds) in [(2, []), (3, ["backup-freeze-long"])] {
       record("rows") { $0.frozenFor = .seconds(seconds) }

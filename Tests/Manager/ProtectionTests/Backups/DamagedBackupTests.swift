@@ -61,7 +61,7 @@ import Testing
     #expect(try restored { $0.isPartial = true } == "2.0")
   }
 
-  @Test mutating func aDamagedSnapshotIsKeptForAWeekAndUntilAnIntactOneReplacesIt() throws {
+  @Test mutating func aDamagedSnapshotExpiresOnlyOnceReplacedAndAWeekOld() throws {
     site.save("rows", day: 1)
     site.save("rows", day: 2) { $0.markedDamagedAt = BackupSite.day(3) }
     site.recordSuccess("rows", day: 2)
@@ -112,7 +112,7 @@ import Testing
     #expect(try expired(on: 400) == [])
   }
 
-  @Test mutating func lostDataIsNotRestoredFromAnEmptySnapshotUnasked() throws {
+  @Test mutating func lostDataIsRestoredFromAnEmptySnapshotOnlyOnRequest() throws {
     site.save("rows", day: 1)
     site.save("rows", day: 2) { $0.isEmpty = true }
     var record = try #require(site.view.volume("rows"))

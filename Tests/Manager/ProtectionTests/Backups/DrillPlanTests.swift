@@ -17,7 +17,7 @@ import Testing
     try DrillPlan(of: "shop", as: "drill-1", from: site.destination, site.listing, in: site.view)
   }
 
-  @Test mutating func aDrillsCopyCannotReachLiveDataOrTheOutside() throws {
+  @Test mutating func aDrillCannotReachLiveDataOrExternalNetworks() throws {
     site.run("web", ["/srv/www:/www", "/etc/localtime:/etc/localtime", "/etc/ssl:/ssl:ro", "rows:/rows:ro"]) {
       $0.task.ports = [PublishedPort(hostPort: 80, containerPort: 80)]
       $0.task.networks = [NetworkAttachment(name: "proxy", aliases: ["web"], address: IPv4Address("10.9.0.2"))]
@@ -40,7 +40,7 @@ import Testing
     #expect(web.caveats == ["no backup covers its /www"])
   }
 
-  @Test mutating func aRehearsalCopiesAllWrittenDataAndLeavesOutWhatCannotBeIsolated() throws {
+  @Test mutating func aRehearsalCopiesWritableDataAndSkipsUnisolatableServices() throws {
     site.run("web", ["/srv/www:/www", "/media:/media:ro"])
     let plan = try DrillPlan(rehearsing: "shop", as: "drill-1", in: site.view)
     #expect(Set(plan.volumes.map(\.original?.name)) == ["rows", "/srv/www"])
@@ -105,7 +105,7 @@ import Testing
     #expect(try plan().untested(after: [service]).map(\.object.name) == ["rows"])
   }
 
-  @Test mutating func aDrillsCheckProvesOnlyTheDataOfItsOwnService() throws {
+  @Test mutating func aDrillCheckVerifiesOnlyItsOwnServicesData() throws {
     site.run("web", ["files:/files"])
     site.save("files", day: 1)
     let plan = try plan()

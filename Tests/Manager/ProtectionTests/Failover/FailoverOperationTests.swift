@@ -13,7 +13,7 @@ import WarrenProto
 @testable import Protection
 
 @Suite(.timeLimit(.minutes(10))) struct FailoverOperationTests {
-  @Test(arguments: ["sync", "final sync", "promote"]) func aSwitchoverLosesNothing(newLeaderAt call: String)
+  @Test(arguments: ["sync", "final sync", "promote"]) func aSwitchoverLosesNoData(newLeaderAt call: String)
     async throws
   {
     try await VolumeFixture.run { fixture in
@@ -25,7 +25,7 @@ import WarrenProto
     }
   }
 
-  @Test(arguments: ["n1", "n2"] as [NodeID]) func aSwitchoverThatLosesANodeFails(node: NodeID) async throws {
+  @Test(arguments: ["n1", "n2"] as [NodeID]) func aSwitchoverFailsIfEitherNodeGoesDown(node: NodeID) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
       let id = try await fixture.startFailover()
@@ -50,7 +50,7 @@ import WarrenProto
   }
 
   @Test(arguments: ["cancel", "primary returns", "standby is lost", "replica is older"])
-  func aFailoverThatEndsEarlyGivesTheLeaseBack(event: String) async throws {
+  func anAbortedFailoverReturnsTheLeaseToThePrimary(event: String) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
       try await fixture.setDown("n1")

@@ -30,14 +30,14 @@ import Testing
     #expect(stages.allSatisfy { $0.detail == "secret.txt" && !$0.summary.contains("secret.txt") })
   }
 
-  @Test func aCopyOfReplacedDataCountsAsAMissingStandbyOnlyOnTheLeader() throws {
+  @Test func onlyTheLeaderReportsAnOutdatedCopyAsAMissingStandby() throws {
     try site.volumes { $0.dataID += "2" }
     site.now = site.now + .seconds(1000)
     #expect(site.conditions(report(age: 1)).map(\.kind) == ["standby-missing"])
     #expect(site.conditions().isEmpty)
   }
 
-  @Test func aStandbyFreezeAboveHalfOfItsLimitIsACondition() throws {
+  @Test func aStandbyFreezeAboveHalfOfItsLimitRaisesACondition() throws {
     var report = report(age: 5)
     report.frozenFor = .milliseconds(2500)
     #expect(site.conditions(report).isEmpty)
@@ -53,7 +53,7 @@ import Testing
     #expect(site.conditions().map(\.summary) == ["volume rows has no standby: the cluster has no second worker"])
   }
 
-  @Test func aCopysAgeComesOnlyFromTheStandbyNodeAndGrowsWhileItIsSilent() throws {
+  @Test func aCopysAgeIsTheStandbysLastReportPlusTheElapsedTime() throws {
     var group = try #require(site.group)
     let clock = ManualClock()
     let monitor = ReplicaMonitor()

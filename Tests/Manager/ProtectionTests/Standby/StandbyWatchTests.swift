@@ -25,7 +25,7 @@ struct StandbyWatchTests {
     #expect(world.conditions.isEmpty)
   }
 
-  @Test func aCopyMadeWhileANeverHealthyWriterWasStoppedIsNotReadyOnceItStarts() throws {
+  @Test func aCopyIsNoLongerReadyOnceANeverHealthyWriterStarts() throws {
     func stop(_ isStopped: Bool) throws {
       var service = try #require(site.view.service(named: "db"))
       service.spec.mode = .replicated(replicas: isStopped ? 0 : 1)
@@ -41,7 +41,7 @@ struct StandbyWatchTests {
     #expect(world.group?.isReadyAtRest == false)
   }
 
-  @Test func aFailoverToACopyFromBeforeTheWriterWasHealthyWarns() throws {
+  @Test func aFailoverWarnsIfItsCopyPredatesAHealthyWriter() throws {
     try world.pass(.seconds(16))
     try site.node("n1") { $0.state = .down }
     let plan = try FailoverPlan(try #require(world.group), in: site.view)
@@ -75,7 +75,7 @@ struct StandbyWatchTests {
   }
 
   @Test(arguments: [PrimaryFault.Kind.disk, .runtime, .mesh])
-  func aPrimaryThatCannotServeIsFailedOverWithALoss(_ kind: PrimaryFault.Kind) throws {
+  func aFaultyPrimaryIsReplacedByFailoverNotSwitchover(_ kind: PrimaryFault.Kind) throws {
     try world.pass(.seconds(30))
     switch kind {
     case .disk: world.readOnlyNodes = ["n1"]
@@ -90,7 +90,7 @@ struct StandbyWatchTests {
   }
 
   @Test(arguments: [("n1", ["n2"]), ("n2", ["n1", "n3"])] as [(NodeID, [NodeID])])
-  func brokenLinksThatDoNotIsolateThePrimaryAreNotItsFault(_ node: NodeID, _ peers: [NodeID]) throws {
+  func brokenLinksAreNoPrimaryFaultUnlessTheyIsolateIt(_ node: NodeID, _ peers: [NodeID]) throws {
     try cutPaths(of: node, to: peers)
     try world.tick()
     #expect(world.group?.fault == nil)
@@ -107,7 +107,7 @@ struct StandbyWatchTests {
     #expect(world.group?.fault == nil)
   }
 
-  @Test func aStandbyOfDataOnTheOnlyManagerNeedsABackupOfTheState() throws {
+  @Test func aStandbyForTheOnlyManagersDataNeedsAClusterBackup() throws {
     for node in ["n2", "n3"] as [NodeID] { try site.node(node) { $0.roles = [.worker] } }
     #expect(try site.enable().contains("backup of the cluster's state"))
     try world.pass(.seconds(30))

@@ -66,7 +66,7 @@ import Testing
     #expect(updates == ["2 bad", "8 next"])
   }
 
-  @Test mutating func anUpdateThatFailsThroughNoFaultOfTheImageIsRetriedAsOneIncident() throws {
+  @Test mutating func anUpdateFailureUnrelatedToTheImageIsRetriedAsOneIncident() throws {
     try deploy(daily)
     try pass("new", "new", "new", fault: "")
     #expect(updates == ["2 new", "3 new"])

@@ -114,7 +114,7 @@ import Testing
     }
   }
 
-  @Test func tasksMoveFromANodeThatIsDown() async throws {
+  @Test func tasksMoveOffADownNode() async throws {
     try await LoopsFixture.run { fixture in
       let session = Task {
         var worker = try await FakeWorker("n1", fixture.dispatcher); while try await worker.next() != nil {}
@@ -134,7 +134,7 @@ import Testing
     }
   }
 
-  @Test func manyLargeTasksAreMadeInSeveralCommits() async throws {
+  @Test func manyLargeTasksAreCreatedInSeveralCommits() async throws {
     try await LoopsFixture.run { fixture in
       try await fixture.store.update { try $0.put(PlanFixture.node("n1")) }
       try await fixture.createService("web", mode: .replicated(replicas: 40)) {

@@ -86,7 +86,7 @@ import WarrenProto
     #expect(try container().options.pullPolicy == .always)
   }
 
-  @Test mutating func aBuiltImageIsRequiredOnceAndThenSharedWithSiblingServices() throws {
+  @Test mutating func aServiceNeedsOneBuildAndSharesTheImageWithItsSiblings() throws {
     file.services = ["web", "worker"].map { StackFixture.service($0, image: "localhost/web") }
     var request = request()
     request.intent.services[0].buildRepository = "localhost/web"
@@ -117,7 +117,7 @@ import WarrenProto
     #expect(nodes == [NodeID(node)])
   }
 
-  @Test mutating func aPortThatWarrenKeepsIsNotPublishedOnAllNodes() throws {
+  @Test mutating func aPortReservedByWarrenIsNotPublishedOnTheMesh() throws {
     var node = try #require(fixture.view.node("n1"))
     node.roles.insert(.manager)
     node.apiAddress = "n1:9000"
@@ -129,7 +129,7 @@ import WarrenProto
     #expect(decided.specs[0].task.ports.map(\.isMesh) == [false] && decided.remarks.map(\.kind) == [.portTaken])
   }
 
-  @Test mutating func applyKeepsAnOldBindMountAndWarnsOnlyWhenItReplacesAService() throws {
+  @Test mutating func applyKeepsALegacyBindMountAndWarnsOnlyOnReplacement() throws {
     file.services[0].task.container.mounts = [Mount(kind: .bind, source: "/srv", target: "/srv", readOnly: true)]
     try deploy()
     file.services[0].task.container.mounts[0].createsSource = true

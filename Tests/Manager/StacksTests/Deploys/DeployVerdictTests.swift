@@ -129,7 +129,7 @@ import WarrenProto
     #expect(outcome == "fails")
   }
 
-  @Test mutating func aRolloutWaitsForAMigrationAsLongAsTheUpdateDoes() throws {
+  @Test mutating func aRolloutWaitsForItsConfiguredTimeoutBeforeRollingBack() throws {
     try add("web", checked: true) { $0.update.failureAction = .rollback }
     try run("web", .healthy)
     try redeploy()
@@ -232,7 +232,7 @@ import WarrenProto
     #expect(outcome == "waits", "an older client judges the rollout itself")
   }
 
-  @Test mutating func aWatchedRolloutFailsWhenAnotherTakesOver() throws {
+  @Test mutating func aWatchedRolloutFailsWhenAnotherRolloutReplacesIt() throws {
     try add("db")
     try run("db")
     try redeploy()
@@ -254,7 +254,7 @@ import WarrenProto
     #expect(outcome == "ok")
   }
 
-  @Test mutating func aLenientWatchToleratesCrashesAndAwaitsOtherServicesAfterAFailure() throws {
+  @Test mutating func aLenientWatchKeepsWaitingAfterCrashesAndFailures() throws {
     try add("db")
     try add("web")
     startWatching(isLenient: true)

@@ -129,7 +129,7 @@ import WarrenProto
   }
 
   @Test(arguments: [ServiceSpec.Mode.global, .replicated(replicas: 2)])
-  mutating func aServiceThatFitsNoNodeIsWaitedForWithOneReason(mode: ServiceSpec.Mode) throws {
+  mutating func anUnschedulableServiceWaitsWithASingleReason(mode: ServiceSpec.Mode) throws {
     try create(replicas: 0) {
       $0.mode = mode
       $0.task.placement.constraints = ["node.labels.zone==a"]
@@ -253,7 +253,7 @@ import WarrenProto
     #expect(outcome == "ok")
   }
 
-  @Test mutating func anUpdateThatContinuesSaysHowManyTasksFailed() throws {
+  @Test mutating func anUpdateThatToleratesFailuresReportsTheirCount() throws {
     try create(replicas: 1) { $0.update.failureAction = .proceed }
     try run(slots: 1)
     try beginUpdate()

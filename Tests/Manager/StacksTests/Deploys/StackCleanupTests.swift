@@ -135,7 +135,7 @@ import Testing
     #expect(restored.operation(id)?.state == .failed && restored.stack("shop")?.deleting == false)
   }
 
-  @Test mutating func aRestoredClusterDoesNotPlaceATaskThatMayRunAlready() throws {
+  @Test mutating func aRestoredClusterDropsTasksThatWerePendingAtTheBackup() throws {
     try fixture.deploy(
       .init(services: [StackFixture.service("web") { $0.task.placement.constraints = ["node.id==n2"] }]))
     #expect(view.tasks.count == 2)

@@ -11,7 +11,7 @@ import Testing
 
   init() throws { fixture = try StackFixture() }
 
-  @Test mutating func aStackNamesItsMembersAndWhatItBorrows() throws {
+  @Test mutating func aStackListsItsMembersAndExternalResources() throws {
     try fixture.cluster.update { try NetworkRules.create(ClusterNetwork(id: "p", name: "proxy"), in: &$0) }
     var file = StackFixture.database()
     file.services[0].task.networks.append(NetworkAttachment(name: "proxy"))

@@ -33,7 +33,7 @@ import WarrenProto
     StackFixture.File(services: [StackFixture.service("db", edit)])
   }
 
-  @Test mutating func aRunBeforeTheFirstDeployStartsNoServiceAndLeavesItsDataToIt() throws {
+  @Test mutating func theFirstDeployReusesTheDataOfAnEarlierOneOffRun() throws {
     var file = StackFixture.database()
     let task = try run(from: file)
     try stack.settle()
@@ -58,7 +58,7 @@ import WarrenProto
     #expect(try stack.secret(of: "db") == "two")
   }
 
-  @Test mutating func onlyARunFromTheFileTakesThePulledDigest() throws {
+  @Test mutating func onlyARunFromAComposeFileUsesTheNewlyPulledDigest() throws {
     try stack.deploy(file())
     var service = try stack.service("db")
     service.imageDigests[1] = "old"

@@ -130,7 +130,7 @@ import Testing
     #expect(times == ["00:10", "00:20", "00:50"])
   }
 
-  @Test(arguments: [0, 1200]) mutating func aRunOnALostNodeHoldsTheNextUntilItsTimeout(timeout: Int) throws {
+  @Test(arguments: [0, 1200]) mutating func aRunOnALostNodeBlocksTheNextRunUntilItTimesOut(timeout: Int) throws {
     try edit { $0.spec.schedule?.timeout = .seconds(timeout) }
     hangs = true
     try pass(minutes: 10)
@@ -153,7 +153,7 @@ import Testing
     #expect(times == ["00:10", "00:50"])
   }
 
-  @Test mutating func updatingAJobLeavesItsActiveRunAloneAndWaitsForNothing() throws {
+  @Test mutating func updatingAJobNeitherStopsNorAwaitsItsActiveRun() throws {
     hangs = true
     try pass(minutes: 10)
     let now = cluster.now

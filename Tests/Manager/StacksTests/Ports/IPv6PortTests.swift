@@ -19,7 +19,7 @@ import Testing
     #expect(try servingIPv6(task("", "::", "::1", "0.0.0.0", "127.0.0.1")) == [true, true, true, false, false])
   }
 
-  @Test func aPortFromAnEarlierReleaseServesIPv6OnlyOnceItNamesAnIPv6Address() throws {
+  @Test func aLegacyPortServesIPv6OnlyWithAnExplicitIPv6Address() throws {
     #expect(try servingIPv6(task("", ""), after: task("")) == [false, true])
     #expect(try servingIPv6(task("::"), after: task("")) == [true])
   }

@@ -44,7 +44,7 @@ struct PortYieldTests {
     return nil
   }
 
-  @Test func aMeshPortIsYieldedByEachNodeThatRunsTasksAndHoldsIt() throws {
+  @Test func everyWorkerThatUsesAPortYieldsItToTheRoutingMesh() throws {
     #expect(try plan(.api, isMesh: true).probes == [PortProbe(node: "m1", host: "m1", port: .api)])
     let mesh = try plan(.mesh, isMesh: true)
     #expect(mesh.probes.map(\.node) == ["m1", "w1"])
@@ -62,7 +62,7 @@ struct PortYieldTests {
     #expect(try plan(.api, isMesh: false).probes.map(\.node) == ["m1"])
   }
 
-  @Test mutating func secondPortsAndPortsSetByFlagsAreNeverYielded() {
+  @Test mutating func secondPortsAndExplicitlySetPortsAreNeverYielded() {
     #expect([OwnPort.api, .raft, .metrics, .mesh].allSatisfy { nodes.keeper(of: $0.firstListener) == nil })
     #expect(nodes.keeper(of: OwnPort.api.secondListener)?.id == "m1")
     nodes[0].description.ownPorts.removeAll { $0 == .api }
@@ -78,7 +78,7 @@ struct PortYieldTests {
     #expect(await refusal(.api, excusesSilence: true)?.contains("upgrade w1") == true)
   }
 
-  @Test func aRefusalToYieldNamesTheUnreachableSecondPort() async {
+  @Test func aRefusalToYieldAPortNamesTheUnreachableSecondPort() async {
     #expect(await refusal(.api) == nil)
     #expect(await refusal(.api, blocked: ["w1", "m2"])?.contains("from m2, w1; open 24781/tcp on m1") == true)
     #expect(await refusal(.mesh, blocked: ["w1"])?.contains("open 24784/udp on m1") == true)

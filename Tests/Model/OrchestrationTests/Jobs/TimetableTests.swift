@@ -24,7 +24,7 @@ import Testing
     ("0 0 * * 7", ["2027-01-03T00:00"]), ("@weekly", ["2027-01-03T00:00"]), ("@daily", ["2027-01-02T00:00"]),
     ("0 0 29 2 *", ["2028-02-29T00:00", "2032-02-29T00:00"]),
   ])
-  func fields(expression: String, expected: [String]) throws {
+  func cronFieldsYieldTheExpectedTimes(expression: String, expected: [String]) throws {
     #expect(try times(expression, after: "2027-01-01T00:00", expected.count) == expected)
   }
 
@@ -32,22 +32,22 @@ import Testing
     "", "* * * *", "* * * * * *", "@reboot", "60 * * * *", "*/0 * * * *", "*/90 * * * *", "5-1 * * * *", "1, * * * *",
     "- * * * *", "/ * * * *", "0 0 0 * *", "0 0 30 feb *", "0 0 * mon *",
   ])
-  func badExpressionsAreRefused(expression: String) {
+  func invalidCronExpressionsAreRefused(expression: String) {
     #expect(throws: WarrenError.self) { try CronExpression(expression) }
   }
 
-  @Test(arguments: ["Berlin", "CEST", "Europe/Nowhere"]) func badZonesAreRefused(zone: String) {
+  @Test(arguments: ["Berlin", "CEST", "Europe/Nowhere"]) func invalidTimeZonesAreRefused(zone: String) {
     #expect(throws: WarrenError.self) { try times("@daily", in: zone, after: "2027-01-01T00:00", 1) }
   }
 
-  @Test func daylightSavingTimeNeitherSkipsNorDoubles() throws {
+  @Test func daylightSavingTimeNeitherSkipsNorRepeatsARun() throws {
     let spring = try times("30 2 * * *", in: "Europe/Berlin", after: "2027-03-27T00:00", 3)
     #expect(spring == ["2027-03-27T01:30", "2027-03-28T01:30", "2027-03-29T00:30"])
     let autumn = try times("30 2 * * *", in: "Europe/Berlin", after: "2027-10-30T00:00", 3)
     #expect(autumn == ["2027-10-30T00:30", "2027-10-31T00:30", "2027-11-01T01:30"])
   }
 
-  @Test(arguments: ["2027-03-28", "2027-10-31"]) func anHourlyJobKeepsItsPace(day: String) throws {
+  @Test(arguments: ["2027-03-28", "2027-10-31"]) func anHourlyJobRunsHourlyAcrossDaylightSaving(day: String) throws {
     let all = try times("30 * * * *", in: "Europe/Berlin", after: "\(day)T00:00", 4)
     #expect(all == (0...3).map { "\(day)T0\($0):30" })
   }

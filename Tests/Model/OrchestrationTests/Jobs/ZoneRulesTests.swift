@@ -36,14 +36,14 @@ import Testing
     "Europe/Berlin", "Europe/Dublin", "America/Vancouver", "America/Nuuk", "America/Santiago", "Australia/Lord_Howe",
     "Pacific/Chatham", "Asia/Jerusalem", "Africa/Cairo", "Africa/Casablanca", "Antarctica/Troll", "Asia/Tehran",
   ])
-  func `Offsets are those of the C library`(name: String) throws {
+  func `Time zone offsets match the C library`(name: String) throws {
     let rules = try #require(ZoneRules.installed(name))
     let expected = try changes(of: name)
     #expect(expected.count > 8)
     #expect(expected.map { rules.offset(at: $0.time) } == expected.map(\.offset))
   }
 
-  @Test func `A schedule follows the machine's rules, and the built-in ones without them`() throws {
+  @Test func `A schedule uses the machine's time zone rules, or else the built-in rules`() throws {
     var schedule = JobSchedule("0 3 * * *")
     schedule.timeZone = "Europe/Berlin"
     let phoenix = ZoneRules(try file("America/Phoenix"))
@@ -52,7 +52,7 @@ import Testing
     #expect(try Timetable(schedule) { _ in nil }.next(after: start) == start + .seconds(2 * 3600))
   }
 
-  @Test func `A damaged file is not used`() throws {
+  @Test func `A damaged time zone file is not used`() throws {
     let whole = try file("Europe/Berlin")
     for length in stride(from: 0, to: whole.count, by: 7) { #expect(ZoneRules(Array(whole.prefix(length))) == nil) }
     for index in whole.indices where index < 60 || index > whole.count - 120 {

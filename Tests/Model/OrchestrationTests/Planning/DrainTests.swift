@@ -37,7 +37,7 @@ import Testing
     #expect(cluster.plan().isEmpty)
   }
 
-  @Test func atTheDeadlineATaskStopsWithoutAReplacement() {
+  @Test func aTaskStopsAtTheDrainDeadlineWithoutAReplacement() {
     var cluster = Self.cluster()
     let old = cluster.add(slot: 1, .running)
     _ = cluster.plan()
@@ -89,7 +89,7 @@ import Testing
     #expect(cluster.tasks.filter { $0.desiredState == .running }.map(\.id) == [kept])
   }
 
-  @Test func aSuccessorThatIsRejectedIsReplacedWhileTheOldTaskGoesOn() {
+  @Test func aRejectedReplacementIsRetriedWhileTheOldTaskRuns() {
     var cluster = Self.cluster()
     let old = cluster.add(slot: 1, .running)
     let rejected = cluster.add(slot: 1, .rejected, on: "n2")
@@ -100,7 +100,7 @@ import Testing
     #expect(cluster.tasks.contains { $0.status.state == .pending && $0.desiredState == .running })
   }
 
-  @Test func aTaskOnADownDrainingNodeIsOrphanedOnceReplacedOrAtTheDeadline() {
+  @Test func aDownNodesDrainingTaskIsOrphanedWhenReplacedOrOverdue() {
     for isReplaced in [true, false] {
       var cluster = Self.cluster()
       let old = cluster.add(slot: 1, .running)

@@ -5,7 +5,7 @@ import Testing
 @testable import Orchestration
 
 @Suite struct GlobalPlanTests {
-  @Test func makesATaskForEachNode() {
+  @Test func aGlobalServiceGetsATaskOnEachNode() {
     var cluster = PlanFixture(nodes: 3, mode: .global)
     let plan = cluster.plan()
     #expect(plan.puts.compactMap(\.nodeID).sorted() == ["n1", "n2", "n3"])
@@ -13,7 +13,7 @@ import Testing
     #expect(cluster.plan().isEmpty)
   }
 
-  @Test func leavesOutNodesThatMayNotRunIt() {
+  @Test func aGlobalServiceSkipsIneligibleNodes() {
     var cluster = PlanFixture(nodes: 4, mode: .global)
     cluster.service.spec.task.placement.constraints = ["node.labels.zone!=b"]
     cluster.nodes[0].availability = .drain
@@ -22,7 +22,7 @@ import Testing
     #expect(cluster.plan().puts.compactMap(\.nodeID) == ["n4"])
   }
 
-  @Test func tasksFollowAddedDrainedAndRemovedNodes() {
+  @Test func globalTasksFollowAddedDrainedAndRemovedNodes() {
     var cluster = PlanFixture(nodes: 3, mode: .global)
     let first = cluster.add(slot: 0, .running, on: "n1")
     let second = cluster.add(slot: 0, .running, on: "n2")
@@ -35,7 +35,7 @@ import Testing
     #expect(plan.puts.contains { $0.nodeID == "n3" && $0.status.state == .pending })
   }
 
-  @Test func aTaskOnADownNodeIsNotReplaced() {
+  @Test func aGlobalTaskOnADownNodeIsNotReplaced() {
     var cluster = PlanFixture(nodes: 2, mode: .global)
     cluster.add(slot: 0, .running, on: "n1")
     cluster.add(slot: 0, .running, on: "n2")
@@ -43,7 +43,7 @@ import Testing
     #expect(cluster.plan().isEmpty)
   }
 
-  @Test func deletionRemovesAll() {
+  @Test func deletingAGlobalServiceRemovesAllItsTasks() {
     var cluster = PlanFixture(nodes: 1, mode: .global)
     cluster.add(slot: 0, .running)
     cluster.add(slot: 0, .pending)

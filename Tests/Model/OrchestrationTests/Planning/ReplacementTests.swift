@@ -87,7 +87,7 @@ import Testing
   }
 
   /// Collects the delays, in seconds, between the replacements of a task that is always rejected.
-  @Test func rejectionsBackOffToAMinute() {
+  @Test func theRetryDelayAfterRejectionsGrowsToAMinute() {
     var cluster = PlanFixture()
     cluster.add(slot: 1, .rejected, createdAt: 1000)
     var waits: [Int64] = []
@@ -107,14 +107,14 @@ import Testing
     #expect(cluster.tasks.count == 1 + ServicePlanner.historyLimit)
   }
 
-  @Test func anOldRejectionDoesNotCount() {
+  @Test func anOldRejectionDoesNotIncreaseTheBackoff() {
     var cluster = PlanFixture()
     cluster.add(slot: 1, .rejected, desired: .shutdown, createdAt: 100)
     cluster.add(slot: 1, .rejected, createdAt: 1000)
     #expect(cluster.plan().wakeAt == Timestamp(seconds: 1001))
   }
 
-  @Test func tasksOfADownNodeMoveWhenTheyCan() {
+  @Test func tasksMoveOffADownNodeIfAnotherNodeFits() {
     var cluster = PlanFixture(nodes: 2)
     let lost = cluster.add(slot: 1, .running)
     cluster.nodes[0].state = .down
@@ -128,7 +128,7 @@ import Testing
   }
 
   @Test(arguments: [TaskState.pending, .preparing])
-  func aTaskWhoseNodeIsBackBeforeAnotherRunsIsKept(_ successor: TaskState) {
+  func aTaskIsKeptIfItsNodeReturnsBeforeItsReplacementRuns(_ successor: TaskState) {
     var cluster = PlanFixture(nodes: 3)
     let task = cluster.add(slot: 1, .running)
     cluster.nodes[0].state = .down
@@ -143,7 +143,7 @@ import Testing
     #expect(cluster.task("new1")?.desiredState != .running)
   }
 
-  @Test func aTaskThatServesIsNotGivenUpForOneThatIsNotReadyAgain() throws {
+  @Test func aServingReplacementIsPreferredToAnUnreadyOriginal() throws {
     var cluster = PlanFixture(nodes: 2)
     let back = cluster.add(slot: 1, .running)
     let serving = cluster.add(slot: 1, .running, on: "n2")
@@ -153,7 +153,7 @@ import Testing
     #expect(cluster.tasks.filter { $0.desiredState == .running }.map(\.id) == [serving])
   }
 
-  @Test func aSlotWhoseNodeIsDownIsGivenUpFirst() {
+  @Test func scalingDownRemovesTheSlotOnADownNodeFirst() {
     var cluster = PlanFixture(nodes: 2, mode: .replicated(replicas: 1))
     cluster.add(slot: 1, .running)
     let other = cluster.add(slot: 2, .running, on: "n2")
@@ -163,7 +163,7 @@ import Testing
   }
 
   @Test(arguments: ["alone", "drained", "constraint", "manager"])
-  func tasksOfADownNodeWaitForItWhenThereIsNoOther(_ why: String) {
+  func tasksWaitForTheirDownNodeIfNoOtherNodeFits(_ why: String) {
     var cluster = PlanFixture(nodes: why == "alone" ? 1 : 2)
     switch why {
     case "drained": cluster.nodes[1].availability = .drain
@@ -187,14 +187,14 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func removalNeedsNoWordFromANodeThatIsGone(_ removed: Bool) {
+  func aTaskOnADownOrRemovedNodeIsDeletedWithoutAReport(_ removed: Bool) {
     var cluster = PlanFixture(nodes: 1, mode: .replicated(replicas: 0))
     let task = cluster.add(slot: 1, .running, on: removed ? "n9" : "n1", desired: .remove)
     cluster.nodes[0].state = .down
     #expect(cluster.plan().removals.map(\.id) == [task])
   }
 
-  @Test func drainMovesTasks() {
+  @Test func aDrainMovesTasks() {
     var cluster = PlanFixture(nodes: 2)
     let task = cluster.add(slot: 1, .running)
     cluster.nodes[0].availability = .drain
@@ -203,7 +203,7 @@ import Testing
     #expect(cluster.summary.count == 1, "the next one starts when this one has stopped")
   }
 
-  @Test func aLabelTakenAwayMovesTasks() {
+  @Test func removingARequiredNodeLabelMovesTasks() {
     var cluster = PlanFixture(nodes: 1)
     cluster.service.spec.task.placement.constraints = ["node.labels.zone==a"]
     cluster.nodes[0].labels = ["zone": "a"]

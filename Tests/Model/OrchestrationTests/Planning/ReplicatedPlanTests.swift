@@ -9,7 +9,7 @@ import Testing
     PlanFixture(nodes: nodes, mode: .replicated(replicas: replicas))
   }
 
-  @Test func makesATaskForEachSlot() {
+  @Test func aReplicatedServiceGetsATaskForEachSlot() {
     var cluster = Self.fixture(replicas: 3)
     let plan = cluster.plan()
     #expect(plan.puts.map(\.slot) == [1, 2, 3])
@@ -20,14 +20,14 @@ import Testing
     #expect(cluster.plan().isEmpty, "the plan is fulfilled")
   }
 
-  @Test func scalesUpIntoTheLowestFreeSlots() {
+  @Test func scalingUpFillsTheLowestFreeSlots() {
     var cluster = Self.fixture(replicas: 4)
     cluster.add(slot: 1, .running)
     cluster.add(slot: 3, .running)
     #expect(cluster.plan().puts.map(\.slot) == [2, 4])
   }
 
-  @Test func scalesDownFromTheHighestSlot() {
+  @Test func scalingDownRemovesTheHighestSlotsFirst() {
     var cluster = Self.fixture(replicas: 1)
     for slot in 1...3 { cluster.add(slot: slot, .running) }
     _ = cluster.plan()
@@ -69,7 +69,7 @@ import Testing
     #expect(cluster.task(crashed)?.desiredState == .remove)
   }
 
-  @Test func scaledToZeroStopsEverything() {
+  @Test func scalingToZeroStopsAllTasks() {
     var cluster = Self.fixture(replicas: 0)
     cluster.add(slot: 1, .running)
     cluster.add(slot: 2, .pending)
@@ -78,7 +78,7 @@ import Testing
     #expect(cluster.summary == ["1:remove:running"], "what no worker has to stop is gone at once, history too")
   }
 
-  @Test func aSlotStillStoppingIsFilledWhenItIsFree() {
+  @Test func aSlotIsRefilledOnlyAfterItsOldTaskIsGone() {
     var cluster = Self.fixture(replicas: 2)
     cluster.add(slot: 1, .running)
     let stopping = cluster.add(slot: 2, .stopping, desired: .remove)
@@ -94,7 +94,7 @@ import Testing
     #expect(cluster.plan() == ServicePlan())
   }
 
-  @Test func aNewRevisionReplacesAfterStopping() {
+  @Test func aNewRevisionStartsAfterTheOldTaskStops() {
     var cluster = Self.fixture(replicas: 2)
     cluster.add(slot: 1, .running)
     cluster.add(slot: 2, .failed)
@@ -116,7 +116,7 @@ import Testing
     #expect(plan.puts.map(\.revision) == [2])
   }
 
-  @Test func deletionStopsAllThenRemovesTheService() {
+  @Test func deletingAServiceStopsItsTasksFirst() {
     var cluster = Self.fixture(replicas: 2)
     let running = cluster.add(slot: 1, .running)
     cluster.add(slot: 1, .failed, desired: .shutdown)
@@ -141,14 +141,14 @@ import Testing
     #expect(cluster.tasks.count == 1 + ServicePlanner.historyLimit)
   }
 
-  @Test func historyIsBounded() {
+  @Test func taskHistoryIsBounded() {
     var cluster = Self.fixture(replicas: 1)
     cluster.add(slot: 1, .running)
     let ended = (0..<8).map { _ in cluster.add(slot: 1, .shutdown, desired: .shutdown) }
     #expect(Set(cluster.plan().removals.map(\.id)) == Set(ended.prefix(3)), "the oldest go")
   }
 
-  @Test func oneOfTwoTasksForASlotIsKept() {
+  @Test func aSlotWithTwoTasksKeepsTheRunningOne() {
     var cluster = Self.fixture(replicas: 1)
     let preparing = cluster.add(slot: 1, .preparing)
     let running = cluster.add(slot: 1, .running)

@@ -88,7 +88,7 @@ import Testing
     #expect(web.wanted.map(\.revision) == [1, 1, 1])
   }
 
-  @Test func bothSetsAreScaledAndHealed() throws {
+  @Test func blueAndGreenTasksAreBothScaledAndReplaced() throws {
     var web = try staged()
     try web.change { service, _ in service.spec.mode = .replicated(replicas: 4) }
     try web.settle()

@@ -16,7 +16,7 @@ import Testing
 
   private func updated(_ web: RolloutFixture) -> Int { web.serving.count { $0.hasSuffix("@2") } }
 
-  @Test func eachPromotionAdvancesToTheNextShare() throws {
+  @Test func eachPromotionAdvancesTheCanaryToItsNextWeight() throws {
     var web = try web(weights: [10, 35])
     try web.update()
     for (share, words) in [(1, "1 of 10 tasks run revision 2"), (4, "4 of 10 tasks run revision 2")] {
@@ -60,14 +60,14 @@ import Testing
     #expect(web.rollout?.kind == .rollback && Set(web.wanted.map(\.id)) == before)
   }
 
-  @Test func aShareThatCoversAllSlotsNeedsNoPromotion() throws {
+  @Test func aCanaryThatCoversAllSlotsNeedsNoPromotion() throws {
     var web = try web(replicas: 1, weights: [10])
     try web.update()
     try web.finish()
     #expect(web.rollout?.state == .completed)
   }
 
-  @Test func sharesAreRoundedUp() {
+  @Test func canarySlotCountsAreRoundedUp() {
     var rollout = Rollout(.update, from: 1, to: 2, at: .epoch)
     #expect(rollout.share(of: 10) == nil)
     rollout.strategy = .canary(weights: [10, 50])
@@ -78,7 +78,7 @@ import Testing
     #expect(rollout.share(of: 25) == nil)
   }
 
-  @Test func weightsMustBeIncreasingPercentages() throws {
+  @Test func canaryWeightsMustBeIncreasingPercentages() throws {
     var policy = UpdatePolicy()
     for weights in [[], [0], [100], [50, 10], [10, 10], Array(1...11)] {
       policy.strategy = .canary(weights: weights)

@@ -29,7 +29,7 @@ import Testing
     #expect(web.wanted.filter { $0.revision == 2 }.map(\.slot) == [1], "one slot at a time")
   }
 
-  @Test func theOldTaskStaysThoughTheNewOneHasToMove() throws {
+  @Test func theOldTaskKeepsServingWhenItsReplacementsNodeIsDrained() throws {
     var web = try RolloutFixture(replicas: 1)
     try web.update()
     try web.obey()
@@ -335,7 +335,7 @@ import Testing
     #expect(there.count == replicas - 1 && there.allSatisfy { $0.revision == 2 }, "\(web.serving)")
   }
 
-  @Test func aGlobalServiceMovesWhenItsSuccessorsServe() throws {
+  @Test func aConstraintChangeStopsGlobalTasksOnlyOnceTheNewOnesServe() throws {
     var web = try RolloutFixture { $0.mode = .global }
     func update(_ constraint: String) throws {
       try web.change { service, now in

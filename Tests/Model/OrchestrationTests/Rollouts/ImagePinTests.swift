@@ -38,7 +38,7 @@ import Testing
         && fixture.serving == ["1@1", "2@1"])
   }
 
-  @Test func thePinSurvivesAnUpdateIsResetByForceAndReturnsWithARollback() throws {
+  @Test func theImagePinChangesOnlyOnAForcedUpdateOrARollback() throws {
     var fixture = try pinned()
     try fixture.change { service, now in
       var template = service.spec.task
@@ -67,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: [("web", "web:latest@d"), ("host:5000/web", "host:5000/web:latest@d"), ("web:1", "web:1@d")])
-  func aPinnedReferenceHasTheTagThatNodesKeepItUnder(image: String, pinned: String) {
+  func aPinnedReferenceKeepsItsTagOrGetsLatest(image: String, pinned: String) {
     #expect(ContainerSpec(image: image).image(pinnedTo: "d") == pinned)
   }
 

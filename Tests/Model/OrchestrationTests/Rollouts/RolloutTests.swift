@@ -114,7 +114,7 @@ import Testing
     #expect(fewest == 3)
   }
 
-  @Test func aPercentageIsOfAllSlotsAndAtLeastOne() {
+  @Test func percentageParallelismRoundsDownToAtLeastOneSlot() {
     var policy = UpdatePolicy()
     policy.parallelism = .percent(25)
     #expect([1, 3, 4, 10].map(policy.slotsAtOnce) == [1, 1, 1, 2])
@@ -164,7 +164,7 @@ import Testing
     #expect(web.serving == ["1@1", "2@1", "3@1", "4@1"])
   }
 
-  @Test func someFailuresAreTolerated() throws {
+  @Test func aRolloutToleratesSomeFailures() throws {
     var web = try RolloutFixture(replicas: 4) { $0.update.maxFailureRatio = 0.25 }
     try web.update()
     try web.obey(bad: ["web:2"])
@@ -175,14 +175,14 @@ import Testing
     #expect(web.serving == ["1@2", "2@2", "3@2", "4@2"])
   }
 
-  @Test func continueReplacesAllWhateverFails() throws {
+  @Test func theContinuePolicyFinishesARolloutDespiteFailures() throws {
     var web = try RolloutFixture { $0.update.failureAction = .proceed }
     try web.update()
     try web.finish(bad: ["web:2"])
     #expect(web.rollout?.state == .completed && web.rollout?.failures == 4)
   }
 
-  @Test func aPausedRolloutGoesOnWhereItWas() throws {
+  @Test func aResumedRolloutContinuesWhereItPaused() throws {
     var web = try RolloutFixture()
     try web.update()
     try web.obey()

@@ -19,7 +19,7 @@ import Testing
     Scheduler.schedule(cluster.tasks + pending, nodes: cluster.nodes, now: cluster.now)
   }
 
-  @Test func placesOnTheNodeWithTheFewestTasksOfTheServiceThenTheFewestTasks() {
+  @Test func theSchedulerSpreadsByServiceThenByTotalTaskCount() {
     var cluster = PlanFixture(nodes: 3)
     cluster.add(slot: 11, .running, on: "n1")
     cluster.add(slot: 12, .running, on: "n1")
@@ -98,7 +98,7 @@ import Testing
     #expect([8080, 7946, 8081].map(places) == [["n2"], ["n2"], ["n1"]])
   }
 
-  @Test func placesABatchEvenly() {
+  @Test func theSchedulerSpreadsABatchEvenly() {
     let cluster = PlanFixture(nodes: 7)
     let placed = Self.schedule(Self.pending(1000, in: cluster), in: cluster)
     let counts = Dictionary(grouping: placed, by: \.nodeID).mapValues(\.count)
@@ -106,7 +106,7 @@ import Testing
     #expect(Set(counts.values) == [142, 143])
   }
 
-  @Test func endedTasksTakeNoRoom() {
+  @Test func endedTasksReserveNoResources() {
     var cluster = PlanFixture()
     cluster.service.spec.task.reservations.memoryBytes = 1 << 30
     cluster.add(slot: 1, .failed)
@@ -159,7 +159,7 @@ import Testing
     }
   }
 
-  @Test func failuresAffectOtherServicesOnlyIfSeveralServicesFail() {
+  @Test func aNodeIsAvoidedByAllServicesOnlyIfSeveralFailOnIt() {
     var cluster = PlanFixture(nodes: 2)
     for slot in 1...9 { cluster.add(slot: slot, .failed, on: "n1") }
     cluster.add(slot: 10, .running, on: "n2")
@@ -170,7 +170,7 @@ import Testing
       "of many services: it is the node")
   }
 
-  @Test func aRejectedImageIsPlacedOnOtherPlatforms() {
+  @Test func aTaskAvoidsThePlatformThatRejectedItsImage() {
     var cluster = PlanFixture(nodes: 4)
     for position in 2...3 { cluster.nodes[position].description.architecture = "arm64" }
     cluster.add(slot: 1, .rejected, on: "n1", desired: .shutdown)
@@ -213,7 +213,7 @@ import Testing
       Self.schedule([task], in: cluster).map(\.status.message) == ["1 node: not enough memory (need 2MiB, 1MiB free)"])
   }
 
-  @Test func aPendingTaskCountsTheNodesForEachReason() {
+  @Test func aPendingTasksMessageCountsTheNodesForEachReason() {
     var cluster = PlanFixture(nodes: 3)
     cluster.nodes[0].labels = ["zone": "a"]
     cluster.nodes[1].labels = ["zone": "a"]
@@ -235,7 +235,7 @@ import Testing
     ("max", "1 node: already has 1 of the service (max per node)"),
     ("none", "the cluster has no nodes"), ("stored", "1 node: constraint \"zone=a\" cannot be understood"),
   ])
-  func explainsEachReason(_ what: String, _ reason: String) {
+  func theSchedulerExplainsWhyATaskIsPending(_ what: String, _ reason: String) {
     var cluster = PlanFixture()
     cluster.service.spec.task.ports = [PublishedPort(hostPort: 8080, containerPort: 80)]
     cluster.add(slot: 1, .running)

@@ -40,7 +40,7 @@ import Testing
 
   /// Random writes, compactions, received snapshots, restarts and power failures. After each, the whole content must
   /// match the model.
-  @Test(arguments: StorageKind.allCases, seeds) func matchesTheModelUnderRandomOperations(
+  @Test(arguments: StorageKind.allCases, seeds) func logStorageMatchesTheModelUnderRandomOperations(
     _ kind: StorageKind, seed: UInt64
   ) throws {
     var dice = SeededGenerator(seed: seed)
@@ -141,7 +141,7 @@ import Testing
     return data
   }
 
-  @Test(arguments: StorageKind.allCases) func refusesEntriesThatDoNotFitTheLog(_ kind: StorageKind) throws {
+  @Test(arguments: StorageKind.allCases) func entriesThatDoNotFitTheLogAreRefused(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(hardState: HardState(term: 2, vote: 7, commit: 4), entries: entries(1...6))])
     for wrong in [
@@ -206,7 +206,7 @@ import Testing
     try expectRefusal(by: machine) { try $0.installSnapshot(older, hardState: HardState(term: 3, vote: 7)) }
   }
 
-  @Test(arguments: StorageKind.allCases) func refusesToAdoptAnIncompleteSnapshot(_ kind: StorageKind) throws {
+  @Test(arguments: StorageKind.allCases) func anIncompleteSnapshotCannotBeAdopted(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(hardState: HardState(term: 3, vote: 7), entries: entries(1...10))])
     let info = LogSnapshotInfo(index: 8, term: 1, configuration: founders, size: LogSnapshotInfo.chunkSize * 2)

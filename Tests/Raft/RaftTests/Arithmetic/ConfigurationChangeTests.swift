@@ -20,7 +20,7 @@ import Testing
     }
   }
 
-  @Test func garbageIsRefused() {
+  @Test func aMalformedConfigurationChangeIsRefused() {
     var random = SeededRandom(2)
     for _ in 0..<5_000 {
       let bytes = (0..<Int.random(in: 1...30, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random) }
@@ -33,7 +33,7 @@ import Testing
     #expect(throws: RaftError.malformed) { try ConfigurationChange(encoded: [0, 255, 0]) }
   }
 
-  @Test func oneStepNeedsNoJointConfiguration() {
+  @Test func aSingleChangeNeedsNoJointConfiguration() {
     #expect(ConfigurationChange([.init(.addVoter, 1)]).jointAutoLeave == nil)
     #expect(ConfigurationChange([.init(.addVoter, 1)], transition: .jointExplicit).jointAutoLeave == false)
     #expect(ConfigurationChange([.init(.addVoter, 1)], transition: .jointImplicit).jointAutoLeave == true)

@@ -3,7 +3,7 @@ import Testing
 @testable import Raft
 
 @Suite struct MemberSetTests {
-  @Test func behavesLikeASortedSet() {
+  @Test func aMemberSetBehavesLikeASortedSet() {
     var random = SeededRandom(1)
     var set = MemberSet()
     var model: Set<MemberID> = []

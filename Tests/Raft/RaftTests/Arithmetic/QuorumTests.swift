@@ -75,7 +75,7 @@ import Testing
     #expect(!quorum.isJoint)
   }
 
-  @Test func acknowledgingMoreNeverCommitsLess() {
+  @Test func moreAcknowledgementsNeverLowerTheCommitIndex() {
     var random = SeededRandom(3)
     for _ in 0..<5_000 {
       let quorum = Self.randomQuorum(&random)

@@ -2,7 +2,7 @@ import Testing
 import raft_script
 
 @Suite struct DirectiveTests {
-  @Test func readsALine() throws {
+  @Test func aDirectiveIsParsedFromALine() throws {
     let directive = try Directive(line: "add-nodes 3 voters=(1, 2 3) prevote=true content=x")
     #expect(directive.command == "add-nodes")
     #expect(directive.positional == ["3"])
@@ -23,11 +23,11 @@ import raft_script
   }
 
   @Test(arguments: ["", "   ", "propose 1 \"open", "add-nodes 1 voters=(1,2"])
-  func refusesAMalformedLine(_ line: String) {
+  func aMalformedDirectiveLineIsRefused(_ line: String) {
     #expect(throws: ScriptError.self) { try Directive(line: line) }
   }
 
-  @Test func readsTheJSONForm() throws {
+  @Test func aDirectiveIsParsedFromJSON() throws {
     let json = try JSONReader.read(
       #"{"cmd":"deliver-msgs","args":[{"key":"1","vals":[]},{"key":"drop","vals":["2",3]}],"input":"v1"}"#)
     let directive = try Directive(json: json)

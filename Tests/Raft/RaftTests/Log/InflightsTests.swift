@@ -3,7 +3,7 @@ import Testing
 @testable import Raft
 
 @Suite struct InflightsTests {
-  @Test func behavesLikeAQueue() {
+  @Test func theInflightWindowBehavesLikeAQueue() {
     var random = SeededRandom(1)
     for _ in 0..<50 {
       var window = Inflights(messageLimit: .random(in: 1...8, using: &random), byteLimit: random.chance(50) ? 100 : 0)

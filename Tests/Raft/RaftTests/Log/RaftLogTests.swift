@@ -106,7 +106,7 @@ import Testing
   }
 
   @Test(arguments: 0..<40)
-  func behavesLikeAnArray(_ seed: Int) throws {
+  func theRaftLogBehavesLikeAnArray(_ seed: Int) throws {
     var random = SeededRandom(seed + 100)
     var subject = Subject()
     for _ in 0..<300 {
@@ -140,7 +140,7 @@ import Testing
     #expect(slice.count == expected.count || expected.prefix(slice.count + 1).totalSize > limit)
   }
 
-  @Test func findsTheLastIndexAtWhichTwoLogsMayMatch() {
+  @Test func theLogFindsTheLastIndexThatMayMatchAnotherLog() {
     var random = SeededRandom(5)
     for _ in 0..<2_000 {
       var term: Term = 1
@@ -156,7 +156,7 @@ import Testing
     }
   }
 
-  @Test func theMoreUpToDateLogIsTheOneWithTheLaterTermThenTheLongerOne() {
+  @Test func logsAreComparedByLastTermAndThenByLength() {
     let log = RaftLog(stable: StableLog(entries: StableLogTests.entries([1, 2, 2])), applyingLimit: .max)
     #expect(log.isUpToDate(LogPosition(term: 2, index: 3)))
     #expect(log.isUpToDate(LogPosition(term: 2, index: 4)))

@@ -16,7 +16,7 @@ import Testing
     #expect(log.lastIndex == 2)
   }
 
-  @Test func keepsTheTermOfTheLastCompactedEntry() {
+  @Test func theLogKeepsTheTermOfTheLastCompactedEntry() {
     var log = StableLog(entries: Self.entries([1, 2, 3, 3]))
     log.compact(through: 2)
     #expect(log.base == LogPosition(term: 2, index: 2))
@@ -27,7 +27,7 @@ import Testing
     #expect(log.firstIndex == 3)
   }
 
-  @Test func ignoresEntriesThatAreAlreadyCompacted() {
+  @Test func theLogIgnoresEntriesThatAreAlreadyCompacted() {
     var log = StableLog(base: LogPosition(term: 2, index: 5))
     log.append(Self.entries([1, 1], from: 3))
     #expect(log.lastIndex == 5)

@@ -5,7 +5,7 @@ import Testing
 
 /// Sections 5.2 and 5.4.1 of the Raft paper, pre-vote and check-quorum, one member at a time.
 @Suite struct ElectionTests {
-  @Test func aCandidateVotesForItselfAndAsksTheOthersAtTheNextTerm() throws {
+  @Test func aCandidateVotesForItselfAndRequestsVotesInTheNextTerm() throws {
     var subject = try LoneNode(terms: [1, 2])
     subject.node.campaign()
     let requests = subject.answers()
@@ -27,7 +27,7 @@ import Testing
       ([1, 2, 3, 4, 5], [2], [3, 4, 5], .follower), ([1, 2, 3, 4], [2], [], .candidate),
       ([1, 2, 3, 4], [2, 3], [4], .leader),
     ] as [([MemberID], [MemberID], [MemberID], Role)])
-  func aMajorityOfVotesElects(_ voters: [MemberID], _ granting: [MemberID], _ refusing: [MemberID], _ role: Role) throws
+  func aMajorityElectsALeader(_ voters: [MemberID], _ granting: [MemberID], _ refusing: [MemberID], _ role: Role) throws
   {
     var subject = try LoneNode(voters: MemberSet(voters))
     subject.node.campaign()
@@ -37,7 +37,7 @@ import Testing
     #expect(subject.node.softState.role == role)
   }
 
-  @Test func theSameVoteCountsOnce() throws {
+  @Test func aDuplicateVoteCountsOnce() throws {
     var subject = try LoneNode(voters: [1, 2, 3, 4, 5])
     subject.node.campaign()
     subject.rest()

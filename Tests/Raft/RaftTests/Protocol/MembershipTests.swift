@@ -96,7 +96,7 @@ import Testing
     #expect(subject.node.configuration.state == ConfigurationState(voters: [1]))
   }
 
-  @Test func removingAVoterMayCommitMore() throws {
+  @Test func removingAVoterCanAdvanceTheCommitIndex() throws {
     var subject = try LoneNode(voters: [1, 2, 3])
     try subject.lead()
     try subject.hear(Message(.appendResponse, from: 2, term: 1, index: 1))
@@ -118,7 +118,7 @@ import Testing
 
   /// Member 2 was removed and knows it. Member 1 lost its leadership before it learned that the removal was committed.
   /// Member 2 no longer campaigns and rejects 1's vote request, so only that rejection can tell 1.
-  @Test func theLastMemberLearnsOfTheOthersRemovalFromARejectedVote() throws {
+  @Test func aRejectedVoteTellsTheLastMemberThatItsPeerWasRemoved() throws {
     for (logTerm, index, leads) in [(1, 2, true), (1, 3, false), (2, 2, false), (0, 0, false)]
       as [(Term, LogIndex, Bool)]
     {

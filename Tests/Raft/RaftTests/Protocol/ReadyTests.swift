@@ -101,7 +101,7 @@ import Testing
     #expect(follower.node.log.stable.term(1) == 2 && follower.node.log.lastIndex == 1)
   }
 
-  @Test func aReadyForMessagesAloneWritesNothing() throws {
+  @Test func aReadyBatchWithOnlyMessagesWritesNothing() throws {
     var subject = try LoneNode { $0.asyncStorageWrites = true }
     try subject.lead()
     try subject.node.propose([[7]])

@@ -44,7 +44,7 @@ import Testing
     #expect(subject.node.log.committed == 3, "it never goes back")
   }
 
-  @Test func anAppendBehindTheCommitIndexIsAnsweredWithIt() throws {
+  @Test func anAppendBelowTheCommitIndexIsAnsweredWithThatIndex() throws {
     var subject = try LoneNode(terms: [1, 1, 1], hardState: HardState(term: 1, commit: 2))
     let answers = try subject.hear(
       Message(.append, from: 2, term: 1, logTerm: 1, index: 1, entries: Self.entries([1], from: 2)))
@@ -116,7 +116,7 @@ import Testing
     #expect(subject.node.log.committed == 3 && subject.applied.map(\.data) == [[], [7], [8]])
   }
 
-  @Test func olderTermsAreNotCommittedByCounting() throws {
+  @Test func entriesOfOlderTermsAreNotCommittedByCountingReplicas() throws {
     var subject = try LoneNode(terms: [1, 1], hardState: HardState(term: 4))
     try subject.lead()
     try subject.hear(Message(.appendResponse, from: 2, term: 5, index: 2))

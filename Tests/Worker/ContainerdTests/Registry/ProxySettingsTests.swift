@@ -36,7 +36,7 @@ import Testing
     ("10.1.2.3:5000", "10.1.2.3"), ("[fd00::1]:5000", "fd00::/8"), ("localhost:5000", ""), ("127.0.0.1:5000", ""),
     ("[::1]:5000", ""),
   ])
-  func aHostThatMatchesNoProxyIsReachedDirectly(authority: String, exceptions: String) throws {
+  func aHostInTheProxyExceptionsIsReachedDirectly(authority: String, exceptions: String) throws {
     #expect(try Self.host("https://\(authority)/v2/", ["HTTPS_PROXY": "p:1", "no_proxy": exceptions]) == nil)
   }
 
@@ -46,7 +46,7 @@ import Testing
     ("r.example", "10.0.0.0/8"),
     ("r.example", "example.r,,"), ("10.1.2.3", "10.0.0.0/99"),
   ])
-  func aHostThatDoesNotMatchNoProxyGoesThroughTheProxy(authority: String, exceptions: String) throws {
+  func aHostOutsideTheProxyExceptionsUsesTheProxy(authority: String, exceptions: String) throws {
     #expect(try Self.host("https://\(authority)/v2/", ["HTTPS_PROXY": "p:1", "NO_PROXY": exceptions]) == "p:1")
   }
 }

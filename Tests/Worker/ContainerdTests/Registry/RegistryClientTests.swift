@@ -45,7 +45,7 @@ import Testing
   }
 
   @Test(arguments: [("answers", "HEAD"), ("redirects", "HEAD HEAD"), ("refuses", "HEAD GET"), ("omits", "HEAD GET")])
-  func aTagsDigestIsAskedWithHEADAndFallsBackToGET(registry: String, methods: String) async throws {
+  func aTagsDigestIsRequestedWithHEADAndThenGET(registry: String, methods: String) async throws {
     let handler: FakeRegistry.Handler = { request, _ in
       guard request.method == .HEAD else { return Self.served }
       switch registry {

@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func aRegistryListedInNoProxyBypassesTheProxy() async throws {
+  @Test func aRegistryInTheProxyExceptionsBypassesTheProxy() async throws {
     try await FakeRegistry.with({ _, _ in RegistryClientTests.served }) { server in
       try await FakeProxy.with(to: server.port) { proxy in
         let error = await #expect(throws: WarrenError.self) {
@@ -77,7 +77,7 @@ import Testing
     ("HTTP/1.1 407 Proxy Authentication Required", "wants a login"),
     ("HTTP/1.1 403 Forbidden", "does not let this machine reach the registry registry.invalid"),
   ])
-  func aProxyThatRefusesIsNamed(answer: String, words: String) async throws {
+  func theErrorNamesAProxyThatRefusesTheRequest(answer: String, words: String) async throws {
     try await FakeProxy.with(to: 1, answer: answer) { proxy in
       let error = await #expect(throws: WarrenError.self) {
         try await Self.resolve(

@@ -63,7 +63,7 @@ import Testing
     }
   }
 
-  @Test func tokensMayComeFromAServerWithAnAuthorityOfItsOwn() async throws {
+  @Test func aTokenServerMayUseItsOwnCertificateAuthority() async throws {
     try await TestAuthority.with { authority in
       try authority.issue("server")
       try await FakeRegistry.with(tls: try authority.server("server"), { _, _ in .json(.ok, #"{"token":"t"}"#) }) {

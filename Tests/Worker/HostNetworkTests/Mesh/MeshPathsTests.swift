@@ -19,7 +19,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(both(mesh, 1, 2, .direct))
   }
 
-  @Test(arguments: seeds) func natsWithRandomPortsStayRelayedAndAreNeverTakenForDead(seed: UInt64) throws {
+  @Test(arguments: seeds) func peersBehindRandomPortNATsStayRelayedAndReachable(seed: UInt64) throws {
     var mesh = try MeshSimulation(
       [.open, .site(1, keepsPorts: false), .site(2, keepsPorts: false)], relays: 1, seed: seed)
     #expect(mesh.run(seconds: 5) { both($0, 1, 2, .relayed) } != nil)
@@ -58,7 +58,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     mesh.run(seconds: 30)
   }
 
-  @Test(arguments: seeds) func aStoppedDaemonKeepsItsPath(seed: UInt64) throws {
+  @Test(arguments: seeds) func aMeshPathStaysDirectWhileThePeersDaemonIsStopped(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open, .site(1, keepsPorts: true)], relays: 1, seed: seed)
     mesh.run(seconds: 20)
     mesh.nodes[2].paths = nil

@@ -206,7 +206,7 @@ import Testing
     }
   }
 
-  @Test func aRecipeThatCannotBeMetLeavesNothing() async throws {
+  @Test func aFailedCreationLeavesNoContainer() async throws {
     try await TemporaryContainerd.with { box in
       let recipe = try await box.recipe("bad", "true") { $0.spec.user = "stranger" }
       await #expect(throws: WarrenError.self) { try await box.containers.create(recipe) }

@@ -45,7 +45,7 @@ import Testing
     }
   }
 
-  @Test func aUsersMountsReplaceWarrensOwnInARunningContainer() async throws {
+  @Test func aUsersMountsReplaceWarrensMountsInARunningContainer() async throws {
     try await TemporaryContainerd.with { box in
       let etc = box.directory + "/etc"
       try FileManager.default.createDirectory(atPath: etc, withIntermediateDirectories: true)

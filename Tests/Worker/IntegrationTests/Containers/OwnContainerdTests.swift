@@ -83,7 +83,7 @@ import Testing
     }
   }
 
-  @Test func aRunningOwnContainerdIsAdoptedAndNotStartedTwice() async throws {
+  @Test func aRunningManagedContainerdIsAdoptedAndNotStartedTwice() async throws {
     try await Self.withFolder { folder in
       await #expect(processExitsWith: .signal(SIGKILL)) { [folder = folder as String] in
         let daemon = try await ContainerdDaemon.find(Self.configuration(folder), logger: TemporaryContainerd.silence)
@@ -102,7 +102,7 @@ import Testing
     }
   }
 
-  @Test func aCrashingOwnContainerdIsRestartedWithGrowingPauses() async throws {
+  @Test func aCrashingManagedContainerdIsRestartedWithBackoff() async throws {
     try await Self.withFolder { folder in
       let (clock, events) = (ManualClock(), Events())
       let daemon = try await ContainerdDaemon.find(
@@ -120,7 +120,7 @@ import Testing
   }
 
   /// The disk, a small tmpfs, has no room for containerd's configuration or its pid file.
-  @Test func ownContainerdIsRestartedOnAFullDisk() async throws {
+  @Test func aManagedContainerdIsRestartedOnAFullDisk() async throws {
     try await Self.withFolder { folder in
       try #require(mount("tmpfs", folder, "tmpfs", 0, "size=1m") == 0, "run the tests as root")
       defer { umount2(folder, Int32(MNT_DETACH)) }
@@ -154,7 +154,7 @@ import Testing
   }
 
   /// containerd keeps writing to the same file after it is truncated.
-  @Test func ownContainerdsLogIsKeptShortWhileItRuns() async throws {
+  @Test func aManagedContainerdsLogIsKeptShortWhileItRuns() async throws {
     try await Self.withFolder { folder in
       let (clock, log) = (ManualClock(), folder + "/containerd.log")
       let script = "head -c 10000001 /dev/zero; while [ -s \(log) ]; do sleep 0.01; done; echo more; exec sleep 600"

@@ -31,7 +31,7 @@ import Testing
     }
   }
 
-  @Test func aNeighbourReachesWhatIsPublishedAndNothingElse() async throws {
+  @Test func aNeighbourReachesOnlyPublishedPorts() async throws {
     try await TestNetwork.with(8) { network in
       let neighbour = Neighbour(number: 1)
       try await neighbour.arrive()
@@ -146,7 +146,7 @@ import Testing
   }
 
   /// The node is a namespace, so that the test can set its forwarding switch.
-  @Test func forwardingForContainersMakesNoRouterOfTheNode() async throws {
+  @Test func forwardingForContainersDoesNotMakeTheNodeARouter() async throws {
     let (left, right) = (Neighbour(number: 3), Neighbour(number: 4))
     _ = try await TestNetwork.shell("ip netns add wnode3; ip netns exec wnode3 sysctl -qw net.ipv4.ip_forward=1")
     let outcome: Result<Void, any Error>

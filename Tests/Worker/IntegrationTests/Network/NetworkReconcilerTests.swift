@@ -38,7 +38,7 @@ import Testing
     ((try? FileManager.default.contentsOfDirectory(atPath: node.filesDirectory)) ?? []).sorted()
   }
 
-  @Test func aContainerGetsItsAddressNamesAndTrafficOnlyWhileItServes() async throws {
+  @Test func aContainerGetsItsNetworkAtOnceAndTrafficOnlyWhileServing() async throws {
     try await NetworkReconcilerFixture.with(41) { node in
       let web = node.container("web", host: 2)
       let client = node.container("client", host: 3)
@@ -90,7 +90,7 @@ import Testing
     }
   }
 
-  @Test func withoutAJournalOrRulesAContainerWaitsForTheView() async throws {
+  @Test func withoutAJournalOrRulesAContainerWaitsForAManager() async throws {
     try await NetworkReconcilerFixture.with(43) { node in
       let web = node.container("web", host: 2)
       try await node.life(journal: Assignment()) { reconciler in
@@ -103,7 +103,7 @@ import Testing
     }
   }
 
-  @Test func releaseRemovesWhatAFailedCreationLeft() async throws {
+  @Test func aReleaseCleansUpAfterAFailedCreation() async throws {
     try await NetworkReconcilerFixture.with(44) { node in
       let web = node.container("web", host: 2)
       try await node.life(journal: node.state([web])) { reconciler in

@@ -13,7 +13,7 @@ import Testing
     try await TestNetwork.with(number) { try await body($0.node) }
   }
 
-  @Test func aTaskIsReachedAndReachesItsLoopback() async throws {
+  @Test func aTaskIsReachableAndHasAWorkingLoopback() async throws {
     try await withNetwork(1) { network in
       let attachment = try await network.attach("a")
       #expect(attachment.address == "10.254.1.2")
@@ -37,7 +37,7 @@ import Testing
     }
   }
 
-  @Test func onlyTheFirstTaskOfAPortIsPublishedBeforeItRuns() async throws {
+  @Test func onlyAPortsFirstTaskIsPublishedEarly() async throws {
     try await withNetwork(7) { network in
       let port = { PublishedPort(hostIP: $0, hostPort: $1, containerPort: 80) }
       #expect(try await network.firewall.publishFirst("a", address: "10.254.7.2", ports: [port("", 18507)]))
@@ -197,7 +197,7 @@ import Testing
   }
 
   /// Reservations are not synced, so a power cut can leave their files empty.
-  @Test func anAddressThatAPowerCutLeftWithoutItsOwnerIsFreed() async throws {
+  @Test func anAddressOrphanedByAPowerCutIsFreed() async throws {
     try await withNetwork(5) { network in
       _ = try await network.attach("a")
       let folder = "\(network.configuration.stateDirectory)/wtest5"
@@ -211,7 +211,7 @@ import Testing
     }
   }
 
-  @Test func aPortThatAnotherProgramHasIsNamed() async throws {
+  @Test func theErrorNamesAPortThatAnotherProgramUses() async throws {
     let server = try await withThrowingTaskGroup(of: String.self) { group in
       group.addTask {
         (try? await Tool.run(
@@ -242,7 +242,7 @@ import Testing
     )
   }
 
-  @Test func aContainersMTUIsThatOfTheNodesUplink() async throws {
+  @Test func aContainerGetsTheMTUOfTheNodesUplink() async throws {
     try await withNetwork(6) { network in
       _ = try await network.attach("a")
       let device = try await Self.shell("ip -o route show default | head -1 | sed 's/.* dev \\([^ ]*\\).*/\\1/'")

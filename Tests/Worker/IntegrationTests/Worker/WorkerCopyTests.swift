@@ -44,7 +44,7 @@ import Testing
     }
   }
 
-  @Test func aDumpIsCompleteOrFails() async throws {
+  @Test func aFailedOrEmptyDatabaseDumpIsAnError() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("db", "sleep 1000")
       #expect(try await Self.dump("busybox head -c 5000000 /dev/zero", in: ["gone", "db"], box) == 5_000_000)

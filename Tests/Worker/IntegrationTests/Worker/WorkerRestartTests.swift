@@ -53,7 +53,7 @@ import Worker
   }
 
   /// A container carries its task, so the worker needs neither the journal nor a manager to adopt it.
-  @Test func withoutItsJournalTheWorkerAdoptsWhatRunsAndReportsWhatEnded() async throws {
+  @Test func aWorkerWithoutItsJournalAdoptsContainersAndReportsExits() async throws {
     try await WorkerNode.with(15) { node in
       let (pid, other) = try await node.life { _ in
         await node.manager.assign(node.task("runs") { $0.ports = [PublishedPort(hostPort: 18472, containerPort: 80)] })
@@ -88,7 +88,7 @@ import Worker
     }
   }
 
-  @Test func eachTaskRunsOnceAfterTheWorkerIsRepeatedlyDroppedDuringItsStart() async throws {
+  @Test func eachTaskRunsOnceDespiteRepeatedWorkerRestartsDuringItsStart() async throws {
     try await WorkerNode.with(13) { node in
       let tasks = (1...3).map { TaskID("t\($0)") }
       for task in tasks { await node.manager.assign(node.task(task)) }

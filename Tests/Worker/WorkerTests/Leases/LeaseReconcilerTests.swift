@@ -7,7 +7,7 @@ import Testing
 @testable import Worker
 
 struct LeaseReconcilerTests {
-  @Test func aWriterStopsWithoutItsLeaseAndReturnsWhateverItsRestartPolicy() async throws {
+  @Test func aWriterStopsWithoutItsLeaseAndRestartsWhenItIsGranted() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       try await site.life { _ in
@@ -26,7 +26,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func aWorkerRestartExtendsNoFenceAndRemovesAnUnneededOne() async throws {
+  @Test func aWorkerRestartKeepsAFencesDeadlineAndRemovesUnneededFences() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       try await site.life { _ in try await site.start(.auto) }

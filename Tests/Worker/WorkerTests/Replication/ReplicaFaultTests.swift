@@ -160,7 +160,7 @@ import Testing
     try await pair.expectPromotion(toEqual: "earlier")
   }
 
-  @Test func aLocalCopyInUseByABackupIsNotWaitedForAndAPinnedCopyIsKept() async throws {
+  @Test func aCopyInUseIsBypassedAndAPinnedCopyIsKept() async throws {
     let store = CopyStore(directories: pair.a.directories)
     let original = try await store.locate("v", name: "rows", hostPath: "\(pair.base)/source")
     let during = try await store.withCopy(of: ["v": original]) {

@@ -96,7 +96,7 @@ import Testing
     try await pair.expectPromotion()
   }
 
-  @Test func onlyChangedFilesAreSentAndAnEmptyPassKeepsTheReplicaFresh() async throws {
+  @Test func replicationSendsOnlyChangesAndAnEmptyPassCountsAsFresh() async throws {
     let pair = try await ReplicationPair()
     try await pair.shell("head -c 1M /dev/urandom >source/large; sleep 2")
     try await pair.settle()
@@ -127,7 +127,7 @@ import Testing
     try await pair.expectPromotion()
   }
 
-  @Test func aReplicatedFileIsPromotedToADirectoryThatHoldsIt() async throws {
+  @Test func promotingAReplicatedFilePutsItInADirectory() async throws {
     let pair = try await ReplicationPair()
     try await pair.shell("rmdir source; echo 1 >source; chown 5 source")
     try await pair.copy()

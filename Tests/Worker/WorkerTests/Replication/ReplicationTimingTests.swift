@@ -23,7 +23,7 @@ import Testing
   }
 
   @Test(arguments: [(5, 60), (100, 110)])
-  func theReplicationIntervalCountsFromTheStartButLeavesAPause(took: Int, due: Int) {
+  func theReplicationIntervalRunsFromStartToStartWithAMinimumGap(took: Int, due: Int) {
     var schedule = ReplicationSchedule()
     schedule.note(.copied, start: .zero, end: .seconds(took), interval: .seconds(60))
     #expect(schedule.due == .seconds(due))
