@@ -5,14 +5,14 @@ import shlex
 
 # A command is in quotes, or runs to the end of its clause.
 COMMAND = re.compile(r"'(warren [^']+)'|(?:^|: |&& )(warren .+?)(?= &&|$)")
+# The owner does not want to try a failed update again as it is or to give up the data that Docker serves.
+UNWANTED = re.compile(r"resume with '[^']+' or|'warren [^']+ --ignore-docker'")
 LOOKING = {"df", "doctor", "events", "history", "info", "inspect", "list", "logs", "peers", "ps", "snapshots", "status"}
 
 
 def advised_commands(message: str) -> list[list[str]]:
     """Returns the arguments of the commands that change something. Of several alternatives it takes the first."""
-    # The owner has not corrected anything, so another try of the same update could not help.
-    message = re.sub(r"resume with '[^']+' or", "", message)
-    for clause in re.split(r"; |\n", message):
+    for clause in re.split(r"; |\n", UNWANTED.sub("", message)):
         commands = [shlex.split(quoted or plain)[1:] for quoted, plain in COMMAND.findall(clause.strip())]
         if changing := [each for each in commands if LOOKING.isdisjoint(each[:2]) and "--help" not in each]:
             return changing

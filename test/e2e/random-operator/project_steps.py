@@ -176,11 +176,14 @@ class Project:
     def repair(self) -> None:
         """The way forward from a fault of the owner's own: correct files, and good images."""
         self.correct_files()
+        self.withdraw_bad_images()
+        self.pull()
+        self.up()
+
+    def withdraw_bad_images(self) -> None:
         for service in self.services:
             if service.images[-1].is_bad:
                 service.publish("good", self.site.hosts)
-        self.pull()
-        self.up()
 
     def require_bad_status(self) -> None:
         def faults() -> list[str]:

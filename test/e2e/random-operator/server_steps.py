@@ -95,8 +95,14 @@ class ServerSteps:
     def docker_up(self) -> None:
         self.disturb()
         for project in self.projects:
+            releases = {each.name: Release(each.release.version, each.file) for each in project.services}
+            # A path that was added under Warren may have the data of a newer image.
+            if not all(service.can_start(releases[service.name]) for service in project.services):
+                project.withdraw_bad_images()
+                self.docker("compose", "pull", project=project.name)
+                releases = {each.name: Release(each.tag, each.file) for each in project.services}
             self.docker("compose", "up", "-d", project=project.name)
-            project.expect({each.name: Release(each.release.version, each.file) for each in project.services})
+            project.expect(releases)
 
     def takeover(self) -> None:
         if any(service.file != service.release.settings for service in self.services):
@@ -147,14 +153,15 @@ class ServerSteps:
             service.pulled = None
             service.candidates = set()
             service.may_lack_image = False
+            if "volume" not in service.stores and "volume" in service.file.mounts:
+                # Warren has said that Docker's container does not get a volume that was added after the switch.
+                service.data.pop("volume", None)
 
     def recreate_in_docker(self, advice: str) -> dict[str, Release]:
         """Returns what Docker's containers are then."""
         commands = re.findall(r"'(\S*docker[^']*)'", advice.partition("today's images")[2].partition(";")[0])
         for project in self.projects:
-            for service in project.services:
-                if service.images[-1].is_bad:
-                    service.publish("good", self.site.hosts)
+            project.withdraw_bad_images()
             for program, *arguments in map(str.split, commands):
                 self.site.must(*arguments, project=project.name, program=program)
         return {service.name: Release(service.tag, service.file) for service in self.services}

@@ -34,7 +34,7 @@ class Result:
 
     @property
     def error(self) -> str:
-        return self.output[self.output.rfind("error: ") :] if self.status else ""
+        return self.output[self.output.find("error: ") :] if self.status else ""
 
 
 @dataclass
