@@ -118,8 +118,10 @@ class ServerSteps:
             project.note_files_sent()
             project.note_deploy()
         for project in self.projects:
-            # An earlier takeover has left another image under the tag, and the owner is warned of that.
+            # An earlier takeover has left another image under the tag. Docker's image then has a local name that
+            # follows no registry, so the owner starts the project anew from its tags.
             if any(f"the cluster has another {service.image}," in output for service in project.services):
+                project.down()
                 project.repair()
 
     def undo(self, preferred_side: str) -> None:
