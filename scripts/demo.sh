@@ -53,7 +53,8 @@ start_daemon() {
       cat "$run/out"
       return
     fi
-    daemon_pid >/dev/null || break
+    # Not daemon_pid: just after the fork, the process still has the command line of this script.
+    kill -0 $! 2>/dev/null || break
     sleep 0.1
   done
   tail -20 "$run/warren.log" >&2
