@@ -77,7 +77,10 @@ export function timeline(count) {
     else if (entries.push({ ...event, times: 1 }) > count) break;
   }
   if (!entries.length) return empty(state.failures.events ?? 'Nothing has happened in the last week.');
-  const subject = ({ kind, id, name = id, stack }) => (word(kind) === 'stack' || stack ? link('stack', stack ?? id, name) : name);
+  function subject({ kind, id, name = id, stack }) {
+    if (word(kind) === 'stack' || stack) return link('stack', stack ?? id, name);
+    return { cluster: 'the cluster', node: `node ${name}` }[word(kind)] ?? name;
+  }
   const verb = ({ kind, action }) => (word(kind) === 'operation' && action === 'running' ? 'started' : action);
   return h('ol.card.timeline', null, entries.slice(0, count).map((entry) => h('li', null, h('time', null, moment(entry.at)),
     h('div', null, subject(entry), ' ', alarming.has(entry.action) ? badge(['bad', entry.action]) : verb(entry),
