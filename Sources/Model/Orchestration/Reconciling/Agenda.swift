@@ -87,6 +87,10 @@ package struct Agenda {
     if old == nil, task.run != nil { services.insert(task.serviceID) }
     if ended { placement = true }
     if let new, old == nil, new.status.state == .pending { placement = true }
+    // The task reveals its image's `VOLUME` paths, so another slot may no longer be tied to an anonymous volume.
+    if task.status.hasMountedVolumes, old?.status.hasMountedVolumes == false, !(task.volumes + task.paths).isEmpty {
+      placement = true
+    }
   }
 
   /// Returns the work that is due, and removes it from the agenda.
