@@ -79,19 +79,24 @@ extension ServicePlanner {
     let stays = wanted.first { isUp($0) && !isLeavingNode($0) }
     // Under stop-first, an old task that is up keeps its revision until the rollout selects its slot. This holds even
     // if the slot had a start-first replacement earlier, which has since gone.
-    if let stays, !isStartFirst(replacing: wanted) { return Template(number: stays.revision, spec: stays.spec) }
+    if let stays, !isStartFirst(replacing: wanted) { return template(of: stays) }
     // The slot has had its turn if this rollout created a task in it. Tasks from earlier rollouts do not count.
     if members.contains(where: { $0.revision == rollout.to && $0.meta.createdAt >= rollout.startedAt }) {
       return newTemplate
     }
     // If no task is meant to run, the one that was retired last counts.
     let last = stays ?? wanted.first(where: isUp) ?? wanted.first ?? ended.first
-    // The spec comes from the task, because after many updates the service may no longer keep that revision.
-    if let last { return Template(number: last.revision, spec: last.spec) }
+    if let last { return template(of: last) }
     // A new slot starts on the old revision and waits for its turn, because the new one is unproven. In a rebalance or
     // a rollback the target is known to work, so the slot starts on it.
     if rollout.isRebalance || rollout.kind == .rollback && !isHeld { return newTemplate }
     return service.template(of: rollout.from).map { Template(number: rollout.from, spec: $0) } ?? newTemplate
+  }
+
+  /// The template of the task's revision. The task's own spec may still mount a relative path's former directory, so
+  /// it is used only if the service no longer keeps that revision.
+  private func template(of task: ClusterTask) -> Template {
+    Template(number: task.revision, spec: service.template(of: task.revision) ?? task.spec)
   }
 
   /// Whether this rollout stopped the task because it was the slot's turn. The turn lapses if the rollout is no longer
