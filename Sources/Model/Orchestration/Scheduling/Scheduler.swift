@@ -49,11 +49,15 @@ package enum Scheduler {
     let successors = Set(
       pending.lazy.filter { taken.contains(Turn(service: $0.serviceID, slot: $0.slot, revision: $0.revision)) }.map(
         \.id))
+    let readers = Set(pending.lazy.filter(\.spec.onlyReadsPaths).map(\.id))
     let order = pending.sorted { left, right in
       let (isSuccessor, isOther) = (successors.contains(left.id), successors.contains(right.id))
       // Tasks that join another task's network namespace go last, because that task has to be placed first.
       if left.spec.networkOf.isEmpty != right.spec.networkOf.isEmpty { return left.spec.networkOf.isEmpty }
-      return isSuccessor == isOther ? isEarlier(left, right) : isSuccessor
+      if isSuccessor != isOther { return isSuccessor }
+      // If no node fitted at the deploy, a path gets its node only when its writer is placed. Its readers then follow.
+      if readers.contains(left.id) != readers.contains(right.id) { return readers.contains(right.id) }
+      return isEarlier(left, right)
     }
     for task in order {
       let preferred = nodeWithImage(of: task, after: retired[task.serviceID]?[task.slot] ?? [])
@@ -212,6 +216,10 @@ package enum Scheduler {
       right.meta.createdAt, right.serviceName, right.slot, right.id
     )
   }
+}
+
+extension TaskSpec {
+  fileprivate var onlyReadsPaths: Bool { container.mounts.contains { $0.dataPath != nil } && writtenPaths.isEmpty }
 }
 
 /// Rejects a node that is shutting down, which is still ready but starts no more tasks.
