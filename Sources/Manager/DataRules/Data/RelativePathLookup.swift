@@ -45,15 +45,16 @@ struct RelativePathLookup {
 
   /// Matches a record heuristically: 0.2.0 stored no relative paths, and paths outside the project vary by checkout.
   private func lookalike(of use: Use, in view: StoreView) -> ClusterVolume? {
-    let deployed = view.service(named: use.spec.name)?.spec.task
-    let mounted = deployed?.container.mount(at: use.mount.target)?.source
-    let isHeld = deployed?.placement.constraints.contains { $0.hasPrefix(RelativePaths.constraint) } == true
+    let deployed = view.service(named: use.spec.name)?.spec
+    let mounted = deployed?.task.container.mount(at: use.mount.target)?.source
+    let isHeld = deployed?.task.placement.constraints.contains { $0.hasPrefix(RelativePaths.constraint) } == true
     let tail = use.origin.path.split(separator: "/").filter { ![".", "..", "~"].contains($0) }
     let candidates = view.volumes.filter { record in
       let isMounted = mounted == (record.isPath ? record.path : record.name) && record.hasUser(use.spec.name)
       guard let origin = record.origin, origin.project == use.origin.project else {
-        // In release 0.2.0, `apply` stored no project.
-        return isMounted && record.kind == .absolutePath && isHeld && record.path.ends(with: tail)
+        // In release 0.2.0, `apply` stored no project. If the service has one, a path without an origin is absolute.
+        let mayBeRelative = deployed?.project == nil && isHeld
+        return isMounted && record.kind == .absolutePath && mayBeRelative && record.path.ends(with: tail)
       }
       let isOutside = [origin.path, use.origin.path].contains { $0.hasPrefix("..") || $0.hasPrefix("~") }
       let isSameDirectory = record.path == use.source && record.nodeID == localNode
