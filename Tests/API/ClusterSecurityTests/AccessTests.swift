@@ -55,7 +55,7 @@ import Testing
 
   @Test func thePolicyAllowsUnauthenticatedCallersOnlyToJoin() {
     for method in Self.rules.keys {
-      if method == "JoinCluster" {
+      if ["JoinCluster", "AcceptInvitation"].contains(method) {
         #expect(throws: Never.self) { try check(method, by: .stranger, now: Fixture.now) }
       } else {
         let error = #expect(throws: WarrenError.self) { try check(method, by: .stranger, now: Fixture.now) }
