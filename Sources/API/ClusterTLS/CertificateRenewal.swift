@@ -33,7 +33,7 @@ package struct CertificateRenewal: Service {
   private let clock: any Clock<Duration>
   private let random: @Sendable () -> Double
   private let logger: Logger
-  /// Prevents concurrent renewals, which could leave the node with one certificate and the store with another.
+  /// Prevents concurrent renewals, after which the node's certificate could differ from the one that the store records.
   private let isUnderWay = NIOLockedValueBox(false)
 
   /// - Parameters:
@@ -84,7 +84,8 @@ package struct CertificateRenewal: Service {
           do {
             if try await renewNow() {
               (failures, spread) = (0, random())
-              // An unchanged key means that the renewal contacted no manager, so no manager has seen the certificate.
+              // If the key is unchanged, the renewal contacted no manager, so the old certificate was presented to
+              // none.
               let wasShown = credentials.value?.key.publicKey.rawRepresentation != own.key.publicKey.rawRepresentation
               if wasShown, own.trust.hasSigned(own.certificate) { shown = own.trust.pins.first }
               if credentials.value.map({ mustShow($0, shown) }) ?? false { continue }
@@ -113,8 +114,8 @@ package struct CertificateRenewal: Service {
     return isOutdated ? .due : state
   }
 
-  /// Whether the node has yet to prove that it has a certificate of the new authority, by renewing with it. The old
-  /// authority stays trusted until every node has done so.
+  /// Whether the node still has to prove that it holds a certificate from the new authority, by presenting that
+  /// certificate in a renewal. The old authority stays trusted until every node has done so.
   private func mustShow(_ own: NodeCredentials, _ shown: AuthorityPin?) -> Bool {
     own.trust.isRotating && shown != own.trust.pins.first
   }

@@ -16,7 +16,7 @@ package final class ConnectionGate: Sendable {
     package var handshake = Duration.seconds(10)
     /// How long an unauthenticated peer may stay connected. A join takes only milliseconds.
     package var strangersStay = Duration.seconds(60)
-    /// How much an unauthenticated peer may send. A join request has at most 64 KiB, and its own connection.
+    /// How many bytes an unauthenticated peer may send. A join request is at most 64 KiB, and uses its own connection.
     package var strangersBytes = 128 << 10
     /// The limit of unauthenticated connections, including those still in their handshake.
     package var mostStrangers = 256
@@ -25,7 +25,7 @@ package final class ConnectionGate: Sendable {
     package init() {}
   }
 
-  /// A connection with its addresses, which a channel forgets when it is closed.
+  /// A connection with a copy of its addresses, because a closed channel no longer reports them.
   fileprivate struct Entry {
     let connection: PeerConnection
     let addresses: String
@@ -57,8 +57,8 @@ package final class ConnectionGate: Sendable {
   private let state = NIOLockedValueBox(State())
 
   /// - Parameters:
-  ///   - standing: the store's current view of peers. A peer that it refuses gets a stranger's limits; the interceptors
-  ///     refuse its calls.
+  ///   - standing: returns the store's current view of peers. A removed or revoked peer gets the limits of an
+  ///     unauthenticated one, and the interceptors refuse its calls.
   ///   - verifier: verifies against the current roots; nil if there are none. Called for each connection and each call.
   package init(
     credentials: CurrentCredentials, limits: Limits = Limits(), now: @escaping @Sendable () -> Timestamp,
@@ -94,7 +94,7 @@ package final class ConnectionGate: Sendable {
   /// The connection's peer, validated against the current roots; nil if it has presented no certificate.
   /// - Parameters:
   ///   - remote, local: the addresses in gRPC's notation.
-  ///   - shown: the certificate whose key the handshake has proved.
+  ///   - shown: the certificate that the caller presented in its TLS handshake.
   /// - Throws: the reason why the presented certificate is refused.
   package func peer(remote: String, local: String, shown: @autoclosure () -> [UInt8]?) async throws(CertificateRefusal)
     -> VerifiedCertificate?
@@ -155,9 +155,9 @@ package final class ConnectionGate: Sendable {
 }
 
 extension ConnectionGate {
-  /// Registers a new connection. If there are too many strangers, from its source or in total, the oldest is closed. A
-  /// real peer authenticates within milliseconds, and must get in however many strangers wait, even from its own
-  /// address, which a node shares with its containers.
+  /// Registers a new connection. If there are too many unauthenticated connections, from the same source or in total,
+  /// the oldest is closed. A real peer authenticates within milliseconds, so this lets it connect even during a flood
+  /// from its own address, which a node shares with its containers.
   func entered(_ connection: PeerConnection) {
     let entry = Entry(connection)
     let oldest: Entry? = state.withLockedValue { state in

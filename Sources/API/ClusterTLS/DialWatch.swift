@@ -4,7 +4,8 @@ package import NIOCore
 import NIOSSL
 import NIOTLS
 
-/// Records why a connection to a manager failed, up to the end of its handshake. It goes behind the TLS handler.
+/// Records why a connection to a manager failed, up to the end of its handshake. Add this handler after the TLS
+/// handler.
 final class DialWatch: ChannelDuplexHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundIn = ByteBuffer
@@ -57,7 +58,7 @@ final class DialWatch: ChannelDuplexHandler {
   }
 
   func channelInactive(context: ChannelHandlerContext) {
-    // Keep an earlier failure, which is more informative than an attempt that this side abandoned.
+    // If an earlier attempt recorded a failure, keep it: it says more than an attempt that this client abandoned.
     if !isDone, failure == nil, failures?[address] == nil {
       failures?[address] = refusal.withLockedValue { $0 } ?? DialFailure.notWarren
     }

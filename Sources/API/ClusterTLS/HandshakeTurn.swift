@@ -5,10 +5,11 @@ import NIOCore
 /// Makes a transport wait its turn, to limit this process's concurrent handshakes with the same managers.
 ///
 /// A manager cuts the oldest connection of a source that has too many unfinished handshakes (`ConnectionGate.Limits`).
-/// A client that follows the logs of a large stack opens more than that at once, and so does a follower that forwards
-/// those calls.
+/// A client that follows the logs of a large stack opens more than that at once, and so does a manager that forwards
+/// those calls to the leader.
 final class HandshakeTurn: Sendable {
-  /// Half of what a manager allows, because other processes may have the same address.
+  /// The limit of concurrent handshakes. It is half of what a manager allows per source address, because other
+  /// processes may share this address.
   private static let mostHandshakes = ConnectionGate.Limits().mostStrangersOfOneSource / 2
   private static let gates = NIOLockedValueBox<[[HostPort]: Gate]>([:])
 
@@ -27,8 +28,8 @@ final class HandshakeTurn: Sendable {
 
   deinit { end() }
 
-  /// Call this before each connection attempt. The first attempt waits for its turn. A second means that the first has
-  /// failed, so it ends the turn; gRPC spreads out further attempts by itself.
+  /// Call this before each connection attempt. The first call waits for a handshake slot. A second call means that the
+  /// first attempt failed, so it releases the slot; gRPC's backoff spreads out the further attempts.
   func beforeAttempt() async throws {
     guard state.withLockedValue({ $0 == .unused }) else { return end() }
     try await gate.enter()
@@ -44,7 +45,8 @@ final class HandshakeTurn: Sendable {
     if wasHeld { gate.leave() }
   }
 
-  /// A handler behind TLS that ends the turn when the manager sends data, which shows that the handshake is done.
+  /// A handler after TLS that releases the handshake slot when the manager first sends data, which shows that the
+  /// handshake is done.
   final class Handler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 

@@ -60,7 +60,7 @@ final class HandshakeWatch: ChannelInboundHandler {
   }
 
   /// Whether the peer is authenticated. This is checked again before closing, because the peer may have just joined
-  /// through another manager. Call it only after the handshake, which proves the certificate's key.
+  /// through another manager. Call it only after the handshake, which proves that the peer holds the certificate's key.
   private func isKnown() -> Bool {
     guard gate.introduced(connection) else { return false }
     allowance = nil

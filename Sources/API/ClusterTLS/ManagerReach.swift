@@ -8,8 +8,7 @@ import NIOPosix
 
 /// Connects to any of a list of managers, and records the outcome of each attempt.
 package final class ManagerReach: Sendable {
-  /// HTTP/2's flow control window, in both directions. The buffers of a stream whose reader is slow take several times
-  /// as much.
+  /// HTTP/2's flow control window, in both directions. A stream with a slow reader buffers several times this size.
   package static let windowSize = 1 << 20
 
   package let addresses: [HostPort]
@@ -53,7 +52,7 @@ package final class ManagerReach: Sendable {
         config.http2.targetWindowSize = Self.windowSize
         config.connection.flushCoalescing = nil
         config.connection.maxIdleTime = nil
-        // `StallWatch` decides when a silent manager is gone.
+        // The keepalive timeout is very long, because `StallWatch` closes the connection to a silent manager.
         config.connection.keepalive =
           sendsPings ? .init(time: StallWatch.pingInterval, timeout: .seconds(3600), allowWithoutCalls: true) : nil
         config.backoff.initial = .milliseconds(50)
@@ -96,7 +95,7 @@ package final class ManagerReach: Sendable {
   private func failure(at target: NIOCore.SocketAddress) -> WarrenError? {
     guard let first = failures[target.dialText] else { return nil }
     guard let second = fallback.second(of: target), let other = failures[second.dialText] else { return first }
-    // Only a manager presents a certificate on the second port, so a refusal there is the error to report.
+    // Only a manager presents a certificate on the second port, so prefer a certificate error from that port.
     if other.code == .unauthenticated { return other }
     guard fallback.hasListener(at: target) else { return first }
     let hint = "if a service publishes that port, open \(second.port ?? 0)/tcp, the second port of the API"

@@ -6,15 +6,15 @@ import NIOTLS
 
 /// Falls back from a manager's first API port, which an application may hold, to its second port.
 ///
-/// gRPC tries one address after the other. This limits how long it stays at each: an application may never answer a
-/// handshake, and a firewall may drop what is sent to the second port.
+/// gRPC tries one address after the other. This type limits how long gRPC waits at each address: an application may
+/// never answer a handshake, and a firewall may drop what is sent to the second port.
 final class PortFallback: Sendable {
   /// A handshake that takes longer is given up if the second port accepts connections.
   private static let slowHandshake = TimeAmount.milliseconds(300)
   private static let shortestConnectTimeout = TimeAmount.milliseconds(100)
 
   private let ports: OwnPort
-  /// The connect timeout for each second-port address, chosen from how the attempt on the first port went.
+  /// The connect timeout for each second-port address. It depends on the outcome of the attempt on the first port.
   private let connectTimeouts = NIOLockedValueBox<[String: TimeAmount]>([:])
   private let listeners = NIOLockedValueBox<Set<String>>([])
 
@@ -85,7 +85,8 @@ final class PortFallback: Sendable {
         switch result {
         // Some program listens, so the machine is up. Allow the second port time for one retransmission.
         case .success: allow(.milliseconds(1500))
-        // Most likely the manager is down, and the next one should be tried soon. The refusal took one round trip.
+        // The first port refused the connection, so the manager is probably down and the next manager should be tried
+        // soon. The refusal took one round trip, so allow the second port about two.
         case .failure(is IOError): allow(shortestConnectTimeout + min((loop.now - start) * 2, .seconds(1)))
         case .failure: break
         }

@@ -7,7 +7,8 @@ package import NIOCore
 package final class ClosedStreamGuard: ChannelOutboundHandler {
   package typealias OutboundIn = NIOAny
 
-  /// The transport's handler has a private type. It is added first, and NIO numbers unnamed handlers.
+  /// The name by which the transport's handler is found, since its type is private. That handler is added first, and
+  /// NIO numbers unnamed handlers from 0.
   private static let transportHandler = "handler0"
 
   private var isClosed = false

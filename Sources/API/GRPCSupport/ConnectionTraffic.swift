@@ -1,22 +1,24 @@
 package import NIOCore
 import Synchronization
 
-/// Counts the bytes that a connection receives. On a slow link they show that the peer is alive, long before a large
-/// message is complete.
+/// Counts the bytes that a connection receives. On a slow link, a growing count shows that the peer is alive long
+/// before a large message is complete.
 package final class ConnectionTraffic: Sendable {
-  /// The fewest bytes between two checks that count as progress. Less may be only a forwarding manager's pings.
+  /// How many bytes must arrive between two checks to count as progress. Fewer bytes may be just the pings of a
+  /// forwarding manager.
   package static let leastProgress = 512
 
   private let count = Mutex<Int?>(nil)
 
   package init() {}
 
-  /// Nil until the connection is made.
+  /// The number of bytes received so far; nil until the connection is made.
   package var receivedBytes: Int? { count.withLock { $0 } }
 
   package func record(bytes: Int) { count.withLock { $0 = ($0 ?? 0) + bytes } }
 
-  /// Starts counting. Call this on the event loop after TLS is added, to count before TLS, which buffers whole records.
+  /// Starts counting. Call this on the event loop after TLS is added. The counter then sees the bytes before the TLS
+  /// handler, which holds them back until a record is complete.
   package func observe(_ channel: any Channel) throws {
     try channel.pipeline.syncOperations.addHandler(Handler(self), position: .first)
   }

@@ -3,7 +3,7 @@ package import GRPCCore
 extension GRPCClient {
   /// Keeps the client's connections running while `body` runs, even if the task is cancelled meanwhile.
   ///
-  /// The connections have their own task. If they were cancelled along with a call, that call could wait for ever
+  /// The connections run in a separate task. If they were cancelled together with a call, that call could wait for ever
   /// (grpc-swift-nio-transport 2.9.2, `GRPCChannel.enqueue`, which never rechecks cancellation on an idle channel).
   /// - Parameter executor: the executor for the connections' task.
   package func whileConnected<Result>(

@@ -5,7 +5,7 @@ package import NIOCore
 /// swift-nio-http2 closes a connection with ENHANCE_YOUR_CALM after 200 control frames in 30 s
 /// (apple/swift-nio-http2#561), and grpc-swift's transport does not expose that limit, while grpc-go (containerd, and
 /// clients of ours written in Go) sends a PING with nearly every message. This handler goes in front of the HTTP/2
-/// handler, and leaves the PINGs beyond `limit` to that handler's own flood defence.
+/// handler, and passes on any PINGs beyond `limit`, so that the library's flood defence still applies to them.
 package final class PingShield: ChannelInboundHandler {
   package typealias InboundIn = ByteBuffer
   package typealias InboundOut = ByteBuffer

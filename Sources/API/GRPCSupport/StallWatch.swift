@@ -1,8 +1,8 @@
 import Glibc
 package import NIOCore
 
-/// Closes a client's connection when no data has moved in either direction for 15 s. It goes in front of TLS, and needs
-/// keepalive pings or heartbeats.
+/// Closes a client's connection when no data has moved in either direction for 15 s. Add it in front of the TLS
+/// handler. An idle connection must send keepalive pings or receive heartbeats.
 ///
 /// gRPC's own keepalive timeout would also close a connection whose ping is only queued behind a large upload.
 package final class StallWatch: ChannelInboundHandler {
@@ -10,7 +10,8 @@ package final class StallWatch: ChannelInboundHandler {
 
   package static let pingInterval = Duration.seconds(5)
   private static let checkMilliseconds: Int64 = 1000
-  /// Checks are counted rather than time, so that a pause of this process is not held against the peer.
+  /// How many consecutive checks may find no traffic. Counting checks instead of elapsed time means that a pause of
+  /// this process does not close the connection.
   private static let mostIdleChecks = 15
 
   private var idleChecks = 0

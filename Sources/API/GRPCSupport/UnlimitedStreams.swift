@@ -2,9 +2,10 @@ package import NIOCore
 
 /// Lets a client open any number of streams to a server that states no limit.
 ///
-/// Such a server has none (RFC 9113, section 6.5.2), but swift-nio-http2 then allows 100, and queues all further calls
-/// behind those that last. This handler adds the highest limit to the server's first SETTINGS frame. Settings apply in
-/// order, so a limit that the server does state still holds. The handler goes in front of the HTTP/2 handler.
+/// By RFC 9113, section 6.5.2, such a server has no limit. But swift-nio-http2 then allows 100 streams, and makes
+/// further calls wait behind long-running ones. This handler adds the highest limit to the server's first SETTINGS
+/// frame. Settings apply in order, so a limit that the server does state still holds. The handler goes in front of the
+/// HTTP/2 handler.
 package final class UnlimitedStreams: ChannelInboundHandler {
   package typealias InboundIn = ByteBuffer
   package typealias InboundOut = ByteBuffer

@@ -1,5 +1,5 @@
-/// Hides what looks like a credential in a setting that is shown, since such output ends up in CI logs and tickets.
-/// When in doubt, a value is hidden.
+/// Masks anything that looks like a credential when a setting is printed, since such output ends up in CI logs and
+/// tickets. When in doubt, a value is masked.
 enum Credentials {
   private static let mask = "***"
 
@@ -14,7 +14,8 @@ enum Credentials {
     let text = value.replacing(/:\/\/\S*@/, with: "://\(mask)@").replacing(/[\w+=-]{20,}/) {
       isRandom($0.0) ? mask : String($0.0)
     }
-    // The value's syntax is unknown, and so is the credential's end. Hide everything after the credential's name.
+    // The value's syntax is unknown, so there is no telling where the credential ends. Hide everything after the
+    // credential's name.
     guard let end = text.firstMatch(of: start)?.range.upperBound, end < text.endIndex else {
       return text.replacing(/(^|\s)[\w.-]+:[^\s\/]\S*@/) { "\($0.1)\(mask)@" }
     }
@@ -34,7 +35,8 @@ enum Credentials {
     /#
   }
 
-  /// Whether the name suggests a credential. One that ends in `FILE` or `PATH` only says where the credential is.
+  /// Whether the name suggests a credential. A name that ends in `FILE` or `PATH` does not: its value is only a
+  /// location.
   private static func isSecret(name: Substring) -> Bool {
     let name = name.lowercased()
     return name.contains(

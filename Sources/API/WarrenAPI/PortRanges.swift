@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// Shortens a long list of published ports for people.
+/// Shortens a long list of published ports for display.
 package enum PortRanges {
   /// The ports as ranges, such as `*:10000-20000->10000-20000/udp`; nil if the list is short enough to show in full.
   package static func summary(of ports: [PublishedPort]) -> String? {

@@ -1,5 +1,5 @@
-/// Keeps users' text from steering a terminal: control characters start escape sequences, and bidirectional controls
-/// reorder what is shown (https://www.unicode.org/reports/tr9/#Directional_Formatting_Characters).
+/// Makes untrusted text safe to print on a terminal: control characters start escape sequences, and bidirectional
+/// controls reorder what is shown (https://www.unicode.org/reports/tr9/#Directional_Formatting_Characters).
 package enum SafeText {
   package static func isUnsafe(_ scalar: Unicode.Scalar) -> Bool {
     switch scalar.value {
@@ -16,7 +16,8 @@ package enum SafeText {
     String(String.UnicodeScalarView(text.unicodeScalars.map { isUnsafe($0) ? " " : $0 }))
   }
 
-  /// Escapes unsafe characters as `\uXXXX`, for JSON or YAML that has them only inside double quotes.
+  /// Escapes unsafe characters as `\uXXXX`. The text must be JSON or YAML in which such characters occur only inside
+  /// double quotes.
   package static func escaped(_ text: String) -> String {
     replacingUnsafe(in: text) { scalar in
       let hex = String(scalar.value, radix: 16)

@@ -17,8 +17,8 @@ package enum SpecFields {
     }
   }
 
-  /// The Compose keys of the API's fields whose names differ by more than underscores. The first match wins, and also
-  /// renames the prefix of all fields below it.
+  /// Maps API field names to Compose keys, where the two differ by more than underscores. The first match wins. An
+  /// entry also applies to the fields nested below the named field.
   private static let composeKeys: KeyValuePairs = [
     "args": "command", "working_directory": "working_dir", "stop_grace": "stop_grace_period", "groups": "group_add",
     "dns_options": "dns_opt", "security_options": "security_opt", "network": "network_mode",
@@ -38,7 +38,7 @@ package enum SpecFields {
     let before = try fields(old)
     let after = try fields(new)
     let all = Set(before.keys).union(after.keys).sorted().map { Difference(key: $0, old: before[$0], new: after[$0]) }
-    // An added or removed file or mount takes one line, without its mode and owner.
+    // Report an added or removed file or mount in one line, and leave out its fields, such as mode and owner.
     let whole = Set(all.filter { $0.old == nil || $0.new == nil }.map(\.key))
     return all.filter { $0.old != $0.new && !whole.contains(owner(of: $0.key) ?? "") }
   }
@@ -78,7 +78,8 @@ package enum SpecFields {
       for (name, value) in object { add(value, as: "\(key).\(name)", to: &found) }
     case let list as [[String: Any]]:
       for (index, var item) in list.enumerated() {
-        // Key an item by its target or name. With indexes, one added item would shift all that follow.
+        // Identify a list item by its target or name. With indexes, adding one item would make all later items look
+        // changed.
         let names = ["target", "name", "source"].compactMap { item.removeValue(forKey: $0) as? String }
         let itemKey = "\(key)[\(names.first ?? "\(index)")]"
         if !names.isEmpty { found[itemKey] = summary(of: &item, named: names) }
@@ -91,7 +92,8 @@ package enum SpecFields {
       found[key == "healthcheck.exec.command" ? "healthcheck.test" : key] = items.joined(separator: " ")
     case let number as NSNumber where String(cString: number.objCType) == "c": found[key] = "\(number.boolValue)"
     case let text as String where text.contains(/^[A-Z]+(_[A-Z]+){2,}$/) && !key.hasSuffix("command"):
-      // Strip the prefix of an enum case: its type's name, which usually ends with the same word as the key.
+      // Protobuf prefixes an enum value with its type's name, as in `UPDATE_ORDER_STOP_FIRST`. Drop that prefix, which
+      // usually ends with the key's last word (here `order`).
       let words = text.lowercased().split(separator: "_")
       let end = words.dropLast().firstIndex { key.hasSuffix($0) } ?? 1
       found[key] = words.dropFirst(end + 1).joined(separator: "-")
@@ -108,7 +110,8 @@ package enum SpecFields {
     return source + (item.removeValue(forKey: "read_only") == nil ? "" : ":ro")
   }
 
-  /// Removes from the spec the fields that a Compose file shapes differently, and returns them by Compose key.
+  /// Removes the fields that have a different structure in a Compose file from the spec, and returns them by Compose
+  /// key.
   private static func takeKeyedFields(from spec: inout ServiceSpec) -> [String: String] {
     var found: [String: String] = [:]
     for variable in exchange(&spec.task.container.env, with: []) {

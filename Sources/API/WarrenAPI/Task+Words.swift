@@ -27,7 +27,8 @@ extension Warren_V1_TaskStatus {
   /// Whether the task runs, and is ready if it has a health check.
   package var isUp: Bool { state == .running && (!hasHealth || health.ready) }
 
-  /// The failed probe's or hook's output, or else the status message. A task that is retrying adds its last failure.
+  /// The output of the failed probe or hook, or else the status message. For a task that is retrying, the last failure
+  /// is appended.
   package var explanation: String {
     if state == .running, hasHealth, !health.output.isEmpty { return health.output }
     if state == .running, !postStartFailure.isEmpty { return postStartFailure }

@@ -65,7 +65,8 @@ package enum ExitCodes {
     withoutTokens(TextTable.singleLine(text).split(separator: " ").joined(separator: " "), from: length)
   }
 
-  /// Hides join tokens that were misplaced or pasted badly. Only the surrounding text tells a token from a digest.
+  /// Masks join tokens in an error message, as when a token was given as the wrong argument. Digests look like tokens,
+  /// and are recognised by the text around them.
   /// - Parameter length: the shortest hexadecimal string that counts as a token. Serial numbers have up to 40 digits.
   private static func withoutTokens(_ text: String, from length: Int) -> String {
     func isDigest(_ number: Substring) -> Bool {

@@ -13,7 +13,8 @@ package enum DashboardAction: String, CaseIterable, Sendable {
   case stopStack = "stop-stack"
   case restartStack = "restart-stack"
   case updateStack = "update-stack"
-  /// Rolls a stack back. The value is the deploy shown as current, so a stale page cannot undo a later deploy.
+  /// Rolls a stack back. The action's value is the number of the deploy that the page shows as current, so that a stale
+  /// page cannot undo a later deploy.
   case rollBackStack = "rollback-stack"
   case backUpStack = "backup-stack"
   /// Silences alerts. The action's value is a number of hours; 0 ends the silence.

@@ -1,8 +1,8 @@
 import GRPCCore
 package import WarrenProto
 
-/// The user of a page, and that user's permissions. They only select which buttons and feed parts are shown: the
-/// managers check every call themselves.
+/// The user of a page, with the user's permissions. The permissions only decide which buttons and feed parts are shown;
+/// the managers still check every call.
 package struct DashboardCaller: Encodable, Sendable {
   private var name = ""
   private var role = ""

@@ -104,8 +104,9 @@ package struct DashboardCluster: DashboardBackend {
     _ = try await client.call { try await $0.updateService(request, options: call) }
   }
 
-  /// Stops, starts or restarts a stack, as `compose` does. It starts no service that only `compose run` stored, such as
-  /// a profile's tool, and restarts no scheduled job, whose run would end and not be repeated.
+  /// Stops, starts or restarts a stack, as `compose` does. Services that were never started, such as a tool that
+  /// `compose run` created, are skipped unless the stack has no others. A restart also skips active scheduled jobs,
+  /// because it would end the current run without repeating it.
   private func control(
     _ action: Warren_V1_ControlServicesRequest.Action, stack: String, with client: WarrenClient
   ) async throws {

@@ -1,4 +1,5 @@
-/// A feed that a page subscribes to. Every page follows `cluster`, and at most one feed each for its view and charts.
+/// A feed that a page subscribes to. Every page follows `cluster`. It may also follow one feed for its current view,
+/// and one for its charts.
 package enum DashboardFeed: Sendable, Equatable {
   case cluster, overview, peers, volumes, events
   case service(String)

@@ -85,7 +85,8 @@ struct DashboardFeeds: Sendable {
     }
   }
 
-  /// Sizes are costly to measure, so they are read less often than the age of a standby.
+  /// Sends the volumes with their sizes. Sizes are costly to measure, so they are refreshed less often than standby
+  /// ages.
   private func volumes() async {
     await parts.follow("volumes", watching: [.volume], every: .seconds(60)) {
       try await client.allVolumes(sizes: true, call).json()

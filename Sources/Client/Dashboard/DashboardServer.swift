@@ -10,7 +10,7 @@ import X509
 
 /// Serves the dashboard with a login, over HTTPS.
 package struct DashboardServer: Sendable {
-  /// The server's whole input. It includes no node key, and nothing that a manager accepts as an identity.
+  /// Everything that the server process is given. It includes no node key, and no credential that a manager accepts.
   package struct Configuration: Codable, Equatable, Sendable {
     package var listen = ""
     /// The certificate chain and its key, in PEM.
@@ -27,7 +27,8 @@ package struct DashboardServer: Sendable {
     package init() {}
   }
 
-  /// A visible tab holds three connections. The rest allows for unauthenticated clients, which time out when idle.
+  /// The connection limit. A visible browser tab holds three connections. The limit also leaves room for
+  /// unauthenticated clients, which time out when idle.
   private static let connectionLimit = 2048
 
   private let routes: LoginRoutes

@@ -3,8 +3,8 @@ import GRPCCore
 import WarrenAPI
 import WarrenProto
 
-/// Keeps the parts of one feed current. A part is sent whole whenever it has changed, and the event `failure` says that
-/// one could not be read.
+/// Keeps the parts of one feed up to date. A part is sent in full whenever it has changed. If a part cannot be read, a
+/// `failure` event is sent instead.
 struct FeedParts: Sendable {
   /// The event that ends a feed, because its context was revoked or has expired.
   static let logout = "logout"

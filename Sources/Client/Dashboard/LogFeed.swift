@@ -25,7 +25,7 @@ struct LogFeed: Sendable {
       }
       if search == nil { return }
       await parts.send("searched", "true")
-      // If the feed ended, the browser would connect again and repeat the search.
+      // Keep the feed open. If it ended, the browser would reconnect and repeat the search.
       while (try? await Task.sleep(for: .seconds(3600))) != nil {}
     } catch { await parts.fail("logs", error) }
   }

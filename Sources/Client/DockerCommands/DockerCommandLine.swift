@@ -65,7 +65,8 @@ package enum DockerCommandLine {
     return result
   }
 
-  /// Maps Warren's exit codes to Docker's: 1 for its own errors, or 125 under `run`, where 1 is the container's.
+  /// Maps Warren's exit codes to those of Docker. Docker exits with 1 for its own errors, except that `run` uses 125,
+  /// because there 1 may be the container's exit status.
   package static func exitCode(for code: Int32, of arguments: [String]) -> Int32 {
     guard arguments.first == "docker" || arguments.first == "compose" else { return code }
     let status = ComposeCommandLine.exitCode(for: code)

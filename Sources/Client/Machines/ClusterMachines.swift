@@ -3,7 +3,7 @@ package import ClusterModel
 import ClusterSecurity
 import WarrenAPI
 
-/// Finds an SSH destination for each node of a cluster. A machine counts only if it has that node's certificate.
+/// Finds an SSH destination for each node of a cluster. A machine matches a node only if it has the node's certificate.
 package enum ClusterMachines {
   /// - Parameters:
   ///   - given: destinations that the user named. Each must be a node of the cluster.

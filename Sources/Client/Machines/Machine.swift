@@ -47,7 +47,8 @@ package struct Machine: Sendable {
   /// Identifies the machine, so that two names for it can be recognised.
   var fingerprint: String { facts["boot"] ?? "" }
   package var isRunning: Bool { facts["unit"] == "active" }
-  /// The id of the `cluster create` run that started this machine's cluster; empty if none did since the last boot.
+  /// The id of the `cluster create` run that started this machine's cluster; empty if there was no such run since the
+  /// last boot.
   package var setupID: String { facts["setup"] ?? "" }
   /// The installed version of Warren, or nil unless the installation is complete.
   var version: String? {

@@ -25,11 +25,12 @@ package enum NodeFirewalls {
     }
   }
 
-  /// Checks the ports before a node joins. The node is not listening yet, so only a connection to it that gets no
-  /// answer counts as blocked.
+  /// Checks the ports before a node joins. The joining node is not listening yet, so a refused connection to it is
+  /// expected; only a connection that gets no answer counts as blocked.
   ///
-  /// A manager behind a NAT knows only its private address, so a worker elsewhere uses the manager's SSH address.
-  /// - Returns: those SSH addresses, by manager.
+  /// A manager behind a NAT knows only its private address, so a worker outside that network falls back to the
+  /// manager's SSH host.
+  /// - Returns: the fallback addresses that the worker must use, by manager.
   static func check(_ joiner: PlannedNode, against members: [PlannedNode]) async throws -> [NodeID: HostPort] {
     let managers = members.filter { $0.isManager && $0.id != joiner.id }
     let ports = joiner.isManager ? [api.port, raft.port] : [api.port]

@@ -16,7 +16,8 @@ package enum NodeSetup {
     var detail: String
     var fix: String
 
-    /// The fix. If it names a daemon option, which `cluster create` and `node add` lack, a note says where to use it.
+    /// The suggested fix. If it names a daemon option, a note is added that says which commands take the option,
+    /// because `cluster create` and `node add` do not.
     var advice: String {
       guard fix.contains("with --") else { return fix }
       return "\(fix); that option is of 'warren cluster init', 'manager join' and 'worker start', "
@@ -24,8 +25,8 @@ package enum NodeSetup {
     }
   }
 
-  /// Installs and checks all machines at once. A failure is printed when it happens, and the others go on, since dpkg
-  /// must not be interrupted.
+  /// Installs and checks all machines concurrently. If one machine fails, its error is printed at once and the other
+  /// machines continue, since dpkg must not be interrupted.
   package static func prepare(_ nodes: [PlannedNode]) async throws {
     if nodes.count == 1 { return try await prepare(nodes[0]) }
     let failures = await withTaskGroup(of: (node: NodeID, code: WarrenError.Code)?.self) { group in
@@ -74,11 +75,11 @@ package enum NodeSetup {
     Terminal.safeLine("✓ Cluster started: \(node.id)")
   }
 
-  /// Joins a node, and returns once it is ready and, if it is a manager, votes.
+  /// Joins a node to the cluster, and returns once the node is ready. A manager must also have become a voter.
   /// - Parameters:
   ///   - members: the existing nodes that SSH reaches, for the port check.
   ///   - given: the addresses at which this node reaches the managers. A running node is restarted with them.
-  /// - Returns: whether the node was given other addresses than the managers' own.
+  /// - Returns: whether the node reaches the managers at addresses that they do not advertise.
   @discardableResult
   package static func join(
     _ node: PlannedNode, members: [PlannedNode], at given: [HostPort] = [], _ client: WarrenClient
@@ -123,7 +124,7 @@ package enum NodeSetup {
     return "--node-id \(node.id.rawValue.shellQuoted)" + (takesAddress ? " --advertise-addr \(node.address)" : "")
   }
 
-  /// Runs the steps, and adds to any error that the command can be run again.
+  /// Runs the steps. Any error is extended with the advice to run the command again.
   package static func resumable(_ steps: () async throws -> Void) async throws {
     do { try await steps() } catch let error as WarrenError where !error.message.contains("this command again") {
       throw WarrenError(error.code, "\(error.message); fix that, and run this command again")

@@ -30,7 +30,7 @@ package struct SetupPlan {
 
   package private(set) var nodes: [PlannedNode] = []
 
-  /// Returns 1, 3 or 5, because an even number of managers survives no more failures than one fewer.
+  /// Returns 1, 3 or 5. An even number of managers tolerates no more failures than the odd number below it.
   package static func managerCount(among machines: Int) -> Int { machines >= 5 ? 5 : machines >= 3 ? 3 : 1 }
 
   /// - Parameters:

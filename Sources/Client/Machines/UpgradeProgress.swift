@@ -23,7 +23,8 @@ package struct UpgradeProgress {
     return rest
   }
 
-  /// The one node that is down or half upgraded in an otherwise healthy cluster, as a failed upgrade leaves it.
+  /// The only node that is down or half upgraded, if the rest of the cluster is healthy; otherwise nil. A failed
+  /// upgrade leaves the cluster in this state.
   package var onlyCasualty: ClusterNode? {
     guard let down = nodes.first(where: { $0.state != .ready }) ?? nodes.first(where: \.hasUnfinishedUpgrade)
     else { return nil }

@@ -14,7 +14,7 @@ extension WarrenClient {
     if try await !setUpgrading(true, node, options).hasRestartDeadline {
       Terminal.warn("managers before 0.5.0 do not wait for \(node); if it restarts slowly, its tasks are replaced")
     }
-    // An upload or a locked package manager can delay the restart for longer than one order lasts.
+    // An upload or a locked package manager can delay the restart beyond the time limit of a single restart order.
     let renewal = Task {
       while true {
         // Renew the order periodically, so that it expires if this client dies. The interval must be shorter than the

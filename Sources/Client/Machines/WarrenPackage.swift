@@ -92,7 +92,7 @@ package struct WarrenPackage: Equatable, Sendable {
     return nil
   }
 
-  /// The script that builds the package of `make package`, without its manual page, completions and examples.
+  /// The script that builds the same package as `make package`, but without the manual page, completions and examples.
   private var packagingScript: String {
     let values = [
       "@PREFIX@": "/usr", "@VERSION@": version, "@ARCHITECTURE@": architecture, "@SIZE@": "0",
@@ -110,7 +110,8 @@ package struct WarrenPackage: Equatable, Sendable {
     let build = [
       "install -D -m 755 upload root/usr/bin/warren", "rm upload", "dpkg-deb -Znone --build root warren.deb >/dev/null",
     ]
-    // The control file names the oldest glibc of any build, and this program may need a newer one.
+    // Check glibc here: the package's control file requires only the oldest version that any build supports, and this
+    // binary may need a newer one.
     let check = """
       if ldd ./upload 2>&1 | grep -q 'GLIBC_.*not found'; then
         echo 'its C library is too old for this program; upgrade the system, or use --package' >&2; exit 1

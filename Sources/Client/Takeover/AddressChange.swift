@@ -75,8 +75,8 @@ struct AddressChange {
     let mentionsByLine = lines.map { Self.mentions(in: $0, isOfFile: setting.isFile) }
     let admitting = Set(zip(lines, mentionsByLine).filter { coversRange($0.1) }.map { Self.words(of: $0.0) })
     return mentionsByLine.enumerated().flatMap { index, mentions in
-      // Do not report a range if a line with the same words covers the cluster's range (a list with one range per
-      // line). A single address is usually a destination, so report it unless its own line covers that range.
+      // Allow lists often have one range per line, so do not report a range if a similar line covers the cluster's
+      // range. A single address is usually a destination, so report it unless its own line covers that range.
       mentions.filter { isLost($0.subnet, keeping: kept) }
         .filter { $0.subnet.count == 1 ? !coversRange(mentions) : !admitting.contains(Self.words(of: lines[index])) }
         .map { (setting.isFile ? "\(setting.place):\(index + 1)" : setting.place, $0) }

@@ -17,8 +17,8 @@ struct ComposeWriter {
   private let image: DockerObject
   private var service = Node.Mapping()
 
-  /// - Parameter isForComparison: leaves out the log driver, which mostly comes from the daemon's settings, and the
-  ///   order of starts, which Docker does not always know.
+  /// - Parameter isForComparison: whether to leave out the log driver and the start order. The driver mostly comes from
+  ///   the daemon's settings, and Docker does not always record the order.
   static func text(of stack: String, in server: DockerServer, isForComparison: Bool = false) throws -> String {
     var services = Node.Mapping()
     let containers = server.containers(of: stack).sorted(on: \.number).distinct(by: \.service)
@@ -62,7 +62,8 @@ struct ComposeWriter {
     return Node(text.replacing("$", with: "$$"), Tag(.str), isPlain ? .plain : .doubleQuoted)
   }
 
-  /// Whether the text is a short id, Docker's default host name. After Watchtower, that is the previous container's id.
+  /// Whether the text is a short container id, which is Docker's default host name. A container that Watchtower has
+  /// re-created keeps the previous container's id as its host name.
   private static func isShortID(_ text: String) -> Bool { text.count == 12 && text.allSatisfy(\.isHexDigit) }
 
   private mutating func set(_ key: String, _ text: String, unless defaults: String...) {
@@ -104,7 +105,8 @@ struct ComposeWriter {
     var ports: [String] = []
     for (port, bindings) in host["PortBindings"].entries {
       for binding in bindings.items {
-        // A binding without an address gets that of its network or of the daemon, which may be a private one.
+        // A binding without an address inherits the default address of its network or of the daemon, which may be
+        // private.
         let actual = published[port].items.map { $0["HostIp"].text }
         let inherited = actual.contains("0.0.0.0") ? "" : actual.first ?? server.hostAddress(of: container.networks)
         let address = binding["HostIp"].text.isEmpty ? inherited : binding["HostIp"].text
@@ -179,7 +181,8 @@ struct ComposeWriter {
     set("dns", host["Dns"].texts)
     set("dns_search", host["DnsSearch"].texts)
     set("dns_opt", host["DnsOptions"].texts)
-    // From Docker 29 on, `inspect` does not tell a chosen address from a generated one.
+    // From Docker 29 on, `inspect` does not distinguish a configured MAC address from a generated one, so read the
+    // daemon's stored configuration too.
     let endpoints = server.storedConfigs[container.id]?["NetworkSettings"]["Networks"].entries ?? []
     let chosen = [config["MacAddress"].text] + endpoints.map { $0.value["DesiredMacAddress"].text }
     set("mac_address", chosen.first { !$0.isEmpty } ?? "")

@@ -89,8 +89,9 @@ struct DockerClient: Sendable {
     return try await LocalProgram.output("tar", ["-xOf", archive], to: what)
   }
 
-  /// Saves an image under `name`, by appending a new manifest: in a tar archive the last entry of a name wins. `docker
-  /// save` leaves an image unnamed if given its id, and tagging it would change Docker's store.
+  /// Saves an image as an archive, under the name `name`. `docker save` leaves an image unnamed if given its id, and
+  /// tagging the image would change Docker's store. So a manifest with the name is appended to the archive, where it
+  /// overrides the original manifest.
   func save(_ id: String, as name: String, in directory: String) async throws -> String {
     let archive = "\(directory)/image.tar"
     let what = "save the image \(name)"

@@ -16,7 +16,7 @@ struct DockerObject: Sendable, Equatable {
   var items: [DockerObject] { value.listValue.values.map(DockerObject.init) }
   var texts: [String] { items.map(\.text) }
   var isNumber: Bool { value.kind == .numberValue(value.numberValue) }
-  /// A list without items, as opposed to no list.
+  /// Whether the value is an empty list, as opposed to null or missing.
   var isEmptyList: Bool { value.kind == .listValue(Google_Protobuf_ListValue()) }
 
   /// Sorted by key.

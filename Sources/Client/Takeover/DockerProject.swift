@@ -31,7 +31,8 @@ struct DockerProject {
   /// Returns the reasons why a deploy would lose data or run beside Docker's copy.
   /// - Parameters:
   ///   - own: Warren's volumes that have data.
-  ///   - wasTakenOver: Docker's volumes are then only the way back, and the owner may have deleted their copies.
+  ///   - wasTakenOver: whether the project was taken over earlier. Docker's volumes are then kept only for an undo, and
+  ///     the user may have deleted Warren's copies on purpose.
   func conflicts(with own: [Warren_V1_Volume], wasTakenOver: Bool = false) -> [String] {
     let paths = documents.services.flatMap(\.spec.task.writtenPaths).map(\.realPath)
     let directory = documents.sourceFiles.directory.realPath

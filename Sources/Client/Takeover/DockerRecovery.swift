@@ -44,7 +44,7 @@ struct DockerRecovery {
   }
 
   /// Waits until all containers have stayed up for a moment, and those that were healthy are healthy again.
-  /// - Returns: the name of a container that failed to, if any.
+  /// - Returns: the name of a container that did not stay up or become healthy, if any.
   private func firstFailure(among expected: [TakeoverRecord.Container]) async throws -> String? {
     let clock = ContinuousClock()
     let deadline = clock.now + Self.timeout
@@ -67,7 +67,7 @@ struct DockerRecovery {
       // Poll, because Docker has no call that waits for health.
       try await clock.sleep(for: .seconds(1))
       if exited.isEmpty { continue }
-      // Retry: a proxy exits if it starts before a container of another project whose name it resolves.
+      // Retry, because a proxy exits if it cannot resolve the name of another project's container that is not up yet.
       starts += 1
       try? await start(exited)
     }

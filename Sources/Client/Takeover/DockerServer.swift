@@ -15,7 +15,7 @@ package struct DockerServer: Sendable {
   /// The full `docker inspect` output of containers and images, by id. `networks` has the same by name.
   var details: [String: DockerObject] = [:]
   var networks: [String: DockerObject] = [:]
-  /// The daemon's own record of each container by id, which has what `docker inspect` leaves out.
+  /// The Docker daemon's stored configuration of each container, by id. It has fields that `docker inspect` leaves out.
   var storedConfigs: [String: DockerObject] = [:]
   /// The secrets and configs that were read from containers, by container id and path.
   var files: [String: [String: [UInt8]]] = [:]
@@ -69,8 +69,8 @@ package struct DockerServer: Sendable {
     return groups
   }
 
-  /// Returns the resources that tie a stack to others. Docker's built-in networks and volumes with options do not: the
-  /// former resolve no names, and the latter are used in place.
+  /// Returns the shared resources that force a stack to move together with other stacks. Docker's built-in networks do
+  /// not count, because they resolve no names. Volumes with options do not count, because they are used in place.
   private func resources(of stack: String) -> Set<String> {
     let all = containers(of: stack)
     let networks = Set(all.flatMap(\.networks)).subtracting(["bridge", "host", "none"]).map { "network \($0)" }

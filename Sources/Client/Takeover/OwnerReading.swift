@@ -10,7 +10,7 @@ import ProgramSupport
 /// directory that may have been the home, and the reading that agrees best with the containers is chosen.
 struct OwnerReading {
   let documents: DocumentSet
-  /// The home directory that was chosen, or nil if the files use none or the caller's.
+  /// The home directory that was chosen; nil if the files use no home directory, or if it is the caller's home.
   let foreignHome: String?
 
   private static let userVariables = ["HOME", "USER", "LOGNAME"]
@@ -46,7 +46,8 @@ struct OwnerReading {
     foreignHome = usesHome && best?.home != reader.environment("HOME") ? best?.home : nil
   }
 
-  /// Returns the existing directories at and above the project's, and every path that its containers name.
+  /// Returns the candidates for the home directory: the project's directory, each path that its containers name, and
+  /// all their ancestors. Paths that do not exist are left out.
   private static func possibleHomes(of stack: String, in server: DockerServer, directory: String) -> [String] {
     let paths = server.containers(of: stack).flatMap { container in
       container.mounts.filter { $0.type == "bind" }.compactMap(\.source)

@@ -5,7 +5,7 @@ import OCI
 import ProgramSupport
 import WarrenProto
 
-/// Plans what a takeover carries over from one stack, and finds what it cannot. Planning changes nothing.
+/// Plans what a takeover carries over from one stack, and finds what cannot be carried over. Planning changes nothing.
 struct ProjectPlan {
   struct Volume: Sendable {
     /// The request that creates the volume in Warren.
@@ -78,7 +78,8 @@ struct ProjectPlan {
       if let replicas = spec.mode.replicas {
         spec.mode = .replicated(replicas: max(replicas, project.containers(of: service).count))
       }
-      // Drop dependencies that would block forever. Under Docker the service ran, or could start, without them.
+      // Drop the dependencies that would keep the service waiting forever. Under Docker, the service ran or could start
+      // without them.
       let dropped =
         stoppedServices.contains(spec.name)
         ? spec.startsAfterCompletion.filter(hasEndedOnDocker) : spec.startsAfter.filter { !isAwaited($0) }
@@ -190,7 +191,7 @@ struct ProjectPlan {
     }
   }
 
-  /// Plans a mount. Wherever Docker's container has data, Warren's must mount the same data.
+  /// Plans a mount. Wherever Docker's container has data, Warren's container must mount the same data.
   private mutating func add(
     _ mount: DockerContainer.Mount, of container: DockerContainer, _ spec: ServiceSpec, slot: Int
   ) {

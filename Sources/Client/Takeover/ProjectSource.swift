@@ -13,7 +13,7 @@ package struct ProjectSource {
   var newFile: (path: String, text: String)?
   /// Whether to start a project that has nothing running in Docker. True for `up`, false for `warren takeover`.
   var startsIdleProject = false
-  /// The home directory that the files were read with, if they use one and it is not the caller's.
+  /// The home directory that the files were read with; nil if they use none, or if it is the caller's home.
   var foreignHome: String?
 
   var stack: String { request.documents.stack ?? "" }
@@ -26,7 +26,8 @@ extension ProjectSource {
     let containers = server.containers(of: stack)
     var reader = DocumentReader.system
     reader.namedServices = containers.map(\.service)
-    // Use the longest list of files: a container that an added -f did not change keeps its older, shorter list.
+    // Use the longest list of files. When the user adds a -f, Compose re-creates only the containers that it changes,
+    // and the others keep the older, shorter list.
     let labelled = containers.filter { $0.project != nil && $0.composeFiles.allSatisfy(\.isExistingPath) }
       .max { ($0.composeFiles.count, $0.startedAt) < ($1.composeFiles.count, $1.startedAt) }
     if let labelled, !labelled.composeFiles.isEmpty {
@@ -41,7 +42,8 @@ extension ProjectSource {
       try self.init(describing: stack, in: server, as: "\(place)/compose.yaml", reader)
       return
     }
-    // A generated file would replace the existing file or be merged with it, so the existing file must match Docker.
+    // The directory already has a Compose file, which a generated file would replace or be merged with. So use the
+    // existing file, and refuse it unless it describes Docker's containers.
     let refusal = WarrenError(
       .alreadyExists,
       "\(place)/\(other) exists, and does not describe Docker's \(stack); nothing was changed; "
@@ -80,7 +82,7 @@ extension ProjectSource {
     var source = self
     source.foreignHome = reading.foreignHome
     source.request.documents = reading.documents
-    // Keep the modes, to which the caller has applied `--scale`.
+    // Keep the services' modes from the first reading, because the caller has already applied `--scale` to them.
     let modes = request.documents.services.map(\.spec).indexed(by: \.name).mapValues(\.mode)
     for (index, spec) in reading.documents.services.map(\.spec).enumerated() {
       source.request.documents.services[index].spec.mode = modes[spec.name] ?? spec.mode
@@ -119,7 +121,8 @@ extension ProjectSource {
         + "take it over without that with --ignore-unsupported")
   }
 
-  /// The plan's line about the new file. Compose 1 records relative paths without a base, so files may go unfound.
+  /// The plan's line about the generated file. Compose 1 records relative paths without their base directory, so the
+  /// user's own files may exist and still not be found.
   func newFileLine(in server: DockerServer) -> String? {
     guard let newFile else { return nil }
     let labels = server.containers(of: stack).compactMap { $0.labels["com.docker.compose.project.config_files"] }
@@ -130,8 +133,8 @@ extension ProjectSource {
       + "instead, run 'warren compose -p \(stack) -f FILE up -d --from-docker' with an -f for each"
   }
 
-  /// Writes the generated file, readable only by its owner because it has the container's variables. The owner is that
-  /// of the parent directory, not root, since the takeover runs through sudo.
+  /// Writes the generated file. Only its owner can read it, because it contains the containers' variables. The file
+  /// gets the parent directory's owner instead of root, since the takeover runs through sudo.
   func writeNewFile() throws {
     guard let newFile else { return }
     let directory = ApplyFiles.directory(of: newFile.path)

@@ -6,7 +6,8 @@ import Manifests
 struct ServiceSettings {
   private var values: [String: [String]] = [:]
 
-  /// Keys compared only if Docker's container has them. Warren derives extra ones from a file; none grants access.
+  /// The keys that are compared only if Docker's container has them. Warren may derive additional ones from a Compose
+  /// file, which is harmless because none of them grants access.
   private static let additiveKeys = ["label ", "alias ", "restart", "container_name", "no-new-privileges"]
 
   /// - Parameter image: the `Config` of `docker image inspect`.
@@ -20,7 +21,8 @@ struct ServiceSettings {
     values["restart"] = spec.task.restart.condition == .any ? ["always"] : nil
   }
 
-  /// The keys in which the file's settings differ from these. Values are never shown, because any may be a secret.
+  /// Returns the keys whose values differ between these settings and `file`. Values are never shown, because any of
+  /// them may be a secret.
   func keys(differingIn file: ServiceSettings) -> [String] {
     Set(values.keys).union(file.values.keys).sorted().filter { key in
       if values[key] == nil, Self.additiveKeys.contains(where: key.hasPrefix) { return false }
@@ -62,7 +64,8 @@ struct ServiceSettings {
         ["\(mount.kind) \(mount.readOnly) \(mount.tmpfsSizeBytes)", source, mount.subpath, propagation]
         + mount.tmpfsOptions.sorted()
     }
-    // Treat Warren's Docker API and the node's own socket as equal, since only the file can choose between them.
+    // Treat a mount of Warren's Docker API as equal to a mount of the real docker.sock. The choice between them is a
+    // setting in the Compose file, which Docker's container does not reflect.
     let sockets = container.mounts.filter { $0.source.hasSuffix("run/docker.sock") }.map(\.target)
     for path in container.options.dockerAPIPaths + sockets { values["mount \(path)"] = ["socket"] }
   }
@@ -111,7 +114,7 @@ struct ServiceSettings {
     values["ulimits"] = container.ulimits.map { "\($0.name) \($0.soft) \($0.hard)" }.sorted()
   }
 
-  /// `HOST:CONTAINER:ACCESS`, of which a file may leave out the last two.
+  /// Expands a device to the full form `HOST:CONTAINER:ACCESS`. A Compose file may leave out the last two parts.
   private static func fullDevice(_ text: String) -> String {
     if CDIName.isValid(text) { return text }
     let parts = text.split(separator: ":").map(String.init)

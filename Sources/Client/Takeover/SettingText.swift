@@ -12,7 +12,8 @@ struct SettingText {
   var isFile = false
 
   private static let mostFileBytes = 128 << 10
-  /// The size limit for a file without an extension in a writable path, where such a file is more often data.
+  /// The size limit for searching a file that has no extension and is in a writable path. Such a file is more likely to
+  /// be data than configuration.
   private static let mostWritableFileBytes = 16 << 10
   /// The most entries that are searched in one mount, which may be a whole media library.
   private static let mostEntries = 1000
@@ -55,7 +56,8 @@ struct SettingText {
     }
   }
 
-  /// Finds small files that look like configuration, breadth first. Logs and data are full of clients' addresses.
+  /// Finds small files that look like configuration, breadth first. Logs and data are skipped, because they are full of
+  /// clients' addresses.
   /// - Parameter mostBareBytes: the size limit for a file without an extension.
   private static func paths(below top: String, mostBareBytes: Int) -> [String] {
     var queue = [top]

@@ -55,7 +55,8 @@ struct TakeoverCopies {
       _ = try await load(image.source, as: try ImageReference(image.name).description)
       return image.name
     }
-    // The archive of `docker save` may have another digest than the registry gave the same image.
+    // Compare with Docker's digests first, and then with the digest of the loaded archive. For the same image, `docker
+    // save` may produce a different digest than the registry.
     let isSame = known.allSatisfy { image.digests.contains($0.digest) }
     if isSame, known.contains(where: { $0.nodeID == site.node.id.rawValue }) { return image.name }
     let name = "localhost/from-docker:\(id)"

@@ -41,7 +41,8 @@ struct TakeoverPlanner {
       plan.findings.obstacles.append(
         "Docker shifts the owners of files (userns-remap, or rootless); move the volumes with 'warren volume import'")
     }
-    // A run that has deployed has copied all volumes and images, so there is nothing left to measure.
+    // If an earlier run reached the deploy, it has already copied all volumes and images, so nothing is left to
+    // measure.
     if record?.hasDeployed == true { return plan }
     try await checkAddresses(&plan)
     try await askLeader(about: &plan, after: record ?? TakeoverRecord(stacks: plan.stacks))

@@ -42,7 +42,7 @@ package struct TakeoverRecord: Codable, Sendable {
   var containers: [Container] = []
   /// The names of the built images, by service.
   var builtImages: [String: String] = [:]
-  /// The new names of images whose own name was taken in Warren, by stack and by the name in its file.
+  /// The new names of images whose original name was already taken in Warren, keyed by stack and then by original name.
   var renamedImages: [String: [String: String]] = [:]
   /// The digest of the image that each service ran when the takeover finished.
   var imageDigests: [String: String] = [:]
@@ -60,7 +60,7 @@ package struct TakeoverRecord: Codable, Sendable {
   var isPartlyCopiedBack = false
   /// The time at which the takeover began. Docker's files that have changed since then are compared by content.
   var startedAtSeconds = Int64(Date().timeIntervalSince1970)
-  /// The time at which the copies were complete. Later changes to Warren's files were made by its containers.
+  /// The time at which the copies were complete. Any later change to Warren's volumes was made by Warren's containers.
   var switchedAtSeconds = 0.0
 
   package var title: String { stacks.joined(separator: ", ") }

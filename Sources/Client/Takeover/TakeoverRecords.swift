@@ -45,7 +45,7 @@ package struct TakeoverRecords: Sendable {
   func write(_ record: TakeoverRecord) throws {
     let isFinished = record.stage == .finished
     try file(record, isFinished: isFinished).write(Array(JSONEncoder().encode(record)))
-    // If a crash leaves both files, the unfinished one wins, which is safe for a takeover and for an undo.
+    // If a crash leaves both files behind, the unfinished record is used. That is safe for both a takeover and an undo.
     try remove(file(record, isFinished: !isFinished))
   }
 

@@ -12,7 +12,7 @@ package import WarrenAPI
 /// docs/design/takeover.md.
 package struct TakeoverRun {
   let site: TakeoverSite
-  /// The settings whose timeout limits the wait for the services to become healthy.
+  /// The client settings for waiting. Their timeout limits how long the services may take to become healthy.
   let waitOptions: ClientSettings
   let isDryRun: Bool
   let acceptsDifferences: Bool

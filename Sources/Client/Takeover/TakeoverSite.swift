@@ -73,8 +73,8 @@ package struct TakeoverSite: Sendable {
     return record.containersByRank.map { $0.filter { ids.contains($0.id) } }.filter { !$0.isEmpty }
   }
 
-  /// Stops Docker's containers, after turning off their restart policies so that no reboot starts them. The record gets
-  /// each container's last start time, by which a later start is recognized.
+  /// Stops Docker's containers, after turning off their restart policies so that no reboot starts them. Each
+  /// container's last start time is saved in the record, so that a later start can be detected.
   func stopDocker(_ record: inout TakeoverRecord) async throws {
     let present = try await presentContainers(of: record)
     if present.isEmpty { return }

@@ -148,8 +148,8 @@ struct TakeoverSwitch {
     try await requireDockerStopped()
   }
 
-  /// Waits for the stacks, and retries failed ones for as long as others still come up. No file says which stack needs
-  /// which, and a proxy exits until the application behind it has started.
+  /// Waits for the stacks, and retries the failed ones as long as each round brings another stack up. No file records
+  /// the dependencies between stacks, and a proxy keeps exiting until the application behind it has started.
   private func waitForStacks(_ stacks: [[Warren_V1_Service]]) async throws {
     var failed: [[Warren_V1_Service]] = []
     for services in stacks {

@@ -8,8 +8,8 @@ import WarrenProto
 /// Returns a group of stacks to Docker, with everything that Warren's containers have written.
 ///
 /// This is the only undo: it runs after a failure, after Ctrl-C, in the run after a crash, and for `warren takeover
-/// --undo`. No signal ends it, and each step can be repeated. If both sides may have new data, it changes nothing and
-/// leaves the choice to the user.
+/// --undo`. Signals do not interrupt the undo, and each step can be repeated. If both sides may have new data, it
+/// changes nothing and leaves the choice to the user.
 package struct TakeoverUndo {
   /// The side whose data Docker's containers continue with.
   package enum Side: String, CaseIterable, Sendable { case warren, docker }
@@ -114,7 +114,7 @@ package struct TakeoverUndo {
     let deployed = Set(try await site.services(of: record.stacks).compactMap(\.stack)).sorted()
     if deployed.isEmpty { return }
     for started in try await site.client.deleteStacks(deployed, withVolumes: false, site.options.callOptions) {
-      // Use a fixed timeout, since the deploy's may be too short for a container to stop.
+      // Use a fixed timeout, since the timeout given for the deploy may be too short for a container to stop.
       try await OperationWait(client: site.client, timeout: .seconds(600)).followInTime(started).requireSuccess()
     }
   }

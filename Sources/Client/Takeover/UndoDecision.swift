@@ -17,7 +17,7 @@ struct UndoDecision {
   private let restarted: [String]
   private let services: [Warren_V1_Service]
   private let volumes: [Warren_V1_Volume]
-  /// The digests of the node's images that came from archives, as Docker's did.
+  /// The digests of the node's images that were loaded from archives, which include the images taken over from Docker.
   private let loadedDigests: Set<String>
 
   private var copies: [Warren_V1_Volume] { record.copies(among: volumes).filter { $0.options.isEmpty } }
@@ -36,7 +36,7 @@ struct UndoDecision {
     if hasReplacements { self.record.volumes += addedVolumes }
   }
 
-  /// The volumes that the stacks have got since the switch, and that Docker's new containers mount too.
+  /// The volumes that were added to the stacks after the switch, and that Docker's re-created containers also mount.
   private var addedVolumes: [String] {
     let containers = server.containers.filter { container in record.containers.contains { $0.id == container.id } }
     let mounted = Set(containers.flatMap(\.mounts).map(\.volume))
@@ -137,7 +137,7 @@ struct UndoDecision {
     return extra.map { "volume \($0.name) did not come from Docker, so its data would stay in Warren" }
   }
 
-  /// Why copying Warren's data back over Docker's volumes might be unsafe; nil if it is safe.
+  /// The reason why copying Warren's data back over Docker's volumes might be unsafe; nil if it is safe.
   private var doubtAboutCopies: String? {
     if !restarted.isEmpty {
       return "Docker's \(restarted.joined(separator: ", ")) has run since the switch, so both sides may have new data"
@@ -165,7 +165,8 @@ struct UndoDecision {
   private func hasRunAnotherImage(_ service: Warren_V1_Service) -> Bool {
     if let name = record.imageNames?[service.spec.name], name != service.spec.task.container.image { return true }
     let pins = Set(service.imageDigests.values)
-    // The record has no digest if the service had not started, or if an older release did not pin its loaded image.
+    // The record has no digest for a service that had not started when the takeover finished, or whose loaded image was
+    // not pinned by an older release.
     guard let digest = record.imageDigests[service.spec.name] else {
       return pins.count > 1 || !pins.isSubset(of: loadedDigests)
     }
@@ -188,7 +189,8 @@ struct UndoDecision {
     return sync
   }
 
-  /// Finds the Docker volume behind a copy. An anonymous one is found through its container, which may be re-created.
+  /// Finds the Docker volume that a Warren volume was copied from. An anonymous volume is found through its container,
+  /// because re-creating the container may have changed the volume's name.
   private func original(of copy: Warren_V1_Volume) -> DockerVolume? {
     guard copy.hasOwner else { return server.volume(copy.name) }
     let replicas = server.containers.filter { $0.serviceName == copy.owner.serviceName && !$0.isOneOff }

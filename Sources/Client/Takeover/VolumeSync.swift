@@ -7,7 +7,7 @@ package struct VolumeSync: Sendable {
   let source: String
   let destination: String
   package let title: String
-  /// The directory that receives the destination's files which the copy replaces or deletes.
+  /// The backup directory for files at the destination that the copy replaces or deletes.
   var replacedFiles: String?
 
   private static let exact = [
@@ -36,8 +36,8 @@ package struct VolumeSync: Sendable {
     try await rsync(["--delete"] + backup, tolerating: [23, 24])
   }
 
-  /// Completes and verifies the copy once nothing writes. Files changed since `seconds` are compared by content,
-  /// because equal size and time do not prove them equal.
+  /// Completes and verifies the copy, after all writers have stopped. Files changed since `seconds` are compared by
+  /// content, because equal size and modification time do not prove that they are equal.
   func finish(changedSince seconds: Double, scratch: String) async throws {
     let recent = "\(scratch)/recent"
     let arguments = [source, "-type", "f", "-newerct", "@\(seconds - 2)", "-fprintf", recent, "%P\\0"]

@@ -69,7 +69,8 @@ package final class AuditedCall: TransactionReviewer {
   /// Records a call that acts outside the store, before it starts, so that a crash cannot hide the call.
   package func begin() async { await write { $0.result = .started } }
 
-  /// Names the record's object when only the handler learns it, such as the images in an archive.
+  /// Sets the record's object, for calls in which only the handler learns that object, such as the images in an
+  /// archive.
   package func name(object: String) { state.withLockedValue { $0.record.object = object.clipped(toBytes: 200) } }
 
   /// - Parameter error: nil if the call has succeeded.
@@ -83,7 +84,7 @@ package final class AuditedCall: TransactionReviewer {
       $0 as? WarrenError ?? WarrenError($0 is CancellationError ? .cancelled : .internalError, "")
     }
     if let failure, failure.code == .permissionDenied {
-      // A refusal gets a separate record, because the log limits the number of refusals separately.
+      // A refusal gets a record of its own, because the audit log has a separate limit for the number of refusals.
       if last.isRecorded { await write { $0.result = .failed } }
       return await write {
         if last.isRecorded { $0 = Self.copy(of: $0) }

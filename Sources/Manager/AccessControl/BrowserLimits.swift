@@ -1,7 +1,7 @@
 package import ClusterModel
 import WarrenProto
 
-/// Limits what a browser's context may do in the calls that `RPCPolicy` allows it. The limits apply to every role,
+/// Further restricts a browser's context within the calls that `RPCPolicy` allows. The limits apply to every role,
 /// because a login is easier to steal than a context file.
 package enum BrowserLimits {
   /// A browser gets the same answers as a viewer, without variable values or commands.

@@ -5,7 +5,8 @@ import ManagerCore
 import WarrenAPI
 import WarrenProto
 
-/// The objects that a request names. They decide whether a deployer may make the call, and go into the audit log.
+/// The objects that a request names. These objects determine whether a deployer may make the call, and are recorded in
+/// the audit log.
 package struct CallSubject: Sendable {
   enum Target: Sendable {
     case service(String)

@@ -3,8 +3,8 @@ package import ClusterStore
 
 /// Refuses the changes that add to the cluster's state while the managers' disks are full.
 ///
-/// The Raft log then uses its disk reserve, which lasts as long as the state does not grow. So callers may still stop
-/// and delete, and the cluster still stores reports and alerts.
+/// With full disks, the Raft log uses its disk reserve, which lasts as long as the state does not grow. So callers may
+/// still stop and delete, and the cluster still stores reports and alerts.
 package struct DiskAdmission: Sendable {
   private let node: NodeID
   private let isOwnDiskFull: @Sendable () -> Bool

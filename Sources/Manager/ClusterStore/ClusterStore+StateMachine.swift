@@ -10,7 +10,7 @@ extension ClusterStore: ReplicatedStateMachine {
         try state.withLockedValue { $0.proposed[entry.command] }
         ?? StoreCommand(serialized: entry.command, index: entry.index)
       // Apply in place, which copies nothing unless a reader holds the view. Publish under the same lock, so that a
-      // watch that starts meanwhile has the change either in its view or in its stream.
+      // watch started concurrently finds the change either in its view or in its stream.
       return state.withLockedValue { state in
         do throws(StoreRejection) {
           let changes = try state.view.apply(command, index: entry.index)

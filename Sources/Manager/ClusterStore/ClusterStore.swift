@@ -6,9 +6,9 @@ import NIOConcurrencyHelpers
 ///
 /// - Reads use a `StoreView`, an immutable value that is cheap to copy. The view of any manager may be stale; a read is
 ///   linearizable only after `ReplicatedLog.readBarrier`.
-/// - `update` runs a closure on a view, and proposes its changes as one `StoreCommand`, with the version that it saw of
-///   each object that it put, removed or checked. Every manager checks those versions when it applies the command.
-///   After a conflict the closure runs again. No lock is held meanwhile, and plain reads are not checked.
+/// - `update` runs a closure on a view, and proposes its changes as one `StoreCommand`, which includes the version of
+///   each object that the closure put, removed or checked. Every manager checks those versions when it applies the
+///   command. After a conflict the closure runs again. No lock is held meanwhile, and plain reads are not checked.
 /// - `watch` returns a view and the stream of all later changes, like a list and watch in Kubernetes.
 ///
 /// An object's version is the index of the log entry that last changed it.
@@ -19,8 +19,8 @@ package final class ClusterStore: Sendable {
     var view = StoreView()
     var watches: [WeakWatch] = []
     var log: (any ReplicatedLog)?
-    /// The object counts for the metrics. It is nil while the log is replayed at startup, so that past events are not
-    /// counted again.
+    /// The object counts for the metrics. Nil while the log is replayed at startup, so that past events are not counted
+    /// again.
     var census: StoreCensus?
     /// This manager's pending commands, keyed by their encoding, so that `apply` need not decode them a second time.
     var proposed: [[UInt8]: StoreCommand] = [:]
@@ -99,7 +99,8 @@ package final class ClusterStore: Sendable {
     )
   }
 
-  /// A queued retry can still conflict with first attempts, but only once with each, so this bound is generous.
+  /// A queued retry can still conflict with first attempts, but only once with each of them, so this limit is rarely
+  /// reached.
   private static let retryLimit = 256
 
   /// Runs the transaction and proposes its changes. Returns nil after a conflict.
@@ -127,8 +128,8 @@ package final class ClusterStore: Sendable {
     }
   }
 
-  /// Runs `body` on the current view. It releases the view before returning, because a view that is held forces `apply`
-  /// to copy whatever it changes.
+  /// Runs `body` on the current view. The view is released before returning, because holding a view forces `apply` to
+  /// copy the state that it changes.
   private func decide<Result>(
     _ body: (inout StoreTransaction) throws -> Result
   ) -> (outcome: Swift.Result<Result, any Error>, command: StoreCommand, index: UInt64) {
@@ -145,10 +146,10 @@ package final class ClusterStore: Sendable {
 
   /// Whether the outcome may stem from a stale view, and must be confirmed after a read barrier.
   ///
-  /// A transaction with changes needs no barrier, because its versions are checked when it is applied. One that throws
-  /// or changes nothing never reaches the log, and this manager may lack acknowledged writes, even if it believes that
-  /// it is the leader. The exception is a leader's background work (`term` is set) that finds nothing to do: it runs
-  /// again when the state changes, so a stale result is harmless.
+  /// A transaction with changes needs no barrier, because its versions are checked when it is applied. A transaction
+  /// that throws or changes nothing never reaches the log, so it needs a barrier: even a manager that considers itself
+  /// the leader may lack acknowledged writes. The exception is a leader's background work (`term` is set) that finds
+  /// nothing to do: it runs again when the state changes, so a stale result is harmless.
   private func mayBeBehind(_ outcome: Swift.Result<some Any, any Error>, _ command: StoreCommand, in term: UInt64?)
     -> Bool
   {
@@ -166,7 +167,7 @@ package final class ClusterStore: Sendable {
   package func watch(_ filter: StoreFilter = .matching { _ in true }) -> (view: StoreView, changes: StoreWatch) {
     let watch = StoreWatch(limit: watchLimit, filter: filter)
     let view = state.withLockedValue { state in
-      // Prune released watches here too, because `publish`, which also prunes them, never runs in an idle store.
+      // Remove released watches here too. `publish` also removes them, but never runs in an idle store.
       state.watches.removeAll { $0.watch == nil }
       state.watches.append(WeakWatch(watch: watch))
       return state.view

@@ -31,8 +31,8 @@ extension StoreCommand {
     return try message.serializedBytes()
   }
 
-  /// Encodes the command and decodes it again, and returns both results. This keeps an undecodable command out of the
-  /// log, where it would stop every manager, at every start.
+  /// Encodes the command, decodes it again, and returns both results. This keeps an undecodable command out of the log,
+  /// where it would stop every manager each time the manager starts.
   func proven() throws -> (bytes: [UInt8], read: StoreCommand) {
     let bytes = try serialized()
     do { return (bytes, try StoreCommand(serialized: bytes, index: 0)) } catch {

@@ -9,8 +9,9 @@ struct StoreIndex<Owner: Hashable & Sendable, Member: Hashable & Sendable>: Send
   mutating func move(_ old: Member?, from oldOwner: Owner?, to newOwner: Owner?, as new: Member?) {
     if old == new, oldOwner == newOwner { return }
     if let old, let oldOwner {
-      // Not `members[oldOwner]?.remove`: in swift-collections 1.6, an assertion of that subscript reads a node that it
-      // has just copied and released. If another thread drops the last older view meanwhile, a debug build crashes.
+      // Avoid `members[oldOwner]?.remove`. In swift-collections 1.6, an assertion in that subscript reads a tree node
+      // that was just copied and released. If another thread drops the last older view meanwhile, a debug build
+      // crashes.
       members[oldOwner, default: []].remove(old)
       if self[oldOwner].isEmpty { members[oldOwner] = nil }
     }

@@ -4,7 +4,7 @@ import WarrenAPI
 import WarrenProto
 
 extension StoreObject {
-  /// The object as a command carries it: without its `meta`, which the store sets when it applies the command.
+  /// The object's wire form in a command. It omits `meta`, which the store sets when the command is applied.
   var wireChange: Warren_V1_StoreChange.OneOf_Change {
     var bare = self
     bare.meta = Meta()

@@ -57,8 +57,8 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
   /// The keys that must be unique among the objects of this kind. The first is the name, if the kind has names.
   var uniqueKeys: [String] { get }
 
-  /// The feature level that every manager must support before the object can be stored. An object that has several
-  /// parts builds it with `HighestLevel`.
+  /// The feature level that every manager must support before the object can be stored. An object with several parts
+  /// computes the level with `HighestLevel`.
   var requiredFeatureLevel: FeatureLevel { get }
   /// Updates the kind's secondary indexes after an object was added (`old` nil), changed or removed (`new` nil).
   static func reindex(_ view: inout StoreView, old: Self?, new: Self?)
@@ -260,8 +260,8 @@ extension ClusterOperation: StoreObject {
     default: .operations
     }
   }
-  /// Keys that make concurrent starts of the same operation conflict, so that one call retries and finds the other's
-  /// operation.
+  /// An operation's unique keys make concurrent starts of the same operation conflict. The losing call retries, and
+  /// finds the operation that the other call started.
   package var uniqueKeys: [String] {
     switch work {
     case _ where isFinished: []
@@ -285,8 +285,8 @@ extension AuditRecord: StoreObject {
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.auditRecords }
   package var requiredFeatureLevel: FeatureLevel { .verification }
 
-  /// Denied calls have an age list of their own. No update changes whether a record is denied, so it never has to move
-  /// between the lists.
+  /// Records of denied calls are kept in a separate age list. An update never changes whether a call was denied, so a
+  /// record never moves between the lists.
   package static func reindex(_ view: inout StoreView, old: Self?, new: Self?) {
     if (old ?? new)?.result == .denied {
       view.refusalAges.move(old?.id, to: new?.id)

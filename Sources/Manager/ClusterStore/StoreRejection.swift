@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// An optimistic-concurrency conflict: a command was not applied because the state changed after its transaction ran.
-/// Every manager rejects it alike.
+/// Every manager rejects the same commands.
 package enum StoreRejection: Error, Sendable, Equatable, CustomStringConvertible {
   case version(StoreObjectKey, expected: UInt64, actual: UInt64)
   case nameTaken(StoreObjectKey, by: String)

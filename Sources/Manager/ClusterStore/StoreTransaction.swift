@@ -43,8 +43,8 @@ package struct StoreTransaction {
   package mutating func raiseFeatureLevel(to level: FeatureLevel) throws {
     guard level > .base, var cluster = view.cluster, cluster.featureLevel < level else { return }
     try level.require(ofManagersAmong: view.nodes)
-    // Conflict if a manager reports another level meanwhile. A joining manager conflicts too, because it also writes
-    // the cluster object.
+    // Make the transaction conflict if a manager reports a different level before the commit. A joining manager also
+    // causes a conflict, because joining writes the cluster object.
     for manager in base.nodes where manager.holdsLog { touch(manager.key) }
     cluster.featureLevel = level
     try put(cluster)

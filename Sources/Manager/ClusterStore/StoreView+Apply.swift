@@ -4,7 +4,8 @@ import Raft
 extension StoreView {
   /// The number of request records that are kept regardless of their age.
   package static let requestLimit = 4096
-  /// The age up to which records beyond `requestLimit` are kept: twice as long as clients keep retrying a request.
+  /// Records beyond `requestLimit` are kept until they reach this age, which is twice as long as clients keep retrying
+  /// a request.
   package static let requestAge: Duration = .seconds(10)
   /// The hard limit on request records, so that calls cannot fill the memory. It allows 1,600 a second for
   /// `requestAge`.
@@ -33,8 +34,8 @@ extension StoreView {
     return changes
   }
 
-  /// The audit record to evict, if there are too many. Eviction happens at apply and not in the transaction, because
-  /// concurrent calls would all conflict over the oldest record.
+  /// The audit record to evict, if there are too many. Records are evicted when a command is applied, not in the
+  /// transaction, because concurrent calls would all conflict over the oldest record.
   private var surplusAuditRecord: AuditRecord.ID? {
     if auditAges.count > AuditRecord.mostKept { return auditAges.oldest }
     return refusalAges.count > AuditRecord.mostRefusals ? refusalAges.oldest : nil

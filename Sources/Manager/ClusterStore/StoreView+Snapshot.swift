@@ -6,8 +6,8 @@ import WarrenProto
 
 /// The encoding of snapshots: `warren.v1.StoreSnapshot`. Equal views encode to equal bytes.
 extension StoreView {
-  /// The format grows with the cluster's feature level, so that a version below that level refuses the snapshot, or a
-  /// backup, instead of ignoring what it does not know. Each format only adds to the one before.
+  /// The snapshot's format number, which rises with the cluster's feature level. A release below that level then
+  /// refuses the snapshot or backup instead of ignoring unknown fields. Each format only adds to the one before.
   private static func format(at level: FeatureLevel) -> UInt32 { 1 + level.rawValue }
 
   package func encodeSnapshot() throws -> [UInt8] {

@@ -36,7 +36,8 @@ package struct StoreView: Sendable, Equatable {
   var requestAges = StoreAges<Identifier<RequestRecord>>()
   var auditAges = StoreAges<AuditRecord.ID>()
   var refusalAges = StoreAges<AuditRecord.ID>()
-  /// Fields of the snapshot that a newer version wrote and this one does not know; they go into the next snapshot.
+  /// Snapshot fields that a newer version wrote and this version does not know. They are preserved in the next
+  /// snapshot.
   var unknown = UnknownFields()
 
   package init() {}

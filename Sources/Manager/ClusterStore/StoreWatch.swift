@@ -1,8 +1,8 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// The stream of events after the view that `ClusterStore.watch` returned with it. Each event that matches the filter
-/// arrives once, in order. A watch has one reader.
+/// The stream of the events that follow the view returned by the same `ClusterStore.watch` call. Each event that
+/// matches the filter arrives once, in order. A watch has one reader.
 ///
 /// A reader that leaves more than `limit` changes unread gets an error, and must start over with a new view and watch.
 package final class StoreWatch: AsyncSequence, Sendable {
@@ -32,8 +32,8 @@ package final class StoreWatch: AsyncSequence, Sendable {
     self.filter = filter
   }
 
-  /// Waits for at least one event, and returns all since the last call. Returns none once the watch is finished or the
-  /// reader's task is cancelled.
+  /// Waits for at least one event, and returns all events since the last call. Returns an empty array once the watch is
+  /// finished or the reader's task is cancelled.
   /// - Throws: `WarrenError` `.resourceExhausted` if the reader has fallen behind; `.unavailable` if a snapshot
   ///   replaced the state.
   package func nextBatch() async throws -> [StoreEvent] {

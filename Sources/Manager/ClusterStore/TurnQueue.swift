@@ -26,7 +26,7 @@ package struct TurnQueue: Sendable {
 
   package init() {}
 
-  /// Waits for the caller's turn. The caller must `leave` it afterwards.
+  /// Waits for the caller's turn. The caller must call `leave()` on the returned turn afterwards.
   package func enter() async -> Turn {
     await withCheckedContinuation { continuation in
       let free = state.withLockedValue { state in

@@ -59,7 +59,7 @@ package final class LeaderDuties: Service {
   /// - Throws: `unavailable` if that takes too long, or the leadership has ended.
   package func begun() async throws {
     let deadline = ContinuousClock.now + .seconds(2)
-    // Polling is good enough here: it takes a few milliseconds, once in a term.
+    // Polling is good enough here, because the wait lasts a few milliseconds and happens once per term.
     while activeDispatcher == nil, ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
     _ = try dispatcher()
   }
@@ -82,7 +82,8 @@ package final class LeaderDuties: Service {
       }
       duties?.cancel()
       await duties?.value
-      // Wait for the shutdown: if the log has failed, returning first would hide its error behind this service's exit.
+      // Wait for the shutdown. If the log has failed, an early return from this service would be reported instead of
+      // the log's error.
       try? await gracefulShutdown()
     }
   }

@@ -5,7 +5,7 @@ import ManagerCore
 import Protection
 import Stacks
 
-/// Hands each kind of operation to its feature.
+/// Dispatches each kind of operation to the feature that performs it.
 struct OperationDispatch: OperationPerformer {
   let context: OperationContext
   let backups: RestoreSources

@@ -3,7 +3,7 @@ import Foundation
 
 extension Lego {
   package func addresses(of names: [String]) async -> String? {
-    // A separate thread, because getaddrinfo blocks until the resolver times out.
+    // Use a separate thread, because getaddrinfo can block until the resolver times out.
     await withCheckedContinuation { continuation in
       Thread.detachNewThread {
         let answers = names.map(Self.lookUp)

@@ -3,9 +3,10 @@ import ClusterModel
 import Foundation
 import SystemPackage
 
-/// Runs lego 4.9 or later, unprivileged, in a directory in memory that lasts for one order.
+/// Runs lego 4.9 or later, unprivileged, in an in-memory directory that exists for the duration of one order.
 package struct Lego: ACMEClient {
-  /// The user that lego runs as. Debian reserves this ID, so unlike `nobody` no other process can read its environment.
+  /// The user that lego runs as. Debian reserves this ID, so no other process runs under it and can read lego's
+  /// environment. That would not hold for `nobody`.
   private static let user: UInt32 = 65533
   private static let mostBytes = 64 << 10
   private let clock = ContinuousClock()
@@ -28,7 +29,8 @@ package struct Lego: ACMEClient {
   }
 
   private func perform(_ order: LegoOrder) async throws -> OrderResult {
-    // lego 5 takes the options after the command. Detect that from the help, since Debian's version is just "dev".
+    // lego 5 takes the options after the command. Detect the version from the help text, since Debian's build reports
+    // its version only as "dev".
     let help = try await run(["run", "--help"], in: "/", environment: [:])
     let command = LegoCommand(order: order, isVersion5: help.output.contains("--domains"))
     do {
@@ -36,7 +38,7 @@ package struct Lego: ACMEClient {
         .issued(chain: try read("\($0)/\(command.result).crt"), key: try read("\($0)/\(command.result).key"))
       }
     } catch let error as OrderError where error.cause == .unregistered && command.isVersion5 {
-      // Version 5 registers only keys that it has made itself.
+      // lego 5 registers only account keys that it generated itself.
       return try await run(command.register, of: command, files: command.files) {
         .registered(accountKey: try read("\($0)/\(command.accountKey)"))
       }

@@ -17,7 +17,8 @@ struct LegoCommand {
   var register: [String] { ["accounts", "register"] + common }
 
   private var challenge: [String] {
-    // A web root keeps lego from opening a port. Nothing serves it, because every node computes the answer itself.
+    // With a web root, lego does not open a port. Nothing serves that directory, because every node computes the
+    // challenge response itself.
     guard let dns = order.dns else { return ["--http", "--http.webroot=."] }
     let options = ["--dns=\(dns.provider)"] + dns.resolvers.map { "--dns.resolvers=\($0)" }
     guard dns.skipsPropagationCheck else { return options }

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// All that one run of lego needs.
+/// The inputs of one run of lego.
 package struct LegoOrder: Sendable {
   package var names: [String]
   package var settings: IngressSettings

@@ -31,7 +31,8 @@ package struct RenewalQuery: Sendable {
     }.joined(separator: ".")
   }
 
-  /// Picks a time in the suggested window. It is derived from the serial, so it is random but the same for every query.
+  /// Picks a time in the suggested window. The time is derived from the serial, so it is pseudo-random but the same for
+  /// every query.
   func time(in answer: Data) -> Timestamp? {
     func seconds(_ text: String) -> Double? {
       (try? Date(text.replacing(/\.[0-9]+/, with: ""), strategy: .iso8601))?.timeIntervalSince1970

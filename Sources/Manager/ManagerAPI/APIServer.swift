@@ -17,7 +17,7 @@ import WarrenAPI
 /// Serves the API on a unix socket and on a TCP port. Anyone who can open the socket (root and the group `warren`) has
 /// full access. On the TCP port, which nodes and remote users connect to, the certificate identifies the caller.
 package struct APIServer: Service {
-  /// Members of this group, if it exists, may use the socket as well as root.
+  /// Besides root, members of this group may use the socket, if the group exists.
   package static let socketGroup = "warren"
 
   /// The TCP side of the server, for nodes and remote clients.
@@ -108,8 +108,8 @@ package struct APIServer: Service {
     logger.info("api.serving", metadata: ["socket": "\(listener.path)", "address": "\(address)"])
     let (stops, stop) = AsyncStream.makeStream(of: Void.self)
     // The servers run in unstructured tasks, because a server that stops drops the connection that it is accepting, and
-    // NIO then crashes (swift-nio 3481). So a shutdown first refuses new connections, then stops the servers, and
-    // cancels them only after that.
+    // NIO then crashes (swift-nio 3481). So a shutdown first refuses new connections, then stops the servers, and only
+    // then cancels the server tasks.
     let executor = EventLoopExecutor(Self.loop.next())
     let serving = servers.map { server in Task(executorPreference: executor) { try await server.serve() } }
     // Yields each server's result, or nil when the shutdown gives up on the remaining calls.
@@ -121,7 +121,7 @@ package struct APIServer: Service {
       // No event signals that the last accepted connection has reached its server, so wait a fixed time.
       try await Task.sleep(for: Self.timeToBeTaken)
       for server in servers { server.beginGracefulShutdown() }
-      // After the grace, cancel all calls. A call that ignores cancellation must not keep the process alive.
+      // After the grace period, cancel all calls. A call that ignores cancellation must not keep the process alive.
       try await Task.sleep(for: shutdownGrace)
       for server in serving { server.cancel() }
       try await Task.sleep(for: Self.timeToEnd)
@@ -171,7 +171,8 @@ package struct APIServer: Service {
         // gRPC closes the stream of a larger request without a status, so our clients check the size first.
         config.rpc.maxRequestPayloadSize = RequestLimit.mostBytes
         config.http2.maxConcurrentStreams = mostStreams
-        // Only authenticated peers can fill this window: `ConnectionGate` limits the bytes that others may send.
+        // Only authenticated peers can fill this window: `ConnectionGate` limits the bytes that unauthenticated peers
+        // may send.
         config.http2.targetWindowSize = ManagerReach.windowSize
         config.connection.flushCoalescing = nil
         config.channelDebuggingCallbacks.onAcceptHTTP2Stream = { stream in

@@ -5,8 +5,8 @@ import Metrics
 import NIOConcurrencyHelpers
 import WarrenAPI
 
-/// The outermost interceptor. It moves all but brief calls off the connection's event loop, converts errors to gRPC
-/// statuses, and records metrics.
+/// The outermost interceptor. It moves every call except brief ones off the connection's event loop, converts errors to
+/// gRPC statuses, and records metrics.
 struct CallObserver: ServerInterceptor {
   let logger: Logger
   /// Whether calls are being ended because the server stops.

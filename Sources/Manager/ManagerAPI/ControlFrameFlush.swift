@@ -1,7 +1,7 @@
 import NIOCore
 import NIOHTTP2
 
-/// Flushes a connection's HTTP/2 handler before it learns that the socket is writable again.
+/// Flushes a connection's HTTP/2 handler before the handler learns that the socket is writable again.
 ///
 /// grpc-swift defers flushes during a read, so control frames can be buffered and not yet flushed at that moment.
 /// swift-nio-http2 1.46 then sends data frames ahead of them, and asserts in a debug build.

@@ -10,7 +10,7 @@ import WarrenProto
 /// A manager's record of the cluster's last events, as lines of JSON in rotating files.
 ///
 /// Each manager derives the events from the entries that it applies, so they add nothing to the Raft log. The files are
-/// not synced: what a power cut loses is recorded again when that log is replayed.
+/// not synced: events lost in a power cut are recorded again when the Raft log is replayed.
 package struct EventLog: Service {
   static let gapAction = "events-missed"
   private static let files = 8
@@ -78,7 +78,7 @@ package struct EventLog: Service {
     let marks = [Warren_V1_Event.crashAction, Warren_V1_Event.memoryKillAction].map { "\"action\":\"\($0)\"" }
     let query = LogQuery(since: now() + (.zero - RecentIncidents.period))
     for try await line in LogReader(directory: directory).lines(query) {
-      // Decoding every line would delay the start.
+      // Check the start of each line before decoding it, because decoding every line would delay startup.
       let head = String(decoding: line.bytes.prefix(120), as: UTF8.self)
       guard marks.contains(where: head.contains), let event = try? Warren_V1_Event(jsonUTF8Bytes: line.bytes) else {
         continue

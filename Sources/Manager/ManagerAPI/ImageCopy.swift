@@ -12,7 +12,8 @@ struct ImageCopy: Sendable {
   let record: ImageRecord?
   let sources: [NodeID: any NodeOperations]
 
-  /// Each attempt may transfer the whole image, and the fault may be the destination's.
+  /// The number of attempts is small, because each may transfer the whole image, and the fault may lie with the
+  /// destination.
   private static let mostAttempts = 3
 
   /// A copy that fails is repeated from another source, so that one node cannot withhold an image.

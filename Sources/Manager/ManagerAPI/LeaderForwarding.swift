@@ -127,7 +127,8 @@ package struct LeaderForwarding: ServerInterceptor {
         throw WarrenError(
           .unavailable, "the connection to the leader was lost in the middle; it may have ended; try again")
       }
-      // Rebuild the error without its metadata: the headers of the leader's connection would break the caller's.
+      // Rebuild the error without its metadata: the headers of the leader's connection would break the caller's
+      // connection.
       throw RPCError(WarrenError(error))
     }
   }

@@ -42,7 +42,8 @@ extension ManagerAPI {
         try ContextRules.add(record, issuedWith: call?.serial, now: store.now(), in: &transaction)
       }
     } catch  where role == .admin && call?.caller == .local && request.stacks.isEmpty {
-      // Root on a manager must get a context even if the store is unwritable. It is then recorded on first use.
+      // Root on a manager must be able to get a context even if the store is unwritable. The context is then recorded
+      // on its first use.
     }
     return try .with {
       $0.issued = try issued.wire
@@ -95,7 +96,7 @@ extension ManagerAPI {
     }
     func key(_ record: AuditRecord) -> String {
       let time = record.meta.createdAt.wire
-      // The offsets give all numbers the same width.
+      // The added offsets give all numbers the same number of digits, so that the keys sort correctly as text.
       return "\(time.seconds + 1_000_000_000_000) \(Int(time.nanos) + 1_000_000_000) \(record.id)"
     }
     let (page, next) = try Pager(request.page).page(records, by: key, wire: \.wire)

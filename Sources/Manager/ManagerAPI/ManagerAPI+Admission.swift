@@ -11,7 +11,7 @@ package import WarrenProto
 
 /// Joining the cluster, renewing certificates, and rotating the authority.
 extension ManagerAPI {
-  /// The size limit of a join request. Ordinary ones have under 2 KiB.
+  /// The size limit of a join request. An ordinary request is smaller than 2 KiB.
   private static let largestJoinRequest = 64 << 10
 
   package func generateJoinToken(
@@ -93,7 +93,7 @@ extension ManagerAPI {
   }
 
   private var joinManagers: [Warren_V1_JoinManager] {
-    // Managers that are leaving are included, since one of them may lead until it is gone.
+    // Managers that are leaving are included, since one of them may lead until its removal is complete.
     store.view.nodes.filter(\.holdsLog).sorted(on: \.id).map { manager in
       .with {
         $0.nodeID = manager.id.rawValue

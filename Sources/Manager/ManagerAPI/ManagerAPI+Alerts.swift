@@ -16,7 +16,8 @@ extension ManagerAPI {
     request: Warren_V1_GetStatusRequest, context: ServerContext
   ) async throws -> Warren_V1_GetStatusResponse {
     var draft = StoreTransaction(base: try await currentView())
-    // A context that an older version exported has no record, so add one to this draft, which is never stored.
+    // A context exported by an older version has no record. Add a record to this draft transaction, which is never
+    // committed.
     if let caller = AuthorizedCall.current?.certificate, !caller.identity.role.isNode {
       try NodeReports.record(context: caller.identity.node.rawValue, caller.certificate, in: &draft)
     }

@@ -57,7 +57,7 @@ extension ManagerAPI {
     request: Warren_V1_BackupSelection, response: RPCWriter<Warren_V1_BackupSnapshot>, context: ServerContext
   ) async throws {
     let destinations = try await currentView().findBackupDestinations(request.destination)
-    // The volume may have been deleted.
+    // Fall back to the given name, because the volume may have been deleted.
     let name = request.volume.isEmpty ? "" : try store.view.volumeIfAny(request.volume)?.backupName ?? request.volume
     try await context.whileConnected {
       for destination in destinations {
@@ -67,7 +67,8 @@ extension ManagerAPI {
           guard let other = destinations.first(where: { $0.id != destination.id }) else { throw error }
           throw WarrenError(error.code, "\(error.message), or list another with --destination \(other.name)")
         }
-        // The volume and stack of an unreadable snapshot are unknown, so every selection lists it.
+        // The volume and stack of an unreadable snapshot are unknown, so such a snapshot is listed regardless of the
+        // filters.
         for id in listing.unreadable {
           try await response.write(
             .with {

@@ -8,7 +8,7 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// Checks, repairs, prunes and drills.
+/// The calls that check, repair and prune backups, and run drills.
 extension ManagerAPI {
   package func checkBackups(
     request: Warren_V1_CheckBackupsRequest, response: RPCWriter<Warren_V1_BackupProgress>, context: ServerContext
@@ -63,7 +63,8 @@ extension ManagerAPI {
     return .with { $0.operations = operations }
   }
 
-  /// The current view. Throws while a restore or a drill is running, since it may need the data to be removed.
+  /// Returns the current view. Throws while a restore or a drill is running, since that operation may need the data
+  /// that the caller is about to remove.
   private func viewWithoutReaders() async throws -> StoreView {
     let view = try await currentView()
     if let reader = view.operationReadingBackups { throw reader.busyError }

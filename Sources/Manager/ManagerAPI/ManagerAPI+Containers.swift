@@ -57,7 +57,8 @@ extension ManagerAPI {
     return Warren_V1_SignalTaskResponse()
   }
 
-  /// Runs `body` against the task's node. The node checks the task's state, which it knows before the managers do.
+  /// Runs `body` against the task's node. The node, not the manager, checks the task's state, because the node learns
+  /// of changes first.
   /// - Parameter text: the request's free text. Its size is limited, because a large message would end the session.
   private func onNode<Result: Sendable>(
     of id: String, naming text: String = "", _ context: ServerContext,

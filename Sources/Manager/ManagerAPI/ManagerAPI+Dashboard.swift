@@ -11,10 +11,10 @@ package import WarrenProto
 
 /// The process that serves the dashboard on this manager.
 package protocol DashboardServing: Sendable {
-  /// - Throws: if the process could not listen at this address.
+  /// - Throws: if the process would be unable to listen at this address.
   func check(_ address: HostPort) throws(WarrenError)
-  /// Returns once the process serves the dashboard as it is stored.
-  /// - Throws: why it does not.
+  /// Returns once the process serves the dashboard with the stored settings.
+  /// - Throws: the reason why the process cannot serve the dashboard.
   func waitUntilServing() async throws
 }
 
@@ -43,7 +43,7 @@ extension ManagerAPI {
     return .with {
       $0.url = DashboardLinks(settings, nodes: view.nodes).overview
       $0.wasEnabled = wasEnabled
-      // Behind a proxy, browsers see the proxy's certificate.
+      // Behind a proxy, browsers see the proxy's certificate, so omit the dashboard's own fingerprint and warnings.
       guard settings.proxyURL.isEmpty else { return }
       $0.fingerprint = DashboardCertificate.served(in: view).flatMap(DashboardCertificate.fingerprint) ?? ""
       $0.warnings = [DashboardCertificate.warning(in: view)].compactMap(\.self)

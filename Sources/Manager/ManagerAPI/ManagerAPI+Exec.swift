@@ -33,7 +33,8 @@ extension ManagerAPI {
     }
   }
 
-  /// Refuses a node whose worker is too old: it would ignore the request's new field, and do something else.
+  /// Refuses a node whose worker is too old: that worker would ignore a new field of the request, and so perform the
+  /// wrong action.
   func requireCurrentVersion(of node: NodeID, to action: String) throws(WarrenError) {
     if store.view.featureLevel(of: node) >= .verification { return }
     throw WarrenError(.failedPrecondition, "node \(node) is too old to \(action); upgrade Warren there")

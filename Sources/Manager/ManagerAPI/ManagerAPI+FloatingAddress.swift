@@ -18,7 +18,8 @@ extension ManagerAPI {
     return try AddressChoice(ip, candidates: candidates, probes: probes, in: store.view)
   }
 
-  /// The nodes that hold the floating address. If several claim it, they are probed: a dead node's report goes stale.
+  /// The nodes that hold the floating address. If several nodes claim the address, they are probed, because a dead
+  /// node's last report may be stale.
   func addressHolders(in view: StoreView) async -> [NodeID] {
     let reported = AddressProjection.addressNodes(.holding, in: view)
     guard reported.count > 1, let ip = view.cluster?.ingress?.address?.ip else { return reported.map(\.id) }

@@ -46,14 +46,15 @@ extension ManagerAPI {
     let named = Set(request.references.compactMap { try? ImageReference($0) }.flatMap(\.storedNames))
     var chosen = unused.filter { named.contains($0.reference) }
     if request.references.isEmpty {
-      // A prune of one node is meant to free space there, so a copy on another node is enough.
+      // Pruning a single node is meant to free space on that node, so a needed image may be removed if another node has
+      // a copy.
       let spare = request.allNodes ? [] : await recordedImages(onNodesOtherThan: node)
       let uses = ImageUses(store.view)
       chosen = unused.filter { uses.user(of: $0.reference) == nil || spare.contains($0.reference) }
     }
     var removed = Set(chosen.map(\.reference))
     var answer = Warren_V1_PruneImagesResponse()
-    // An empty list would mean all images.
+    // Skip the call if no image was chosen, because an empty list would mean all images.
     if !request.dryRun, !chosen.isEmpty {
       if chosen.count < unused.count { try requireCurrentVersion(of: node, to: "remove only some of its images") }
       let result = try await operations.pruneImages(only: removed.sorted())

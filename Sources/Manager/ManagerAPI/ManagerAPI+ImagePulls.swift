@@ -42,7 +42,7 @@ extension ManagerAPI {
     }
   }
 
-  /// Refuses to pull over a built or loaded image, since a stranger may own its name in the registry.
+  /// Refuses to pull over a built or loaded image, since someone else may own the same name in the registry.
   private func requireRegistryOrigin(
     of image: String, for services: [String], asking node: any NodeOperations, login: RegistryLogin?
   ) async throws {
@@ -68,7 +68,8 @@ extension ManagerAPI {
   {
     let users = users(of: image, among: services)
     if users.isEmpty { return }
-    // An image's digest differs between an archive and its registry, which is no reason to replace a container.
+    // The same image has different digests in an archive and in its registry. That difference alone is no reason to
+    // replace a container.
     var query = TagQuery(reference: ContainerSpec(image: image).image(pinnedTo: digest))
     query.skipsTags = true
     query.includesLoaded = true

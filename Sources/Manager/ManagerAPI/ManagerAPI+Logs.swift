@@ -7,9 +7,9 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// Streams the log of one task, or the merged logs of a service's tasks. With `follow`, new lines come next, also
-  /// from tasks that start later. A following client gets a note for each unreachable node, and an error when one
-  /// returns.
+  /// Streams the log of one task, or the merged logs of a service's tasks. With `follow`, the stream continues with new
+  /// lines, including those of tasks that start later. The client then gets a note for each unreachable node, and an
+  /// error when such a node comes back.
   package func serviceLogs(
     request: Warren_V1_ServiceLogsRequest, response: RPCWriter<Warren_V1_LogEntry>, context: ServerContext
   ) async throws {
@@ -46,8 +46,8 @@ extension ManagerAPI {
     }
   }
 
-  /// The tasks whose logs to read. A node limits how many logs are open at once, so beyond that limit its oldest ended
-  /// tasks are left out.
+  /// The tasks whose logs to read. A node limits how many logs are open at once, so if a node has too many tasks, its
+  /// oldest ended tasks are left out.
   private static func readable(_ tasks: [ClusterTask]) -> [ClusterTask] {
     var places: [NodeID: Int] = [:]
     return tasks.filter(\.mayHaveLogs).sorted { left, right in
@@ -99,7 +99,7 @@ extension ManagerAPI {
     past.follow = false
     for task in tasks {
       do {
-        // The node may have thrown away what an old task wrote.
+        // The node may already have deleted an old task's log.
         guard let lines = try await unlessMissing({ try await lines(of: task, past) }) else { continue }
         try await merge.add(task, lines)
       } catch let error as WarrenError where error.code == .unavailable {
@@ -141,14 +141,15 @@ extension ManagerAPI {
         let query = LogQuery(follow: true, tail: tail, since: last?.at ?? query.since)
         group.addTask {
           do { _ = try await unlessMissing { try await send(task, query, after: last, to: response) } } catch {
-            // Fail the loop below, and so the call, so that one task's lines never go missing silently.
+            // Make the loop below fail, which fails the call, so that a task's lines never go missing silently.
             changes.finish(throwing: error)
             throw error
           }
         }
       }
       var started = Set(tasks.map(\.id))
-      // A task that sent no history has no line to resume from, so `tail: 0` keeps its whole log from being sent.
+      // A task that sent no history has no line to resume from, so pass `tail: 0` to keep its whole log from being
+      // sent.
       for task in tasks where !task.status.state.isTerminal && !history.unread.contains(task.id) {
         start(task, tail: query.tail == 0 ? 0 : nil)
       }

@@ -35,7 +35,8 @@ extension ManagerAPI {
       if node.memberID == 0 {
         try NodeRemoval.removeNode(node, in: &transaction)
       } else if !node.leaving || node.forced != request.force {
-        // A manager must first leave Raft, and that change may need its own vote.
+        // Only mark the node as leaving. A manager must first leave Raft, and that change may need the manager's own
+        // vote.
         (node.leaving, node.forced) = (true, node.forced || request.force)
         try transaction.put(node)
       }
@@ -47,7 +48,8 @@ extension ManagerAPI {
     }
   }
 
-  /// Makes concurrent departures of managers conflict. Otherwise each would rely on the other for the quorum.
+  /// Makes concurrent removals of managers conflict. Otherwise each removal would count on the other manager to keep
+  /// the quorum.
   private static func countOnOthers(than node: ClusterNode, _ transaction: inout StoreTransaction) throws {
     guard node.memberID != 0 else { return }
     for other in transaction.view.nodes where other.memberID != 0 && other.id != node.id {
@@ -55,8 +57,8 @@ extension ManagerAPI {
     }
   }
 
-  /// The Raft overview for a change of this node. Only a manager's change affects the quorum, so only that waits for a
-  /// roll call.
+  /// Returns the Raft overview for checking a change to this node. Only a change to a manager affects the quorum, so
+  /// only in that case are the other managers polled first.
   private func attendance(for node: String) async throws(WarrenError) -> RaftOverview {
     if (try? store.view.findNode(node))?.memberID == 0 { return overview() }
     let overview = await rollCall()
@@ -74,7 +76,7 @@ extension ManagerAPI {
         .invalidArgument, "the update of node \(request.id.quoted) is not valid; its role is neither manager nor worker"
       )
     }
-    // A promoted node that cannot start as a manager demotes itself.
+    // A node may demote itself, which it does if it cannot start as a manager after a promotion.
     if let own = try AuthorizedCall.ownNode(), own.rawValue != request.id || request.role != .worker || request.force {
       throw WarrenError(.permissionDenied, "node \(own) may only demote itself; ask as an administrator")
     }
@@ -96,14 +98,16 @@ extension ManagerAPI {
       } else {
         notes = try rules.demotion(of: node, force: request.force)
         try Self.countOnOthers(than: node, &transaction)
-        // A manager's own drain is recorded as an administrator's drain. Clear that, so the worker can activate itself.
+        // When a manager drains itself, that is recorded as a drain by an administrator. Clear the mark, so that the
+        // node can activate itself as a worker.
         if node.isManager {
           node.roles = [.worker]
           node.forced = request.force
           node.drainedByAdministrator = false
         }
       }
-      // A lost manager is often demoted before it is removed. It will not restart.
+      // Expect no restart from a silent manager. A lost manager is often demoted before it is removed, and will never
+      // restart.
       let isSilent = stored.isManager && !overview.isActive(stored.member)
       if node.isManager != stored.isManager, !isSilent {
         node.orderedRestart = OrderedRestart(.roleChange, orderedAt: now)

@@ -45,10 +45,11 @@ extension ManagerAPI {
       let stored = try transaction.view.findNode(request.id)
       var node = stored
       if let availability { try node.change(to: availability, deadline: deadline, byItself: own != nil) }
-      // A drain that is still moving volumes would otherwise drain the node later.
+      // Cancel a drain that is still moving volumes, or it would drain the node again later.
       let drain = transaction.view.unfinishedOperation(.drainNode, of: node.id.rawValue)
       if let drain, availability == .active, own == nil { try Operations.cancel(drain, in: &transaction) }
-      // An older manager would not end the reboot when the node returns.
+      // Record the reboot only if all managers support it, because an older manager would not clear the mark when the
+      // node returns.
       if request.rebooting, !node.isRebooting, transaction.view.supports(.operability) {
         node.orderedRestart = OrderedRestart(.reboot, orderedAt: now)
       }

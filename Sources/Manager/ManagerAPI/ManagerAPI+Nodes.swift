@@ -31,7 +31,7 @@ extension ManagerAPI {
     return .with { $0.node = answer(node) }
   }
 
-  /// The node with what this manager knows of its clock and its network.
+  /// Returns the node as the API shows it, including any clock or network problem that this manager knows of.
   private func answer(_ node: ClusterNode) -> Warren_V1_Node {
     var answer = node.wire
     if node.memberID != 0 { answer.clockProblem = overview().clockProblem(of: node.member, now: store.now()) ?? "" }

@@ -8,9 +8,10 @@ import Stacks
 import WarrenAPI
 package import WarrenProto
 
-/// The checks before a node yields one of Warren's ports.
+/// The checks that run before a node gives up one of Warren's own ports to a service.
 extension ManagerAPI {
-  /// What is needed to probe second ports. A manager without a worker has no session, so it is asked over the API.
+  /// The dependencies for probing second ports. A manager without a worker has no session, so such a manager is asked
+  /// over the API.
   package struct PortProbing: Sendable {
     let tls: ManagerTLS
     let local: @Sendable ([PortProbe]) async -> [PortProbe]
@@ -47,9 +48,10 @@ extension ManagerAPI {
 
   /// Checks two things on the nodes before these services are placed: image platforms, and Warren's own ports.
   /// - Returns: findings about the ports that Warren yields to these services.
-  /// - Throws: `failedPrecondition` if a probe of a second port fails.
+  /// - Throws: `failedPrecondition` if other nodes cannot reach the fallback port that Warren would move to.
   func checkNodes(for specs: [ServiceSpec]) async throws -> [Finding] {
-    // Followers skip this survey: they forward changes that involve data, and the leader's loop surveys the rest.
+    // Followers skip this survey. They forward changes that involve data to the leader, and the leader's loop surveys
+    // the images of all other changes.
     if log.leadership.isLeader { try await PlatformSurvey(operationContext).ask(about: specs) }
     let view = store.view
     let plan = YieldPlan(for: specs, in: view, now: store.now())

@@ -21,7 +21,7 @@ extension ManagerAPI {
     restore.rollback?.stopped = []
     restore.node = try restore.node.map { try view.findNode($0.rawValue).id }
     var plan: RestorePlan?
-    // A repeated request is answered from its record.
+    // Plan only for a new request. A repeated request is answered from its request record.
     let isNew = view.request(Identifier(request.requestID)) == nil
     if isNew, let rollback = DataRollback(restore, operationContext) {
       plan = try await rollback.plan()

@@ -33,7 +33,8 @@ extension ManagerAPI {
     return try .with { $0.secret = try store.view.findSecret(secret.kind, id).wire }
   }
 
-  /// Stores the new version with the first rollouts. If starting the others fails, a repeated call starts them.
+  /// Stores the new version, and starts the first rollouts in the same transaction. If the remaining rollouts fail to
+  /// start, repeating the call starts them.
   package func updateSecret(
     request: Warren_V1_UpdateSecretRequest, context: ServerContext
   ) async throws -> Warren_V1_UpdateSecretResponse {
@@ -81,7 +82,7 @@ extension ManagerAPI {
     var value: SecretValue?
     if request.hasData {
       let data = Array(request.data)
-      // A value that cannot be decrypted any more is replaced like any other.
+      // A stored value that can no longer be decrypted counts as different, and is replaced.
       if secret.username != old.username || (try? sealer.open(old.currentValue, in: transaction.view))?.data != data {
         secret.version = old.nextVersion
         secret.versionCreatedAt = store.now()

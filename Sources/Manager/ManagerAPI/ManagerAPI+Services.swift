@@ -112,7 +112,7 @@ extension ManagerAPI {
     }
   }
 
-  /// Marks the service; the orchestrator removes its tasks, then the service itself.
+  /// Marks the service as being deleted. The orchestrator then removes its tasks, and finally the service itself.
   package func deleteService(request: Warren_V1_DeleteServiceRequest, context: ServerContext) async throws
     -> Warren_V1_DeleteServiceResponse
   {
@@ -151,7 +151,7 @@ extension ManagerAPI {
     }
   }
 
-  /// The node to which each slot is tied by its paths. Clients show these as pins, although none is stored.
+  /// The node to which each slot is tied by its paths. Clients show these as pins, although no pin is stored.
   private static func pathNodes(of service: ClusterService, in view: StoreView) -> [UInt32: String] {
     guard let path = service.spec.task.createdPaths.first, service.spec.mode != .global else { return [:] }
     let bindings = DataBindings(view.volumes.filter { $0.isPath && path.isWithin($0.path) }, nodes: view.nodes)
@@ -164,7 +164,7 @@ extension ManagerAPI {
   static func answer(_ service: ClusterService, in view: StoreView, isListed: Bool = false) -> Warren_V1_Service {
     let (running, desired) = view.tally(of: service)
     var answer = service.wire
-    // A list omits the revisions, whose ten templates would make it ten times as large.
+    // A list omits the revisions, whose ten templates would make each entry ten times as large.
     if isListed { answer.revisions = [] }
     answer.pins.merge(pathNodes(of: service, in: view)) { pin, _ in pin }
     answer.waitingFor = StartGate.blockers(of: service, in: view)

@@ -16,7 +16,7 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_ApplyServicesResponse {
     let deploy = try Deploy(request, newID: ServiceID.random)
     if request.dryRun { return try await preview(deploy) }
-    // Clients before 0.4.0 send no intent, and fail on the kinds of findings that they do not know.
+    // Clients before 0.4.0 send no intent, and fail on unknown kinds of findings.
     let outcome = try await commit(
       "ApplyServices", requestID: request.requestID, reportsInFull: request.hasIntent, rehearsal: request.rehearsalID
     ) {
@@ -94,7 +94,8 @@ extension ManagerAPI {
     return answer
   }
 
-  /// The part of an answer that is the same for a dry run and a commit: all but the services and the stack's state.
+  /// The part of an answer that is the same for a dry run and a commit: everything except the services and the stack's
+  /// state.
   private func report(
     on deploy: Deploy, _ outcome: Deploy.Outcome, yields: [Finding], in transaction: StoreTransaction
   ) throws -> Warren_V1_ApplyServicesResponse {
@@ -128,13 +129,13 @@ extension ManagerAPI {
   }
 
   /// Commits a deploy once. The request record holds the services' ids, then a semicolon and the operation's id.
-  /// - Parameter reportsInFull: whether to report all that a dry run would, even for a repeated request, so that the
-  ///   client needs no dry run. Otherwise the report has only the findings, and only the first time.
+  /// - Parameter reportsInFull: whether to return the same full report as a dry run, even for a repeated request, so
+  ///   that the client needs no dry run. Otherwise the report has only the findings, and only the first time.
   private func commit(
     _ method: String, requestID: String, reportsInFull: Bool = false, rehearsal: String = "",
     _ makeDeploy: (StoreView) throws -> Deploy
   ) async throws -> Committed {
-    // Errors are left to the transaction, which first checks whether the request is a repeat.
+    // Ignore errors here. The transaction below throws them, but only after checking whether the request is a repeat.
     let view = try await currentView()
     let expected = try? makeDeploy(view)
     let yields = try await checkNodes(for: expected?.specs ?? [])
@@ -169,7 +170,8 @@ extension ManagerAPI {
     }
   }
 
-  /// The changed keys of up to ten services, since comparing is costly. Values are omitted: viewers may not see all.
+  /// Returns the changed keys of at most ten services, since comparing is costly. Values are omitted, because viewers
+  /// may not see every value.
   private static func changedKeys(of deploy: StackDeploy, in view: StoreView) -> [String: String] {
     let before = view.stackDeploys[StackDeploy.id(of: deploy.stack, number: deploy.number - 1)]?.services ?? []
     var keys: [String: String] = [:]

@@ -90,7 +90,7 @@ extension ManagerAPI {
     if !isPinned, !isPullable {
       throw WarrenError(.notFound, "no connected node can share it; run: warren image load FILE --node \(node)")
     }
-    // Until a task has resolved the tag, it is not known which image to pull.
+    // Until a task has resolved the tag to a digest, the image to pull is unknown.
     guard isPinned else { return }
     let login = try sealer.login(for: name, in: view)
     for try await _ in try await target.pullImage(pinned, login: login) {}

@@ -45,7 +45,7 @@ extension ManagerAPI {
       let task = try view.findTask(request.id)
       return .with { $0.task = task.answer(in: view) }
     }
-    // Another node's task and a missing task get the same error, so that a node cannot probe for ids.
+    // Return the same error for another node's task as for a missing task, so that a node cannot probe for ids.
     guard let task = view.task(TaskID(request.id)), task.nodeID == own else {
       throw Self.notOwn("task \(request.id.quoted)", own)
     }

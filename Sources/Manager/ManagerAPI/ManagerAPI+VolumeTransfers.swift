@@ -9,7 +9,7 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// Moves, imports and exports that live as long as the client's call.
+/// The moves, imports and exports that run within the client's call, and end with it.
 extension ManagerAPI {
   /// Moves a volume within the call, for clients of 0.2.0 and while a manager is too old for `startVolumeMove`.
   package func moveVolume(

@@ -127,7 +127,7 @@ extension ManagerAPI {
     let view = try await currentView()
     guard view.cluster?.restoration != nil else { return nil }
     let named = try view.volumeIfAny(text).flatMap { view.isOpen($0) ? $0 : nil }
-    // A volume's id is also the id of its first directory, and the operator may mean that directory.
+    // A volume's id is also the id of its first directory, so an id given by the operator may refer to that directory.
     if let named, named.isPath || named.id.rawValue != text { return named }
     return view.volumes.first { $0.dataID == text && !$0.isRetired && view.isReady($0.nodeID) }
   }
@@ -215,7 +215,8 @@ extension ClusterTask {
       guard sharesNetwork(among: view.services) else { return nil }
       return DataGraph(view).dataInNetwork(of: self).map { VolumeBinding($0, at: "", pins: true) }
     }
-    // Clients of every release wait for unpinned tasks to leave a draining node, so show a task with data as pinned.
+    // Clients of every release wait for unpinned tasks to leave a draining node, so report a task with data as pinned,
+    // which keeps clients from waiting for it.
     if nodeID.flatMap(view.node)?.availability == .drain, !isPinned, var data = unpinnedData.first ?? sharedData() {
       data.pins = true
       let list = data.path.isEmpty ? \ClusterTask.volumes : \.paths

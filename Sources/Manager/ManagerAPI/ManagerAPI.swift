@@ -12,7 +12,7 @@ package import Protection
 import WarrenAPI
 import WarrenProto
 
-/// `warren.v1.WarrenAPI` as a manager serves it. One file per noun holds the calls.
+/// The manager's implementation of `warren.v1.WarrenAPI`. The handlers are in one file for each noun.
 package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   package struct Identity: Sendable {
     package var node: NodeID
@@ -32,7 +32,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   let identity: Identity
   /// This manager's current view of the Raft members.
   let overview: @Sendable () -> RaftOverview
-  /// A fresh overview that polls the other managers first, for changes that could cost the quorum.
+  /// Returns a fresh overview by polling the other managers first. Used before changes that could lose the quorum.
   let rollCall: @Sendable () async -> RaftOverview
   /// The worker in this process; nil on a machine that is only a manager.
   let localNode: (any NodeOperations)?
@@ -45,19 +45,19 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   let activity: OperationActivity
   /// Reaches the volumes on nodes: by default through `localNode` and `workers`.
   package let copier: VolumeCopier
-  /// Nil for a manager that has no data directory.
+  /// The dependencies of backups; nil for a manager that has no data directory.
   package var backups: BackupContext?
-  /// Nil for a manager that has no network.
+  /// The dependencies for probing ports; nil for a manager that has no network.
   package var portProbing: PortProbing?
   package var alertSender: AlertSender?
-  /// Nil for a manager that cannot serve the dashboard.
+  /// The dashboard's server; nil for a manager that cannot serve the dashboard.
   package var dashboard: (any DashboardServing)?
-  /// Nil for a manager that has no data directory.
+  /// The record of past events; nil for a manager that has no data directory.
   package var eventLog: EventLog?
   package var conditionReader: ConditionReader
   /// Whether the disk of this manager's log is full now.
   package var isDiskFull: @Sendable () -> Bool = { false }
-  /// Serializes image prunes. Two at once could each rely on the copy that the other removes.
+  /// Serializes image prunes. Two concurrent prunes could each rely on a copy that the other one removes.
   let prunes = TurnQueue()
 
   package init(
@@ -101,7 +101,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     DataPlan(survey: survey, localNode: localNode.isEmpty ? nil : NodeID(localNode), now: store.now())
   }
 
-  /// The operations of the local worker or of a connected one. `purpose` names what is needed there, for the error.
+  /// Returns the operations of the local worker or of a connected worker. `purpose` names what the caller needs from
+  /// the node, for the error message.
   package func operations(on node: NodeID, for purpose: String) throws(WarrenError) -> any NodeOperations {
     if node == identity.node, let localNode { return localNode }
     if let remote = workers.operations(on: node) { return remote }
@@ -120,7 +121,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
 extension SerialIterator {
   convenience init(over source: Source) { self.init(source.makeAsyncIterator()) }
 
-  /// The sequence of `first`, which was read ahead, and the remaining elements. A nil `first` gives an empty sequence.
+  /// Returns a sequence of `first`, which was read ahead, followed by the remaining elements. The sequence is empty if
+  /// `first` is nil.
   func resumed(with first: Source.Element?) -> RPCAsyncSequence<Source.Element, any Error>
   where Source: SendableMetatype {
     let unread = NIOLockedValueBox(first)

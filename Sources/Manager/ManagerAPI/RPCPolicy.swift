@@ -4,8 +4,8 @@ import ClusterSecurity
 /// How a manager treats one RPC before its handler runs. A test checks the table against the proto files.
 struct RPCPolicy: Sendable {
   enum Trait: Hashable, Sendable {
-    /// A follower forwards the call, which needs worker sessions or the leader's view. Other calls are served where
-    /// they arrive: Raft carries their reads and writes to the leader.
+    /// A follower forwards the call to the leader, because the call needs worker sessions or the leader's view. Other
+    /// calls are served where they arrive: Raft carries their reads and writes to the leader.
     case forwardedToLeader
     /// A follower forwards the call only if the leader must ask the nodes about data or one of Warren's ports.
     case forwardedForData
@@ -17,16 +17,16 @@ struct RPCPolicy: Sendable {
     case allowsOldAuthority
     /// The call issues a credential with an expiry time, so it needs a correct clock.
     case issuesCredentials
-    /// The call's audit record is part of its first transaction, so a call that changes nothing leaves none.
+    /// The call's audit record is part of its first transaction, so a call that changes nothing leaves no record.
     case changes(String)
     /// The call reads data or keys, or acts outside the store, so its audit record is written before it starts.
     case acts(String)
-    /// Open to viewers, who get the fields of `FieldAccess`.
+    /// Open to viewers, who see only the fields that `FieldAccess` allows.
     case viewers
     /// Open to deployers, within the limits of `Deployer`.
     case deployers
-    /// Open to a login of the dashboard whose role may make the call, within `BrowserLimits`. No such call may run new
-    /// code, or return a credential or a file.
+    /// Open to a dashboard login, if its role may make the call, and within `BrowserLimits`. A call with this trait
+    /// must not run new code, or return a credential or a file.
     case browsers
     /// The call gives its caller the same access as a container's programs have.
     case entersContainers
@@ -65,7 +65,7 @@ struct RPCPolicy: Sendable {
     table[method]?.action ?? method.replacing(/([a-z])([A-Z])/) { "\($0.1) \($0.2)" }.lowercased()
   }
 
-  /// - Throws: `permissionDenied` for a method without a row.
+  /// - Throws: `permissionDenied` for a method that is not in the table.
   static func of(_ method: String) throws(WarrenError) -> RPCPolicy {
     if let policy = table[method] { return policy }
     throw WarrenError(.permissionDenied, "\(method) has no access policy; this is a bug in warren; report it")
@@ -109,7 +109,7 @@ struct RPCPolicy: Sendable {
     "StartDrain": RPCPolicy(.admins, .changes("node drain")),
     "StartFailover": RPCPolicy(.admins, .forwardedToLeader, .changes("volume failover")),
     "VerifyVolume": RPCPolicy(.admins, .forwardedToLeader, .acts("volume verify")),
-    // The leader is the manager that has to reach the repository.
+    // Forwarded because the leader performs the restore, so the leader must be able to reach the repository.
     "StartRestore": RPCPolicy(.admins, .forwardedToLeader, .changes("backup restore")),
     "CancelOperation": RPCPolicy(.admins, .changes("operation cancel")),
     // Only the leader knows the progress of a copy.

@@ -98,7 +98,8 @@ extension StoreEvent {
     ]
   }
 
-  /// Warnings, memory kills and exits. They are reported apart from state changes, which a quick restart may hide.
+  /// Warnings, memory kills and exits. They are reported separately from state changes, because a quick restart may
+  /// leave the state unchanged.
   private static func incidents(of old: ClusterTask?, _ new: ClusterTask?) -> [Warren_V1_Event] {
     guard let old, let new else { return [] }
     var events: [Warren_V1_Event] = new.status.warnings.filter { !old.status.warnings.contains($0) }.map {
@@ -138,7 +139,7 @@ extension StoreEvent {
     guard let old else {
       let problem = new.runtimeProblem
       let degraded: [Warren_V1_Event] = problem.isEmpty ? [] : [.make(new, "degraded", message: problem)]
-      // A node that has not reported yet gets no "down" event.
+      // A joining node that has not reported yet is stored as down, but gets no "down" event.
       return [.make(new, "joined")] + (new.state == .ready ? [.make(new, "up", message: new.message)] : []) + degraded
     }
     var events: [Warren_V1_Event] = []
@@ -205,7 +206,8 @@ extension StoreView {
       events.append(
         (node.meta.updatedAt, .make(node, node.stateAction, message: node.message, index: node.meta.version)))
     }
-    // An audit record has the same time as its transaction, which links it to the events.
+    // An audit record has the same timestamp as its transaction, so the timestamp links the record to the transaction's
+    // events.
     let callers = Dictionary(auditRecords.map { ($0.meta.createdAt, $0.caller) }) { $1 }
     return events.sorted { ($0.at, $0.event.id) < ($1.at, $1.event.id) }.map { entry in
       var event = entry.event
@@ -269,7 +271,7 @@ extension Warren_V1_Event {
     let changes = deploy.changes.isEmpty ? "" : "; it changes \(deploy.changes.map(\.name).abridgedList)"
     let commit = deploy.commit.isEmpty ? "" : ", commit \(deploy.commit)"
     var event = make(.stack, action, id: deploy.stack, message: message + commit + changes)
-    // A changed secret or config may concern any service.
+    // Name the services only if nothing else changed, since a changed secret or config may affect any service.
     if deploy.changes.allSatisfy({ $0.kind == .service }) { event.services = deploy.changes.map(\.name) }
     event.caller = deploy.caller
     return event

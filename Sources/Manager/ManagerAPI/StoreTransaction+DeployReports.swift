@@ -5,7 +5,7 @@ import SwiftProtobuf
 import WarrenProto
 
 /// Keeps the report on a deploy for a client that has lost the answer, as when the leader changes. The report cannot be
-/// worked out again, because it compares the deploy with the state before it.
+/// worked out again, because it compares the deploy with the state before the deploy.
 ///
 /// The report has its own request record, because a 0.4.0 manager would misread extra text in the deploy's record.
 extension StoreTransaction {
@@ -15,7 +15,8 @@ extension StoreTransaction {
 
   private static func reportID(_ requestID: String) -> String { "\(requestID)/report" }
 
-  /// Stores the report. If it is too large, only its effects are kept, which tell the client what to wait for.
+  /// Stores the report. If it is too large, only the report's `effects` are kept, since they tell the client what to
+  /// wait for.
   mutating func remember(deployReport report: Warren_V1_ApplyServicesResponse, requestID: String) throws {
     if requestID.isEmpty { return }
     var bytes: [UInt8] = try report.serializedBytes()

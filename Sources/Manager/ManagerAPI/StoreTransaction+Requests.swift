@@ -40,7 +40,7 @@ extension StoreTransaction {
 }
 
 extension ManagerAPI {
-  /// Runs `change` in a transaction, unless this request id has already done so.
+  /// Runs `change` in a transaction, unless a request with this id has already been executed.
   @discardableResult
   func once(
     _ method: String, _ requestID: String, _ change: (inout StoreTransaction) throws -> String

@@ -11,7 +11,7 @@ extension StoreView {
       case .replicated(let replicas): replicas
       case .global: Set(wanted.map(\.nodeID)).count
       }
-    // A slot counts once: on a node that drains, the former task may run beside the one that takes its place.
+    // Count each slot once. While a node drains, a slot's old task may run at the same time as its replacement.
     let running = wanted.filter { $0.status.isServing && $0.nodeID.flatMap(node)?.state != .down }
     return (Set(running.map { Place(slot: $0.slot, node: $0.slot == 0 ? $0.nodeID : nil) }).count, desired)
   }

@@ -14,16 +14,16 @@
 package struct Cluster: Hashable, Sendable, Identifiable {
   package var id: ClusterID
   package var meta = Meta()
-  /// Nil if a version without a certificate authority wrote the store, until a newer manager starts and creates one.
+  /// The certificate authority. Nil in a store written by a version that had none, until a newer manager creates it.
   package var authority: AuthorityRecord?
   package var revoked: [RevokedCertificate] = []
-  /// The highest Raft member id that was ever assigned. 0 if a version that had only one manager wrote the store.
+  /// The highest Raft member id ever assigned. 0 in a store written by a version that supported only one manager.
   package var lastMemberID: UInt64 = 0
-  /// The key fingerprints of the most recently removed nodes, newest last. With them the cluster can tell a node that
-  /// was offline at the time that it has been removed.
+  /// The key fingerprints of the most recently removed nodes, newest last. If a node was offline when it was removed,
+  /// the cluster recognises its key later and tells it of the removal.
   package var removedKeys: [String] = []
-  /// The Raft member id with which the current Raft group was founded, at the last recovery or restore. Members with
-  /// lower ids no longer belong to the cluster. 0 for the original group.
+  /// The id of the Raft member that founded the current Raft group, at the last recovery or restore. Members with lower
+  /// ids no longer belong to the cluster. 0 for the original group.
   package var founder: UInt64 = 0
   package var formerManagers: [FormerManager] = []
   /// Nil if the cluster has never been restored from a backup.
@@ -38,11 +38,11 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var verifiesData = false
   /// Nil unless this version has restored or recovered the cluster.
   package var dataRecovery: DataRecovery?
-  /// When each recently deleted or released volume was removed, by lower-case name. A directory of that name that has
-  /// not been used since then is not mistaken for the volume's data.
+  /// When each recently deleted or released volume was removed, by lower-case name. This keeps a leftover directory of
+  /// that name, unused since the removal, from being mistaken for the volume's data.
   package var discardedVolumes: [String: Timestamp] = [:]
   package var silences: [AlertSilence] = []
-  /// The newest long-lived context of each name.
+  /// For each context name, the newest long-lived context.
   package var contexts: [ContextRecord] = []
   /// Nil while the ingress is off.
   package var ingress: IngressSettings?
@@ -52,13 +52,14 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var privateAuthority: PrivateAuthority?
   /// Nil while the managers serve no dashboard.
   package var dashboard: DashboardSettings?
-  /// The options of a dashboard that was disabled, kept so that enabling it again does not widen its address.
+  /// The settings that the dashboard had when it was disabled. They are kept so that enabling it again does not make it
+  /// listen on more addresses than before.
   package var disabledDashboard: DashboardSettings?
   package var unknown = UnknownFields()
 
   package init(id: ClusterID) { self.id = id }
 
-  /// The limit of `removedKeys`. A node has up to two keys.
+  /// The maximum length of `removedKeys`. Each node has up to two keys.
   private static let mostRemovedKeys = 512
 
   package mutating func remember(removed keys: [String]) {
@@ -66,7 +67,8 @@ package struct Cluster: Hashable, Sendable, Identifiable {
     removedKeys = (removedKeys + keys).suffix(Self.mostRemovedKeys)
   }
 
-  /// A manager of a Raft group that a recovery or a restore has replaced. If it returns, it is told of that.
+  /// A manager of an earlier Raft group, which a recovery or a restore has replaced. If that manager comes back, it is
+  /// told that it has been superseded.
   package struct FormerManager: Hashable, Sendable {
     package var node: NodeID
     package var memberID: UInt64

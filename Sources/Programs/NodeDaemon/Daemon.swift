@@ -58,7 +58,7 @@ package enum Daemon {
       metricsAddress = nil
     }
     let worker = configuration.runsContainers ? try await makeWorker(role, doubts, metrics, logger: logger) : nil
-    // `SupersededWriters` opens the journal next.
+    // Close the journal, because `SupersededWriters` opens it next.
     defer { if SupersededMark(configuration.dataDirectory).exists { worker?.journal.close() } }
     let parts = try role.parts(worker: worker, doubts: doubts)
 
@@ -95,7 +95,7 @@ package enum Daemon {
     if Detachment.hasBegun { return try await Detachment.finish(invocation) }
     let directory = DataDirectory(invocation.dataDir)
     try await SystemdUnit.checkUsable(for: directory)
-    // The unit may be in a restart loop, and would start the node before its data directory is complete.
+    // Stop the unit first. It may be in a restart loop, and would start the node before the data directory is complete.
     if await SystemdUnit.runs(directory) {
       try await Tool.check("systemctl", ["stop", SystemdUnit.name], timeout: SystemdUnit.jobTimeout)
     }
@@ -105,7 +105,8 @@ package enum Daemon {
     throw withExtendedLifetime(role) { Detachment.goOn(invocation, created: isNew ? command : nil) }
   }
 
-  /// The data directory decides the role: a node that was promoted or demoted keeps its original command.
+  /// Opens the node in its role. The data directory, not the command, decides the role, because a promoted or demoted
+  /// node is still started with its original command.
   private static func openRole(
     for command: Command, _ invocation: DaemonInvocation, logger: Logger
   ) async throws -> any NodeRole {

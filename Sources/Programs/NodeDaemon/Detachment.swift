@@ -6,7 +6,8 @@ import ProgramSupport
 
 /// `--detach`: hands the node of a data directory to systemd.
 ///
-/// The command that creates the node execs `warren start --detach`, which releases its locks and ports for the unit.
+/// The command that creates the node execs `warren start --detach`. The exec releases the command's locks and ports, so
+/// that the unit can take them.
 package enum Detachment {
   /// The environment variable that tells `warren start --detach` which kind of node was just created. A new node that
   /// fails to start is removed again, unless it is a joining manager.
@@ -35,7 +36,8 @@ package enum Detachment {
         for: directory, logArguments: invocation.logArguments, program: try WorkerNode.ownProgram())
       if !created.isEmpty { try await awaitContact() }
     } catch let error as WarrenError where created == "manager" {
-      // The manager is kept: it may be a voter by now, and the other managers would then need it for their quorum.
+      // The manager is kept: it may be a voter by now, and the other managers would then need its vote for their
+      // quorum.
       throw WarrenError(
         error.code,
         "\(error.message); the manager has joined and stays, and finishes by itself once that is fixed "

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The conditions in Prometheus's text format. They bypass the registry, whose series cannot disappear again.
+/// The conditions in Prometheus's text format. They bypass the registry, because the registry never removes a series.
 enum ConditionMetrics {
   static func render(_ conditions: [Condition]) -> String {
     let counts = Condition.Severity.allCases.map { severity in

@@ -1,8 +1,8 @@
 import CoreMetrics
 import Synchronization
 
-/// One time series: a metric's name with one set of labels. The same object is every kind of handler, since
-/// swift-metrics' kinds differ only in how they call it.
+/// One time series: a metric's name with one set of labels. One class implements all of swift-metrics' handler
+/// protocols, since they differ only in how values are recorded.
 final class MetricSeries: CounterHandler, RecorderHandler, TimerHandler, MeterHandler, Sendable {
   enum Kind: String, Sendable { case counter, gauge, histogram }
 
@@ -11,7 +11,8 @@ final class MetricSeries: CounterHandler, RecorderHandler, TimerHandler, MeterHa
     var current = 0.0
     var sum = 0.0
     var count: UInt64 = 0
-    /// Observations per bucket, not cumulated; the last one is everything above the highest bound.
+    /// The number of observations in each bucket, not cumulative. The last bucket counts all values above the highest
+    /// bound.
     var buckets: [UInt64]
   }
 

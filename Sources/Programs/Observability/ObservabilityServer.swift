@@ -14,13 +14,13 @@ package struct ObservabilityServer: Service {
   let host: String
   /// 0 means any free port.
   let port: Int
-  /// Whether a taken address is an error. Otherwise the node runs without this server.
+  /// Whether it is an error if the address is in use. If false, the node runs without this server in that case.
   let isRequired: Bool
   /// The listeners on the first and second port, if the default address is used.
   let ports: YieldingListener?
   let pages: ObservabilityPages
   let logger: Logger
-  /// How long a connection may be idle, and an answer may take.
+  /// The timeout for an idle connection, and for producing a response.
   let patience: Duration
   /// Called with the port once the server is listening.
   let onListening: @Sendable (Int) -> Void

@@ -39,7 +39,7 @@ struct ProcessMetrics: Sendable, Equatable {
       text += PrometheusText.single("process_threads", .gauge, own.threads)
     }
     if let files = try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd") {
-      // Reading the folder takes a descriptor of its own.
+      // Subtract one, because reading the directory uses a descriptor itself.
       text += PrometheusText.single("process_open_fds", .gauge, Double(files.count - 1))
     }
     var limit = rlimit()

@@ -38,7 +38,7 @@ package final class PrometheusRegistry: MetricsFactory, Sendable {
     }
   }
 
-  // Series are never destroyed, because one that disappeared and came back would look like a counter reset.
+  // Series are never destroyed, because a series that disappeared and came back would look like a counter reset.
   package func destroyCounter(_ handler: any CounterHandler) {}
   package func destroyMeter(_ handler: any MeterHandler) {}
   package func destroyRecorder(_ handler: any RecorderHandler) {}

@@ -5,7 +5,7 @@ enum TaskMetrics {
   static func render(_ usage: [ResourceUsage]) -> String {
     let tasks = usage.compactMap { usage in
       usage.owner.map { owner in
-        // Two tasks share a slot during an update.
+        // Include the task's id in the labels, because two tasks share a slot during an update.
         let labels = [
           ("stack", owner.stack), ("service", owner.service), ("slot", "\(owner.slot)"), ("task", owner.task.rawValue),
         ]

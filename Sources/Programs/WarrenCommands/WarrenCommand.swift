@@ -12,8 +12,9 @@ struct WarrenCommand: AsyncParsableCommand {
     guard let noun = ParseScope.arguments?.first,
       let named = whole.subcommands.first(where: { $0._commandName == noun })
     else { return whole }
-    // Two shortcuts for speed. Without the name --help, the parser does not derive --help-hidden by reflection. With a
-    // super command, it does not first parse the arguments twice as a request for a completion script.
+    // Two settings speed up parsing. Omitting the name --help keeps the parser from deriving --help-hidden by
+    // reflection. Setting a super command keeps it from first parsing the arguments twice to look for a
+    // completion-script request.
     return CommandConfiguration(
       commandName: whole.commandName, _superCommandName: "", version: version, subcommands: [named], helpNames: .short)
   }

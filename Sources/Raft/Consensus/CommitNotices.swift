@@ -2,10 +2,10 @@ import Raft
 
 /// Holds back commit notices: the leader's empty appends, which only carry a new commit index.
 ///
-/// Sent at once, they and their responses would be half of all messages. Under steady writes the next append follows
-/// within milliseconds and carries the same commit index, so a notice is held until that append replaces it, or until
-/// the next tick. It is sent at once if a caller on the follower waits for it: because the follower forwarded the
-/// proposal, or because the state machine marked the entry as urgent.
+/// If notices were sent at once, they and their responses would make up half of all messages. Under steady writes the
+/// next append follows within milliseconds and carries the same commit index, so a notice is held until that append
+/// replaces it, or until the next tick. A notice is not held if a caller on the follower waits for the commit, either
+/// because the follower forwarded the proposal, or because the state machine marked the entry as urgent.
 struct CommitNotices {
   private var kept: [MemberID: Message] = [:]
   /// For each member, the index of the last entry that it forwarded and does not yet know to be committed.

@@ -2,8 +2,8 @@ import Raft
 
 /// The header around a command in the log. It identifies the proposal, so that `SessionTable` can detect duplicates.
 ///
-/// The encoding is two bytes that no protobuf message starts with, three numbers of 8 bytes, then the command. Commands
-/// written before logs were replicated have no envelope.
+/// The encoding is a two-byte marker that no protobuf message starts with, three 8-byte numbers, and then the command.
+/// Commands written by versions that did not replicate the log have no envelope.
 struct ProposalEnvelope: Sendable, Equatable {
   var session: UInt64
   var sequence: UInt64
@@ -31,7 +31,7 @@ extension ProposalEnvelope {
 }
 
 extension Entry {
-  /// The entry's envelope, which is around its command or in its membership change's context.
+  /// The entry's envelope. It wraps a command's data, or is stored in the context of a membership change.
   var envelope: ProposalEnvelope? {
     kind == .command
       ? ProposalEnvelope(data) : (try? ConfigurationChange(encoded: data)).flatMap { ProposalEnvelope($0.context) }

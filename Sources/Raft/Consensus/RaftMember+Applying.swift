@@ -10,9 +10,9 @@ import RaftTransport
 // inline by the thread that saw it commit.
 extension RaftMember {
   /// Applies the queued jobs, answers their proposers, and schedules another batch if more were queued meanwhile.
-  /// - Parameter ifBrief: set for an inline call, which defers to the apply thread unless the batch is still small.
-  ///   Another thread may have queued a membership change since the check. Applying that waits for the write thread,
-  ///   which could be the calling thread.
+  /// - Parameter ifBrief: true for an inline call, which hands the batch to the apply thread unless it is still small.
+  ///   The size is checked again because another thread may have queued a membership change meanwhile. Applying such a
+  ///   change waits for the write thread, which could be the calling thread.
   func applyBatch(ifBrief: Bool = false) {
     let jobs: [ApplyJob]? = state.withLockedValue { state in
       if ifBrief, !state.isBriefToApply {
@@ -52,7 +52,8 @@ extension RaftMember {
 
   private func apply(_ handedOut: [Entry], then messages: [Message]) throws {
     if handedOut.isEmpty { return }
-    // Skip entries that a snapshot received meanwhile covers. Raft already uses that snapshot's configuration.
+    // Skip the entries covered by a snapshot that has arrived meanwhile. Raft already uses that snapshot's
+    // configuration.
     let covered = state.withLockedValue { max($0.applied, $0.node.log.firstIndex - 1) }
     let entries = handedOut.drop { $0.index <= covered }
     if let last = entries.last, entries.contains(where: { $0.kind != .command }) { try makeDurable(commit: last.index) }
@@ -75,7 +76,7 @@ extension RaftMember {
       // removed members for a quorum.
       if applied.isUrgent || !applied.changes.isEmpty { state.outbox += state.notices.release() }
     }
-    // If the change left this member alone, it need not wait for an election timeout.
+    // If the change left this member as the only one, campaign now instead of waiting for an election timeout.
     if !applied.changes.isEmpty, !startTicking() { change { $0.node.campaign() } }
   }
 
@@ -107,7 +108,7 @@ extension RaftMember {
       let isCovered = change.index < state.node.log.firstIndex
       state.configuration =
         try isCovered ? state.configuration.followed(by: change.change) : state.node.apply(change.change)
-      // A new member rejects a snapshot whose configuration omits it, so take a new one.
+      // Take a new snapshot, because a new member rejects any snapshot whose configuration omits that member.
       state.snapshots.force()
       let list = { (members: MemberSet) in members.map { "\($0)" }.joined(separator: ",") }
       logger.notice(
@@ -146,7 +147,7 @@ extension RaftMember {
   /// snapshot thread encodes it, and its chunks are stored between batches of entries.
   private func startSnapshotIfDue() {
     let info: LogSnapshotInfo? = state.withLockedValue { state in
-      // Forget an interrupted transfer that the log has overtaken by appends. No leader will offer that snapshot again.
+      // Forget an interrupted snapshot transfer once appends have taken the log past it. It is never offered again.
       if let incoming = state.incoming, !incoming.isTaken, incoming.offer.metadata.index <= state.applied {
         state.incoming = nil
       }

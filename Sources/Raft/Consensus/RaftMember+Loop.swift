@@ -24,7 +24,7 @@ extension RaftMember {
       defer { (state.answers, state.isWriteDue) = ([], false) }
       return (result, state.answers, state.isWriteDue, appliesHere)
     }
-    // Wake the write thread only after unlocking, because it takes the lock first thing.
+    // Wake the write thread only after unlocking, because that thread takes the lock immediately.
     if writes { writeThread.async { self.writeBatch() } }
     for answer in answers { answer() }
     if appliesHere { applyBatch(ifBrief: true) }
@@ -58,7 +58,7 @@ extension RaftMember {
     logger.debug(
       "raft.role",
       metadata: ["role": "\(soft.role)", "leader": "\(soft.leader)", "term": "\(state.node.hardState.term)"])
-    // A single-voter leader does not tick, and this member may just have stopped being one.
+    // Start ticking if necessary: a single-voter leader does not tick, and this member may just have lost that role.
     if !state.isTicking { state.answers.append { self.startTicking() } }
     if soft.leader == .none { return }
     state.campaign = nil
@@ -80,7 +80,7 @@ extension RaftMember {
   }
 
   private func enqueue(_ ready: Ready, _ state: inout State) {
-    // A new commit index alone is not worth a write. It can be learned again, and is stored with the next hard state.
+    // A new commit index alone is not worth a write: it can be relearned, and the next hard state includes it.
     let hardState = ready.mustSync || ready.snapshot != nil ? state.node.hardState : nil
     if hardState == nil, ready.entries.isEmpty, state.writes.isEmpty, !state.isWriting {
       return deliver(ready.messagesAfterAppend, &state)
@@ -109,8 +109,8 @@ extension RaftMember {
   private func releaseReads(_ state: inout State) {
     let applied = state.applied
     if state.isDiskFull, state.isAlone {
-      // With a full disk, a single member cannot start a term to confirm reads. No confirmation is needed: no other
-      // member can have acknowledged a write.
+      // With a full disk, a single member cannot start the new term that confirming reads requires. It can skip the
+      // confirmation, because no other member can have acknowledged a write.
       let committed = state.node.log.committed
       state.confirmedReads += state.reads.values.map { (committed, $0) }
       state.reads = [:]
@@ -122,7 +122,8 @@ extension RaftMember {
   }
 
   /// Resumes the callers that wait for a handover, and publishes leadership changes. A member counts as the leader only
-  /// once it has applied an entry of its own term, because only then does it have all that earlier leaders committed.
+  /// once it has applied an entry of its own term, because only then has it applied everything that earlier leaders
+  /// committed.
   private func updateLeadership(_ state: inout State) {
     if !state.leavers.isEmpty {
       let now = state.node.isLeader && state.hasOtherVoters ? state.now : .max
@@ -133,7 +134,8 @@ extension RaftMember {
     if state.keepsLeadership, state.leadership.isLeader { return }
     let term = state.node.hardState.term
     let hasWon = state.node.isLeader && state.node.log.term(state.applied) == term
-    // A single member that starts on a full disk cannot store a term, but its log holds all that was ever committed.
+    // A single member that starts on a full disk cannot store a new term. It may lead anyway, because its log holds
+    // every entry that was ever committed.
     let leadsWithoutTerm = state.keepsLeadership && state.applied >= state.node.log.stable.lastIndex
     let leadership = Leadership(term: term, isLeader: hasWon || leadsWithoutTerm)
     guard leadership != state.leadership else { return }

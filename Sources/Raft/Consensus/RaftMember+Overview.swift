@@ -34,7 +34,7 @@ package struct RaftOverview: Sendable {
       silence: [:])
   }
 
-  /// The silence after which a member counts as inactive.
+  /// How long a member must be silent to count as inactive.
   package static let patience = Duration.seconds(3)
 
   package func isActive(_ member: MemberID) -> Bool {
@@ -69,9 +69,9 @@ extension RaftMember {
     }
   }
 
-  /// Returns the overview after checking which voters are alive now. It waits until each has answered a heartbeat sent
-  /// after this call, or for `rollCallTicks`, and marks the others as lost. Use it before an action that could cost the
-  /// quorum: `overview` still shows a machine that has just lost power as active.
+  /// Returns the overview after checking which voters are alive now. Each voter has `rollCallTicks` to answer a
+  /// heartbeat sent after this call; voters that do not are marked as lost. Use this before an action that could cost
+  /// the quorum: `overview` still shows a machine that has just lost power as active.
   package func rollCall() async -> RaftOverview {
     let absent: Set<MemberID> = await withCheckedContinuation { continuation in
       change { state in
@@ -94,8 +94,8 @@ extension RaftMember {
     // A member with a full disk ignores messages, so it knows of no leader even if the others have one.
     var isLeaderless: Bool { state.withLockedValue { !$0.isDiskFull && $0.node.softState.leader == .none } }
     while true {
-      // Polling is enough: nothing else needs an event for a leader lost within a term, and this only bounds how long a
-      // call hangs.
+      // Polling is enough. Nothing else needs an event when the leader is lost within a term, and the interval only
+      // limits how long a call hangs.
       try await Task.sleep(for: interval)
       if !isLeaderless { continue }
       do { _ = try await readBarrier() } catch {
@@ -124,8 +124,8 @@ extension RaftMember {
 extension RaftMember.State {
   mutating func concludeRollCalls(_ timing: RaftTiming) {
     rollCalls.removeAll { call in
-      // Count only messages from at least a heartbeat interval after the start. An earlier one may have been in flight
-      // when its sender died.
+      // Count only messages that arrived at least one heartbeat interval after the roll call began. An earlier message
+      // may have been in flight when its sender died.
       let absent = node.configuration.voters.members.filter { id in
         id != node.id && (heard[id].map { $0.tick < call.begunAt + UInt64(timing.heartbeatTicks) } ?? true)
       }

@@ -83,8 +83,8 @@ extension RaftMember: RaftTransportUser {
         state.refusals[member] = nil
         return state.node.reportSnapshot(member, succeeded: true)
       }
-      // Back off: once told of the failure, the core would resend the snapshot at the next heartbeat, however large it
-      // is. `tick` reports the failure when the pause is over.
+      // Delay the failure report, because the core would then resend the snapshot at the next heartbeat, however large
+      // the snapshot is. `tick` reports the failure when the pause is over.
       let pause =
         state.refusals[member].map { min(2 * $0.pause, timing.snapshotRetryTicks.upperBound) }
         ?? timing.snapshotRetryTicks.lowerBound

@@ -50,7 +50,7 @@ extension RaftMember {
             state.proposals[sequence] = Proposal(
               content: content, term: term, continuation: continuation, bytes: bytes, triedAt: state.now,
               expiresAt: now() + timing.requestTime)
-            // The only pending proposal has nothing to be batched with, so skip the hop to the propose thread.
+            // With only one pending proposal there is nothing to batch, so pass it to Raft without the propose thread.
             if state.proposals.count == 1 {
               state.unplaced.append(sequence)
               placeWaiting(&state)
@@ -89,7 +89,7 @@ extension RaftMember {
 
   static let isLeaving = WarrenError(.unavailable, "This manager is shutting down. Try again, or ask another manager.")
 
-  /// Queues a proposal for the propose thread, which batches all that arrive until it runs into one message.
+  /// Queues a proposal for the propose thread. All proposals queued before that thread runs go into one message.
   private func place(_ sequence: UInt64, _ state: inout State) {
     state.unplaced.append(sequence)
     if state.unplaced.count == 1 { proposeThread.async { self.change { self.placeWaiting(&$0) } } }

@@ -8,7 +8,7 @@ import ServiceLifecycle
 
 extension RaftMember: Service {
   /// Waits for shutdown, transfers leadership, then closes the log. This service must outlive everything that proposes,
-  /// and the transport must outlive it.
+  /// and the transport must outlive this service.
   /// - Throws: the error with which the log failed; the process must exit then.
   package func run() async throws {
     try await withTaskCancellationOrGracefulShutdownHandler {
@@ -28,7 +28,7 @@ extension RaftMember: Service {
     try await close()
   }
 
-  /// Stops the member at once and for good. `run()` throws `reason`.
+  /// Stops the member immediately and permanently, and makes `run()` throw `reason`.
   package func withdraw(because reason: WarrenError) {
     logger.critical("log.withdrawn", metadata: ["reason": "\(reason)"])
     end(with: reason, failed: true)

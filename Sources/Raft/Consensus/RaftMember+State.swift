@@ -106,12 +106,12 @@ extension RaftMember {
     var isTicking = false
     /// When the next tick is due.
     var tickDue = ContinuousClock.now
-    /// The number of ticks that the tick thread sleeps through. Those that are due run before any input is handled.
+    /// The number of ticks that the tick thread is sleeping through. Overdue ticks run before any input is handled.
     var deferredTicks = 0
-    /// Ticks since the start.
+    /// The number of ticks since the member started.
     var now: UInt64 = 0
-    /// The last time that each member was heard from. Ticks decide whether a member is gone, because they stop while
-    /// this machine is stalled. The clock's time serves error messages.
+    /// When each member was last heard from. The tick count decides whether a member is gone, because ticks stop while
+    /// this machine is stalled. The clock time is used for error messages.
     var heard: [MemberID: (tick: UInt64, time: ContinuousClock.Instant)] = [:]
     /// Each member's latest status, and its time of arrival.
     var statuses: [MemberID: (status: PeerStatus, at: ContinuousClock.Instant)] = [:]
@@ -119,13 +119,13 @@ extension RaftMember {
     var lost: Set<MemberID> = []
     var rollCalls: [RollCall] = []
     var names: [MemberID: String] = [:]
-    /// The early election that is scheduled for tick `at`, because the leader of term `after` has died.
+    /// An early election, scheduled for tick `at` because the leader of the term in `after` has died.
     var campaign: (after: Term, at: UInt64)?
 
     /// Whether the last write failed for lack of space. The member ignores messages until a write succeeds.
     var isDiskFull = false
-    /// Whether this member has been alone since its disk was last full. It then counts as having led without a break,
-    /// although it must win a new term, because no other member can have led in between.
+    /// Whether this member has been the only member ever since its disk was last full. It then counts as having led
+    /// without a break, although it must win a new term, because no other member can have led in between.
     var keepsLeadership = false
     /// Whether the member is shutting down: it refuses new proposals and transfers leadership.
     var isLeaving = false
@@ -155,17 +155,18 @@ extension RaftMember {
         }
     }
 
-    /// Whether a follower may delay applying until the next tick. When a commit arrives together with new entries, the
-    /// proposer is waiting for those to be written and more will follow, so it is cheaper to apply them all at once.
-    /// There is no delay if a local caller is waiting, or if the disk is full, because ticks stop then.
+    /// Whether a follower may delay applying until the next tick. If a commit arrives together with new entries, the
+    /// proposer is waiting for those entries to be written, and more commits will follow. Applying them all at once is
+    /// cheaper.
+    /// There is no delay if a local caller is waiting, or if the disk is full, because ticks stop on a full disk.
     var mayApplyLater: Bool {
       now < applyAt && node.softState.role == .follower && !isDiskFull && proposals.isEmpty && reads.isEmpty
         && confirmedReads.isEmpty
         && isBriefToApply
     }
 
-    /// Removes and returns the jobs for one transaction: all up to the next snapshot, or a snapshot by itself. A
-    /// snapshot's `Ready` has no entries.
+    /// Removes and returns the write jobs for one transaction: either all jobs before the next snapshot, or the
+    /// snapshot's job alone. A snapshot's `Ready` has no entries.
     mutating func takeWrites() -> [WriteJob] {
       let count = writes.firstIndex { $0.snapshot != nil }.map { max($0, 1) } ?? writes.count
       defer { writes.removeFirst(count) }
@@ -196,8 +197,8 @@ extension RaftMember {
       let hasRequests = !proposals.isEmpty || !reads.isEmpty || !confirmedReads.isEmpty || !rollCalls.isEmpty
       let hasWork = isWriting || !applies.isEmpty || !notices.isEmpty || isLeaving || !leavers.isEmpty
       guard !hasRequests, !hasWork, end == nil, node.softState.leader != .none else { return 0 }
-      // A follower stops short of its election timeout. If its machine stalls, all deferred ticks pass at once, and it
-      // still needs time to read the heartbeats that have arrived meanwhile.
+      // A follower defers at most half of its election timeout. If its machine stalls, all deferred ticks pass at once,
+      // and the follower still needs time to read the heartbeats that arrived meanwhile.
       let limit = node.isLeader ? timing.heartbeatTicks : timing.electionTicks / 2
       return max(limit - node.elapsedTicks - 1, 0)
     }

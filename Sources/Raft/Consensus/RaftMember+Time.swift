@@ -7,8 +7,8 @@ import RaftStorage
 
 // Ticks and timeouts, leadership handover, and the early election after a leader's process has died.
 extension RaftMember {
-  /// Starts the tick thread if the member needs ticks. Its phase is random, so that members do not tick in step.
-  /// Returns false if the member is alone.
+  /// Starts the tick thread if the member needs ticks. The first tick comes at a random time, so that members do not
+  /// tick in step. Returns false if this is the only member.
   @discardableResult
   func startTicking() -> Bool {
     let (starts, isAlone) = state.withLockedValue { state in
@@ -35,7 +35,7 @@ extension RaftMember {
       let moment = ContinuousClock.now
       guard moment >= state.tickDue else { return }
       tick(&state)
-      // Skip the ticks that a busy machine missed. A burst of them could start an election although the leader is fine.
+      // Skip the ticks that a busy machine missed. A burst of ticks could start an election under a healthy leader.
       state.tickDue = max(state.tickDue + length, moment + length / 2)
     }
     return state.withLockedValue { state in
@@ -119,9 +119,9 @@ extension RaftMember {
     if let heir { state.node.transferLeadership(to: heir.member) }
   }
 
-  /// Handles the death of a member's process. If it was the leader, campaigns after a short random delay instead of an
-  /// election timeout. That is safe, because Raft's safety does not depend on timing, and the election still needs a
-  /// majority that has lost the leader too.
+  /// Handles the death of a member's process. If that member was the leader, this member campaigns after a short random
+  /// delay instead of an election timeout. That is safe, because Raft's safety does not depend on timing, and the
+  /// election still needs a majority of voters that no longer hear from the leader.
   package func lost(_ member: MemberID) {
     change { state in
       state.node.reportUnreachable(member)
@@ -137,7 +137,8 @@ extension RaftMember {
     guard let campaign = state.campaign, state.now >= campaign.at else { return }
     state.campaign = nil
     // Do not campaign after voting for another candidate, which is probably about to win. A higher term would depose
-    // it, and this member could not win against its longer log, so there would be no leader for an election timeout.
+    // that candidate, but this member could not win against its longer log. The group would have no leader for an
+    // election timeout.
     let hasVoted = state.node.hardState.term > campaign.after && state.node.hardState.vote != .none
     if state.node.softState.leader == .none, !hasVoted { state.node.campaign() }
   }

@@ -57,8 +57,8 @@ extension RaftMember {
     deliver(job.messages, &state)
   }
 
-  /// Handles a write that failed on a full disk. It rebuilds the `RawNode` from the durable state, as a restart would,
-  /// and the member takes no part until there is space. A single member remains the leader for reads and sessions.
+  /// Handles a write that failed on a full disk. The `RawNode` is rebuilt from the durable state, as in a restart, and
+  /// the member takes no part in Raft until there is space. A single member remains the leader for reads and sessions.
   ///
   /// A single member fails the proposals that were not stored, because no other member has them. A member of a larger
   /// group resends them to the next leader. Stored proposals get their outcome when they are applied.
@@ -73,7 +73,7 @@ extension RaftMember {
       state.isDiskFull = true
       state.keepsLeadership = state.isAlone
       state.incoming = nil
-      // A follower that has the whole log can take over at once.
+      // Transfer leadership: a follower that has the whole log can take over at once.
       if state.hasOtherVoters { handOver(&state) }
     }
     change { state in
@@ -81,8 +81,8 @@ extension RaftMember {
       state.isWriting = false
       let old = state.node.log
       let snapshot = storage.snapshot
-      // Use the configuration of a snapshot that is installed but not yet restored. Under the older configuration, this
-      // member might be able to elect itself.
+      // If a snapshot is stored but not yet restored into the state machine, use its configuration. Under the older
+      // configuration, this member might be able to elect itself.
       let configuration = snapshot.index > state.applied ? snapshot.configuration : state.configuration
       // Entries handed out for applying are committed and durable, so they count as applied. The exception is when a
       // received snapshot was waiting to be stored: `apply` skipped the entries that it covers, so those must be handed
@@ -105,7 +105,7 @@ extension RaftMember {
     writeThread.asyncAfter(deadline: .now() + Self.diskRetry) { [weak self] in self?.lookForRoom() }
   }
 
-  /// Checks with a write whether the disk has space again. A single member does so by campaigning, which stores a new
+  /// Tries a write to check whether the disk has space again. A single member campaigns instead, which writes a new
   /// term.
   private func lookForRoom() {
     if isAlone {

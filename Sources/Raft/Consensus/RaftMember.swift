@@ -30,13 +30,14 @@ package final class RaftMember: ReplicatedLog, Sendable {
     /// The limits on unacknowledged appends to one follower.
     package var inflightMessages = 256
     package var inflightBytes = 16 << 20
-    /// A snapshot is taken after `entriesPerSnapshot` entries, or after as many bytes of entries as the newest snapshot
-    /// has, clamped to `bytesPerSnapshot`. These bound memory too, because uncompacted entries stay in it.
+    /// A snapshot is taken after `entriesPerSnapshot` entries, or once the new entries are as large as the newest
+    /// snapshot (clamped to `bytesPerSnapshot`). These limits also bound memory use, because entries stay in memory
+    /// until they are compacted.
     package var entriesPerSnapshot = 10_000
     package var bytesPerSnapshot = (2 << 20)...(16 << 20)
     /// How many bytes of entries before a snapshot stay in memory for followers that are slightly behind. The amount is
-    /// the snapshot's size, clamped to this range, because beyond that it is cheaper to send the snapshot. More entries
-    /// stay while a snapshot is being sent, so that its receiver can continue from the log.
+    /// the snapshot's size, clamped to this range, because sending the snapshot is cheaper than sending more entries
+    /// than that. More entries stay while a snapshot is being sent, so that its receiver can continue from the log.
     package var trailingBytes = (1 << 20)...(4 << 20)
     package var trailingBytesWhileSending = 24 << 20
 
@@ -65,14 +66,14 @@ package final class RaftMember: ReplicatedLog, Sendable {
   /// Wakes the tick thread before its deadline.
   let tickAlarm = TickAlarm()
 
-  /// Restores the state machine from the snapshot and starts the member. A single member is the leader on return, and
-  /// has applied its whole log. Otherwise, watch `leadershipChanges`.
+  /// Restores the state machine from the snapshot and starts the member. If there are no other members, this member is
+  /// the leader on return, and has applied its whole log. In a larger group, watch `leadershipChanges`.
   /// - Parameters:
-  ///   - transport: the connection to the other members, which must outlive this one. Only a single member can do
-  ///     without.
+  ///   - transport: carries messages to the other members. The transport must outlive this member. It may be nil only
+  ///     if there are no other members.
   ///   - now: the clock by which requests expire.
-  /// - Throws: `.dataLoss` if the log is damaged or newer than this version of warren; `.failedPrecondition` if it has
-  ///   other members and there is no transport.
+  /// - Throws: `.dataLoss` if the log is damaged or newer than this version of warren; `.failedPrecondition` if the log
+  ///   lists other members and there is no transport.
   package static func start(
     storage: any MemberStorage, stateMachine: any ReplicatedStateMachine, transport: (any RaftTransport)? = nil,
     timing: RaftTiming = .lan,
@@ -85,8 +86,8 @@ package final class RaftMember: ReplicatedLog, Sendable {
     if let transport { member.attach(transport) }
     if !member.startTicking() {
       member.change { $0.node.campaign() }
-      // The first entry of the new term commits the whole log, and the barrier waits until it is applied. The barrier
-      // may fail if the log turns out to add other members, which is not an error.
+      // The first entry of the new term commits the whole log, and the barrier waits until that entry is applied. If
+      // the log turns out to add other members, the barrier may fail; that is not an error.
       do { _ = try await member.readBarrier() } catch  where !member.isAlone {}
     }
     logger.info(
@@ -150,8 +151,8 @@ package final class RaftMember: ReplicatedLog, Sendable {
     var hardState = storage.hardState
     if !hardState.isEmpty {
       hardState.commit = max(hardState.commit, applied)
-      // A single member's durable entries are committed, since it is its own quorum. That holds only up to the next
-      // membership change, after which it may not have been alone.
+      // A single member's durable entries are committed, since it is a quorum by itself. That holds only up to the next
+      // membership change, which may have added other members.
       if configuration == ConfigurationState(voters: [options.id]) {
         let change = stable.slice(stable.firstIndex..<(stable.lastIndex + 1)).first {
           $0.index > known && $0.kind != .command

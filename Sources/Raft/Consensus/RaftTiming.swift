@@ -10,8 +10,8 @@ package struct RaftTiming: Sendable, Hashable {
   package var candidateRetryTicks: ClosedRange<Int>
   /// The time that one write may take before a leader treats its disk as stalled and transfers leadership.
   package var stalledDiskTicks: Int
-  /// The timeout of proposals and reads: one second below the five-second limit on a user's wait. It is measured by the
-  /// clock, because a busy machine misses ticks.
+  /// The timeout of proposals and reads. It is one second less than the five seconds that a user may have to wait. It
+  /// is measured by the clock and not in ticks, because a busy machine misses ticks.
   package var requestTime: Duration
   /// The time after which an unanswered proposal or read is sent again, in case its message was lost.
   package var requestRetryTicks: Int
@@ -28,7 +28,7 @@ package struct RaftTiming: Sendable, Hashable {
   /// The timing for managers that are far apart: heartbeats and elections take five times as long.
   package static let wan = RaftTiming(scale: 5)
 
-  /// - Parameter scale: multiplies the length of a tick and not the counts, because each tick wakes the process.
+  /// - Parameter scale: multiplies the length of a tick. Scaling the tick counts would wake the process more often.
   private init(scale: Int) {
     tick = .milliseconds(10 * scale)
     heartbeatTicks = 10

@@ -13,8 +13,8 @@ package protocol ReplicatedLog: Sendable {
   ///   be written; this process is about to exit).
   func propose(_ command: [UInt8], in term: UInt64?) async throws -> LogIndex
 
-  /// Returns once every write that any member acknowledged before the call is applied on this one. A read after it is
-  /// linearizable.
+  /// Returns once this member has applied every write that any member acknowledged before the call. A read made after
+  /// that is linearizable.
   func readBarrier() async throws -> LogIndex
 
   var leadership: Leadership { get }

@@ -83,7 +83,7 @@ package final class SessionStateMachine: Sendable {
 
   /// - Throws: `.dataLoss` if the snapshot cannot be decoded.
   package func restore(_ snapshot: [UInt8], index: LogIndex) throws {
-    // A snapshot from before logs were replicated holds only the inner state.
+    // A snapshot written by a version that did not replicate the log holds only the inner state.
     guard snapshot.starts(with: Self.mark) else {
       table.withLockedValue { $0 = SessionTable() }
       return try inner.restore(snapshot, index: index)

@@ -1,11 +1,11 @@
 import Raft
 
-/// Deduplicates proposals, so that one that is retried after an unknown outcome is applied only once (Raft thesis,
-/// 6.3).
+/// Deduplicates proposals, so that a proposal that is retried after an unknown outcome is applied only once (Raft
+/// thesis, 6.3).
 ///
-/// A session is one process lifetime of one manager. It numbers its proposals, and sends with each the lowest number
-/// that it still waits for: its floor. A proposal is applied only if its number is at least the floor and has not been
-/// seen. The table is part of the replicated state, so every member decides alike.
+/// A session is one process lifetime of one manager. The manager numbers its proposals, and attaches to each its floor:
+/// the lowest number whose outcome it still waits for. A proposal is applied only if its number is at least the floor
+/// and has not been seen. The table is part of the replicated state, so every member decides alike.
 struct SessionTable: Sendable, Equatable {
   struct Session: Sendable, Equatable {
     /// All proposals with a lower sequence number are finished: applied, or given up by their proposer.
@@ -15,7 +15,7 @@ struct SessionTable: Sendable, Equatable {
     var lastUsed: LogIndex = 0
   }
 
-  /// The number of sessions kept. Beyond it, the least recently used one is evicted, whose process has probably ended.
+  /// The number of sessions kept. Beyond that, the least recently used session, probably a dead one, is evicted.
   static let limit = 256
 
   private(set) var sessions: [UInt64: Session] = [:]

@@ -1,5 +1,5 @@
-/// Decides when the next snapshot is due: after `entryLimit` entries, or after as many bytes of entries as the newest
-/// snapshot has. The byte rule keeps snapshots from costing more writes than the entries do, and keeps the log of a
+/// Decides when the next snapshot is due: after `entryLimit` entries, or once the new entries are as large as the
+/// newest snapshot. The size rule keeps snapshots from costing more writes than the entries do, and keeps the log of a
 /// small state short. Only one snapshot runs at a time.
 struct SnapshotSchedule: Sendable {
   let entryLimit: Int

@@ -1,8 +1,8 @@
 import ClusterModel
 import Glibc
 
-/// A sleep that another thread can end early. `DispatchSemaphore` times out by the wall clock, so setting the machine's
-/// clock back would stop Raft's ticks.
+/// A sleep that another thread can end early. `DispatchSemaphore` is not used because it times out by the wall clock,
+/// so setting the machine's clock back would stop Raft's ticks.
 ///
 /// `@unchecked Sendable`: `mutex` guards `isSignalled`.
 final class TickAlarm: @unchecked Sendable {

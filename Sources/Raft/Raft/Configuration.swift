@@ -3,10 +3,10 @@ package struct Configuration: Hashable, Sendable {
   package var voters = JointQuorum()
   /// Non-voting members: they receive the log, but count towards no quorum.
   package var learners: MemberSet = []
-  /// Outgoing voters that become learners when the joint configuration is left. They wait here because a member is
-  /// never a voter and a learner at once.
+  /// Outgoing voters that become learners when the joint configuration is left. They are listed separately until then,
+  /// because a member is never a voter and a learner at once.
   package var learnersNext: MemberSet = []
-  /// Whether the leader proposes to leave the joint configuration as soon as it has applied it.
+  /// Whether the leader proposes to leave the joint configuration as soon as that configuration has been applied.
   package var autoLeave = false
 
   package var isJoint: Bool { voters.isJoint }

@@ -3,8 +3,8 @@
 /// Any quorum of one configuration must overlap any quorum of the next, or two leaders could be elected (Raft thesis,
 /// 4.1 and 4.3). These rules ensure that:
 /// - A simple change adds or removes at most one voter.
-/// - A larger change enters a joint configuration, where decisions need a majority of the outgoing voters and one of
-///   the incoming voters.
+/// - A larger change enters a joint configuration, where decisions need a majority of the outgoing voters and a
+///   majority of the incoming voters.
 /// - The only change allowed in a joint configuration is to leave it.
 package struct ConfigurationChanger: Sendable {
   package private(set) var configuration: Configuration
@@ -107,8 +107,8 @@ package struct ConfigurationChanger: Sendable {
     if !configuration.voters.outgoing.contains(member) { tracker[member] = nil }
   }
 
-  /// Tracks a new member, and probes it from the end of the log. It starts as recently active, or check-quorum could
-  /// make the leader step down before the member has had time to answer.
+  /// Tracks a new member, and probes it from the end of the log. The member starts as recently active; otherwise
+  /// check-quorum could make the leader step down before the member has had time to answer.
   private mutating func add(_ member: MemberID, isLearner: Bool) {
     tracker[member] = tracker.fresh(next: max(lastIndex, 1), isLearner: isLearner, recentActive: true)
   }
@@ -132,7 +132,8 @@ package struct ConfigurationChanger: Sendable {
     }
   }
 
-  /// Rebuilds a snapshot's configuration by applying changes to an empty one, so that it passes the same checks.
+  /// Rebuilds a snapshot's configuration by applying changes to an empty configuration, so that it passes the same
+  /// checks as any other change.
   package static func restore(_ state: ConfigurationState, into tracker: ProgressTracker, lastIndex: LogIndex)
     throws(RaftError)
     -> ConfigurationChanger

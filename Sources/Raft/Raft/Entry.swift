@@ -24,7 +24,7 @@ package struct Entry: Hashable, Sendable {
 
   package var position: LogPosition { LogPosition(term: term, index: index) }
 
-  /// The entry's approximate size on the wire in bytes, which size limits count.
+  /// The entry's approximate size on the wire, in bytes. Size limits are applied to this value.
   package var size: Int {
     4 + Self.varintSize(term) + Self.varintSize(index)
       + (data.isEmpty ? 0 : 1 + Self.varintSize(UInt64(data.count)) + data.count)

@@ -2,12 +2,12 @@
 /// is being received.
 ///
 /// **Durability.** Once a write call returns, its data survives a crash. A crash during the call keeps all earlier data
-/// and a prefix of this call's writes: in order, and each write's hard state before its entries. A torn write is never
-/// read back as valid.
+/// and a prefix of this call's writes. Writes are stored in order, and each write's hard state is stored before its
+/// entries. A torn write is never read back as valid.
 ///
-/// **Errors.** A write that is inconsistent with the stored log is rejected, and reading corrupt data throws. Neither
-/// changes anything, nor does a write to a full disk. After any other error the disk's content is unknown, and the
-/// caller must exit.
+/// **Errors.** A write that is inconsistent with the stored log is rejected, and reading corrupt data throws. These
+/// errors change nothing on disk, and neither does a write that fails on a full disk. After any other error the disk's
+/// content is unknown, and the caller must exit.
 ///
 /// Write calls must not overlap. `RaftStorage` implements the protocol with a database, and `RaftSimulator` with a disk
 /// that injects faults. `LogStorageTests` checks both against this contract.
@@ -21,7 +21,7 @@ package protocol LogStorage<Failure> {
   var lastIndex: LogIndex { get }
 
   /// Returns the entries after `index`, as many as fit into `byteLimit` but at least one; none at the end of the log.
-  /// `index` must not be before the snapshot's.
+  /// `index` must not be below the snapshot's index.
   func readEntries(after index: LogIndex, byteLimit: Int) throws(Failure) -> [Entry]
 
   /// Loads the log that a member starts with: all entries since the last compaction.
@@ -38,7 +38,7 @@ package protocol LogStorage<Failure> {
 
   func readSnapshotChunk(_ number: Int, of info: LogSnapshotInfo) throws(Failure) -> [UInt8]
 
-  /// Stores one chunk of a snapshot. It has no effect until the snapshot is adopted or installed.
+  /// Stores one chunk of a snapshot. The chunk is not used until the snapshot is adopted or installed.
   func writeSnapshotChunk(_ number: Int, _ data: [UInt8], of info: LogSnapshotInfo) throws(Failure)
 
   /// Compacts the log: a local snapshot whose chunks are all stored becomes the newest, and the entries that it covers

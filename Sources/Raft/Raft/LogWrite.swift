@@ -10,8 +10,9 @@ package struct LogWrite: Hashable, Sendable {
   }
 }
 
-/// The effect of a batch of writes on a log. Every `LogStorage` builds one before it writes, as a last safety check:
-/// the initializer throws if the batch would leave a gap, overwrite committed entries, or take back a term or a vote.
+/// The effect of a batch of writes on a log. Every `LogStorage` builds this value before it writes, as a last safety
+/// check: the initializer throws if the batch would leave a gap, overwrite committed entries, or take back a term or a
+/// vote.
 package struct LogChange: Sendable {
   /// The hard state and the last index after the batch.
   package private(set) var hardState: HardState
@@ -40,8 +41,8 @@ package struct LogChange: Sendable {
 }
 
 extension HardState {
-  /// Returns the hard state to store for `new`. It keeps the higher commit index, because the index can be written
-  /// separately, ahead of writes that were queued earlier.
+  /// Returns the hard state to store for `new`. The higher of the two commit indexes is kept, because a commit index
+  /// can be stored on its own, ahead of writes that were queued earlier.
   /// - Throws: if the term would decrease, or the vote would change within its term.
   package func followed(by new: HardState) throws(LogWriteError) -> HardState {
     guard new.term > term || new.term == term && (new.vote == vote || vote == .none) else {

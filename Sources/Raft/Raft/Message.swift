@@ -22,9 +22,9 @@ package struct Message: Hashable, Sendable {
     case timeoutNow
     case readIndex
     case readIndexResponse
-    /// A local message from the storage: the data that it was handed is durable.
+    /// A local message from the storage, saying that the data handed to it is now durable.
     case storageAppendResponse
-    /// A local message from the state machine: the entries that it was handed are applied.
+    /// A local message from the state machine, saying that the entries handed to it are now applied.
     case storageApplyResponse
 
     /// Whether the kind is internal to a member, and must never be accepted from another.
@@ -95,8 +95,8 @@ package struct Message: Hashable, Sendable {
   }
 
   /// Whether the sender acts in the message's term, as a voter, candidate, leader or follower. Such a message must not
-  /// be sent before the term is durable, or after a crash the sender could act in the same term again with a different
-  /// log.
+  /// be sent before the term is durable, or else the sender could crash and then act in the same term again with a
+  /// different log.
   package var isBoundToTerm: Bool {
     switch kind {
     case .propose, .readIndex, .preVote, .preVoteResponse: false

@@ -4,8 +4,8 @@ package enum VoteResult: Sendable {
   case won
 }
 
-/// Majority arithmetic over one set of voters. Any two majorities overlap, so each includes a member that knows what
-/// the previous one agreed to (Raft paper, 5.4.3).
+/// Majority arithmetic over one set of voters. Any two majorities overlap, so each majority includes a member that
+/// knows what the previous majority agreed to (Raft paper, 5.4.3).
 package enum MajorityQuorum {
   /// Returns the highest index that a majority has acknowledged. An empty set returns `.max`, so that the empty half of
   /// a joint quorum does not limit the result.
@@ -46,8 +46,8 @@ package enum MajorityQuorum {
   }
 }
 
-/// The voters of a configuration. During joint consensus, a decision needs a majority of the incoming voters and one of
-/// the outgoing voters (Raft paper, 6).
+/// The voters of a configuration. During joint consensus, a decision needs a majority of the incoming voters and a
+/// majority of the outgoing voters (Raft paper, 6).
 package struct JointQuorum: Hashable, Sendable {
   package var incoming: MemberSet
   /// The previous voters; empty unless the configuration is joint.

@@ -57,7 +57,7 @@ extension RaftCore {
       $0.becomeReplicate()
       $0.recentActive = true
     }
-    // Any entry in the log may be a membership change, so accept no new change until all of them are applied.
+    // Any entry in the log may be a membership change, so accept no new change until all existing entries are applied.
     pendingChangeIndex = log.lastIndex
     // Append a no-op: entries of earlier terms commit only through an entry of this term (Raft paper, 5.4.2).
     _ = appendAsLeader([Entry()])

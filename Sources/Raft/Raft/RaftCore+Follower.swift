@@ -52,7 +52,8 @@ extension RaftCore {
     if let last = try log.append(message.entries, after: previous, commit: message.commit) {
       return send(Message(.appendResponse, to: message.from, index: last))
     }
-    // The hint skips this log's entries of later terms, which cannot match, so the leader need not probe each of them.
+    // The hint skips this log's entries that have a higher term than `previous`. They cannot match, so the leader need
+    // not probe each of them.
     let hint = log.conflict(at: min(previous.index, log.lastIndex), term: previous.term)
     send(
       Message(
@@ -60,8 +61,8 @@ extension RaftCore {
         rejectHint: hint.index))
   }
 
-  /// Whether an append is well formed: its indexes are consecutive, and its terms never decrease or exceed the
-  /// leader's.
+  /// Whether an append is well formed: its indexes are consecutive, and its entries' terms never decrease and never
+  /// exceed the leader's term.
   private static func isConsistent(_ message: Message) -> Bool {
     var (index, term) = (message.index, message.logTerm)
     guard term <= message.term, index < LogPosition.limit else { return false }

@@ -33,7 +33,7 @@ extension RaftCore {
 
   private func mayChange(_ change: ConfigurationChange, pending: LogIndex) -> Bool {
     if pending > log.applied { return false }
-    // A joint configuration must be left before anything else, and only a joint one can be left.
+    // A joint configuration accepts only the change that leaves it, and no other configuration accepts that change.
     return tracker.configuration.isJoint == change.steps.isEmpty
   }
 
@@ -74,8 +74,8 @@ extension RaftCore {
   // MARK: ReadIndex: reads that bypass the log (Raft thesis, 6.4)
 
   private mutating func read(_ message: Message) {
-    // Until an entry of this term is committed, the commit index may lag behind what earlier leaders committed, or this
-    // member itself before a restart.
+    // Until an entry of this term is committed, the commit index may be lower than what was committed earlier, by other
+    // leaders or by this member before a restart.
     guard log.term(log.committed) == term else { return earlyReads.append(message) }
     confirm(message)
   }

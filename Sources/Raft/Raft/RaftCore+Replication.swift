@@ -8,7 +8,7 @@ extension RaftCore {
     let position = reads.position
     for member in tracker.ids where member != id {
       guard let progress = tracker[member] else { continue }
-      // Cap the commit index at `match`: beyond it, the follower's log may differ from the leader's.
+      // Cap the commit index at `match`: beyond that index, the follower's log may differ from the leader's log.
       let commit = min(progress.match, log.committed)
       send(Message(.heartbeat, to: member, commit: commit, readPosition: position))
       _ = tracker.change(member) { $0.sent(commit: commit) }
@@ -26,7 +26,8 @@ extension RaftCore {
       return sendSnapshot(to: member, progress)
     }
     var entries: [Entry] = []
-    // With a full window, send an empty append. If all in-flight appends were lost, its rejection reveals that.
+    // If the in-flight window is full, send an empty append. Should all in-flight appends have been lost, the follower
+    // rejects the empty one, which tells the leader.
     if progress.state != .replicate || !progress.inflights.isFull {
       guard let next = log.entries(from: progress.next, limit: options.maxMessageSize) else {
         return ifEmpty ? sendSnapshot(to: member, progress) : false
@@ -59,11 +60,11 @@ extension RaftCore {
   }
 
   /// Handles a rejected append by moving back to where the logs may match. This takes at most one probe for each term
-  /// in which they differ.
+  /// in which the logs differ.
   private mutating func refused(_ message: Message) {
     var hint = message.rejectHint
     if message.logTerm > 0 {
-      // Skip the leader's entries whose term is higher than the follower's at the hint: they cannot match.
+      // Skip the leader's entries with a higher term than the follower's entry at the hint. They cannot match.
       hint = log.conflict(at: hint, term: message.logTerm).index
     }
     let decreased = tracker.change(message.from) { progress in
@@ -82,7 +83,7 @@ extension RaftCore {
       switch progress.state {
       case .probe: progress.becomeReplicate()
       case .replicate: progress.landed(through: index)
-      // The follower can now catch up from the log, whether this snapshot or something else brought it that far.
+      // The follower can now catch up from the log, whether or not this snapshot brought it that far.
       case .snapshot where progress.match + 1 >= first:
         progress.becomeProbe()
         progress.becomeReplicate()
@@ -119,8 +120,8 @@ extension RaftCore {
       guard progress.state == .snapshot else { return }
       if !succeeded { progress.forgetSnapshot() }
       progress.becomeProbe()
-      // Pause until the follower responds: with an acknowledgement if the snapshot arrived, or else to a heartbeat,
-      // which is soon enough for a retry.
+      // Pause until the follower responds. If the snapshot arrived, the follower acknowledges it. Otherwise its next
+      // heartbeat response ends the pause, which is soon enough for a retry.
       progress.isFlowPaused = true
     }
   }

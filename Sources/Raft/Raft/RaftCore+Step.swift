@@ -42,9 +42,9 @@ extension RaftCore {
 
   private mutating func answerOlderTerm(_ message: Message) {
     switch message.kind {
-    // The sender is a leader of an older term. With pre-vote or check-quorum, this member's vote requests do not spread
-    // its higher term, so it could be stuck there. This response makes that leader step down, so that the group agrees
-    // on one term again.
+    // The sender is the leader of an older term. With pre-vote or check-quorum, this member's vote requests do not
+    // spread its higher term, so this member could stay in that term alone. This response makes the old leader step
+    // down, so that the group agrees on one term again.
     case .append, .heartbeat:
       if options.checkQuorum || options.preVote { send(Message(.appendResponse, to: message.from)) }
     // Reject explicitly, or members with and without pre-vote could deadlock.
@@ -81,7 +81,7 @@ extension RaftCore {
   }
 
   /// Takes the commit index from a rejected vote (see `RaftOptions.refusalsTellCommit`). This is safe in any term: if
-  /// this log has the entry that the sender has committed, all entries up to it are committed.
+  /// this log contains the sender's last committed entry, then all entries up to that entry are committed.
   private mutating func learnCommit(_ message: Message) {
     guard message.isRejection, message.kind == .preVoteResponse || message.kind == .voteResponse, role != .leader else {
       return
@@ -104,8 +104,8 @@ extension RaftCore {
   private mutating func applied(through index: LogIndex, size: Int) {
     log.applied(through: index, size: size)
     guard role == .leader, tracker.configuration.autoLeave, log.applied >= pendingChangeIndex else { return }
-    // Propose to leave the joint configuration. The proposal is dropped during a leadership transfer; it is then
-    // retried when the next entry is applied, here or by the next leader.
+    // Propose to leave the joint configuration. The proposal is dropped during a leadership transfer. This leader or
+    // the next one then retries it after applying another entry.
     try? propose([Entry(kind: .configurationChange)])
   }
 }

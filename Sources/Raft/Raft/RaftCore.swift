@@ -20,8 +20,8 @@ struct RaftCore: Sendable {
   var transferee = MemberID.none
   /// The highest index that may hold an unapplied membership change. No new change is accepted until it is applied.
   var pendingChangeIndex: LogIndex = 0
-  /// The payload bytes that this leader has appended but not applied. After a change of leader it may be too low, but
-  /// never too high.
+  /// The payload bytes that this leader has appended but not applied. After a change of leader the value may be too
+  /// low, but it is never too high.
   var uncommittedSize = 0
 
   var reads = ReadIndexQueue()

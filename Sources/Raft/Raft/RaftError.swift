@@ -9,7 +9,7 @@ package enum RaftError: Error, Hashable, Sendable {
   case localMessage
   /// The input is inconsistent or cannot be decoded. No correct member sends it.
   case malformed
-  /// The leader's commit index for this member is beyond its log: its disk has lost acknowledged entries.
+  /// The leader sent a commit index beyond the end of this member's log, so this member has lost acknowledged entries.
   case logLost(commit: LogIndex, last: LogIndex)
   /// The leader's entries conflict with a committed entry. Continuing would make the members diverge.
   case conflictsWithCommitted(LogIndex)

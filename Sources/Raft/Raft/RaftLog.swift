@@ -4,7 +4,7 @@ package struct RaftLog: Hashable, Sendable {
   private(set) var unstable: UnstableLog
   /// The highest index known to be on a quorum's disks.
   package private(set) var committed: LogIndex
-  /// The highest index handed to the state machine. The entries after `applied` up to this one are being applied.
+  /// The highest index handed to the state machine. The entries after `applied`, up to this index, are being applied.
   package private(set) var applying: LogIndex
   package private(set) var applied: LogIndex
   /// The limit on bytes being applied. Once it is reached, no more entries are handed out.
@@ -160,7 +160,7 @@ extension RaftLog {
     guard let last = entries.last else { return }
     applying = last.index
     applyingSize += entries.totalSize
-    // Pause if the limit is reached, or if it cut this batch short. The rest waits until these entries are applied.
+    // Pause if the size limit is reached or has cut this batch short. Later entries wait until these are applied.
     isApplyingPaused = applyingSize >= applyingLimit || last.index < appliable(allowUnstable)
   }
 

@@ -14,7 +14,8 @@ package struct RaftOptions: Hashable, Sendable {
   package var heartbeatTicks: Int
   /// The range of ticks after which a candidate without a majority campaigns again. It can be shorter than an election
   /// timeout because the leader is gone, and the candidate only waits for the others to notice. The wait doubles with
-  /// each attempt, up to an election timeout, in case responses are just slow. Nil waits a full timeout, as etcd does.
+  /// each attempt, up to an election timeout, in case responses are just slow. If nil, the candidate waits a full
+  /// timeout, as etcd does.
   package var candidateRetryTicks: ClosedRange<Int>?
   /// The limit on the entries of one append, in bytes. A single larger entry is still sent.
   package var maxMessageSize = Int.max
@@ -30,18 +31,18 @@ package struct RaftOptions: Hashable, Sendable {
   package var checkQuorum = true
   package var preVote = true
   package var readOnly = ReadOnly.safe
-  /// Whether the caller stores and applies in the background, and steps the local responses itself. Otherwise it calls
-  /// `advance` after each `Ready`.
+  /// Whether the caller stores and applies in the background, and passes the local responses to `step` itself. If
+  /// false, the caller calls `advance` after each `Ready`.
   package var asyncStorageWrites = true
   package var forwardsProposals = true
   package var validatesConfigurationChanges = true
   package var stepsDownOnRemoval = true
-  /// Whether a rejected vote carries the sender's commit index, as in tikv's raft-rs. Without it, a group of two can
-  /// get stuck after one member is removed: the removed member no longer campaigns, but has the longer log and so
-  /// rejects the other, which never learns that the removal is committed.
+  /// Whether a rejected vote carries the sender's commit index, as in tikv's raft-rs. Without this, a group of two can
+  /// get stuck after one member is removed. The removed member no longer campaigns, but it has the longer log and so
+  /// refuses to vote for the remaining member, which never learns that the removal is committed.
   package var refusalsTellCommit = true
   /// The members that know the initial configuration, which is not in the log; nil means all. Any other member must
-  /// start from a snapshot, because from the log alone it would conclude that it is the only member.
+  /// start from a snapshot: replaying only the log would make it believe that it is the only member.
   package var founders: MemberSet?
 
   /// The reason why these options are invalid; nil if they are valid.

@@ -9,7 +9,8 @@
 /// `RaftCore` holds the algorithm, `RaftLog` the entries, and `ProgressTracker` the leader's record of each follower.
 /// The caller must serialize all calls; in a manager, `RaftMember` does that.
 ///
-/// The design follows etcd's (https://pkg.go.dev/go.etcd.io/raft/v3), so that the two can be compared step by step.
+/// The design follows etcd's Raft library (https://pkg.go.dev/go.etcd.io/raft/v3), so that the two can be compared step
+/// by step.
 package struct RawNode: Sendable {
   private var core: RaftCore
   private var lastSoftState: SoftState
@@ -87,7 +88,7 @@ package struct RawNode: Sendable {
   package mutating func forgetLeader() { core.forgetLeader() }
 
   package mutating func reportUnreachable(_ member: MemberID) { core.reportUnreachable(member) }
-  /// Reports the outcome of sending a snapshot. The member's appends stay paused until this call, or until the member
+  /// Reports the outcome of sending a snapshot. Appends to that member stay paused until this call, or until the member
   /// acknowledges the snapshot.
   package mutating func reportSnapshot(_ member: MemberID, succeeded: Bool) {
     core.reportSnapshot(member, succeeded: succeeded)
@@ -165,7 +166,7 @@ extension RawNode {
   package var isChangingMembers: Bool {
     core.pendingChangeIndex > core.log.applied || core.tracker.configuration.isJoint
   }
-  /// The ticks since a leader last sent heartbeats, or since another member last restarted its election timeout.
+  /// On a leader, the ticks since it last sent heartbeats. Otherwise, the ticks since the election timer restarted.
   package var elapsedTicks: Int { isLeader ? core.heartbeatElapsed : core.electionElapsed }
   package var transferee: MemberID { core.transferee }
   package var configuration: Configuration { core.tracker.configuration }
@@ -180,8 +181,8 @@ extension RawNode {
 }
 
 extension RaftCore {
-  /// Makes the message which reports that everything handed out so far is durable. It carries the last entry's term as
-  /// well as its index, so that it is ignored if that entry is overwritten in the meantime.
+  /// Makes the message which reports that everything handed out so far is durable. The message carries the last entry's
+  /// term as well as its index, so that the report is ignored if that entry is overwritten in the meantime.
   func storageAppendResponse(snapshot: Snapshot?) -> Message? {
     guard log.hasUnstable || snapshot != nil else { return nil }
     var message = Message(.storageAppendResponse, to: id, from: id, term: term)

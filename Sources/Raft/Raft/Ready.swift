@@ -1,5 +1,5 @@
-/// The work that a `RawNode` asks its caller to do. Unless the caller stores and applies in the background, it does it
-/// in this order:
+/// The work that a `RawNode` asks its caller to do. A caller that does not store and apply in the background does the
+/// work in this order:
 ///
 /// 1. Send `messages`.
 /// 2. Write `hardState`, `snapshot` and `entries`, and sync them if `mustSync`. Only then send `messagesAfterAppend`.
@@ -22,7 +22,8 @@ package struct Ready: Sendable {
   package var messages: [Message] = []
   package var messagesAfterAppend: [Message] = []
   package var messagesAfterApply: [Message] = []
-  /// Whether the write must be synced. A change of only the commit index need not be, because it is learned again.
+  /// Whether the write must be synced. A write that changes only the commit index needs no sync, because the member can
+  /// relearn that index after a crash.
   package var mustSync = false
 
   /// Whether there is anything to store, or any message that must wait for earlier writes.

@@ -3,9 +3,10 @@ import Glibc
 /// A small file beside the database that holds the index of the last acknowledged entry. A log that ends before that
 /// index has lost its tail, which SQLite cannot detect when its write-ahead log is damaged or missing.
 ///
-/// The mark is overwritten in place after each transaction, without a sync. It can therefore be too low, and then
-/// detects less, but never too high. It is valid only for the database file that it was written beside, so a copy or a
-/// restored backup has no mark: a single manager accepts such a log, and a manager with peers refuses it.
+/// The mark is overwritten in place after each transaction, without a sync. So it may be too low, in which case a loss
+/// can go undetected, but it is never too high. A mark is valid only for the database file that it was written beside,
+/// so a copy or a restored backup has no valid mark. A single manager accepts such a log, and a manager with peers
+/// refuses it.
 final class AcknowledgedMark: Sendable {
   private let file: Int32
   private let database: FileIdentity
@@ -37,7 +38,8 @@ final class AcknowledgedMark: Sendable {
     return numbers.withUnsafeBytes { pwrite(file, $0.baseAddress, $0.count, 0) == $0.count }
   }
 
-  /// Writes and syncs the first mark of a database. From then on, a power loss can leave an older mark, but never none.
+  /// Writes and syncs the first mark of a database. From then on, a power loss can leave an outdated mark, but cannot
+  /// leave the database without a mark.
   func establish(_ index: UInt64, in directory: String) throws {
     guard record(index), fdatasync(file) == 0 else { throw FileSystem.failure("write to", directory) }
     try FileSystem.sync(directory)

@@ -2,7 +2,7 @@ import ClusterModel
 import Glibc
 import NIOConcurrencyHelpers
 
-/// Keeps a second process from opening the same data directory. Held until `release`; the kernel releases it when the
+/// Keeps a second process from opening the same data directory. The lock is held until `release` is called or the
 /// process dies.
 package final class DirectoryLock: Sendable {
   private let held: NIOLockedValueBox<Int32?>

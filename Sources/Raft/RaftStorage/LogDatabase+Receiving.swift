@@ -20,8 +20,8 @@ extension LogDatabase {
       if earlier == info { return try info.countChunks(database) }
       try database.execute(sql: LogSchema.incomingTable)
       try info.insert(into: database, table: "incoming_snapshot")
-      // Delete the chunks of the earlier transfer, and those of any other snapshot at the new index. Spare the current
-      // snapshot, which may have been taken locally at the earlier transfer's index since.
+      // Delete the chunks of the earlier transfer, and those of any other snapshot at the new index. Keep the current
+      // snapshot's chunks: this member may since have taken its own snapshot at the earlier transfer's index.
       try database.execute(
         sql: "DELETE FROM snapshot_chunks WHERE snapshot IN (?, ?) AND snapshot != ?",
         arguments: [Int64(earlier?.index ?? info.index), Int64(info.index), Int64(snapshot.index)])

@@ -3,9 +3,10 @@ import GRDB
 import NIOConcurrencyHelpers
 package import Raft
 
-/// Saving a snapshot takes several short transactions, so that entries can be appended between them: one for each
-/// chunk, one that makes the snapshot current and drops the entries that it covers, and one for each chunk of the old
-/// snapshot. A crash before the switch leaves the old snapshot with all its entries.
+/// Saving a snapshot takes several short transactions, so that entries can be appended between them. Each chunk is
+/// written in its own transaction. One more makes the snapshot current and drops the entries that it covers. Then each
+/// chunk of the old snapshot is deleted separately. A crash before the switch leaves the old snapshot with all its
+/// entries.
 extension LogDatabase {
   package func writeSnapshotChunk(_ number: Int, _ data: [UInt8], of info: LogSnapshotInfo) throws(WarrenError) {
     let newest = snapshot.index

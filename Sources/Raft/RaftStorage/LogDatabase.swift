@@ -109,8 +109,8 @@ package final class LogDatabase: MemberStorage {
   /// corruption after the next power cut.
   private func discardTornTransaction() throws {
     let mode = reserve.emptyingCheckpoint
-    // A log file that is kept needs a new salt, which marks its frames as old. SQLite changes the salt only if the log
-    // had a complete transaction, so write one.
+    // If the write-ahead log file is kept, it needs a new salt, which invalidates its old frames. SQLite changes the
+    // salt only if the file has held a complete transaction, so write an empty one.
     if mode == .restart { _ = try? write { try $0.execute(sql: "PRAGMA user_version = 0") } }
     try checkpoint(mode)
   }
@@ -164,8 +164,8 @@ package final class LogDatabase: MemberStorage {
   package var hardState: HardState { state.withLockedValue { $0.hardState } }
   package var snapshot: LogSnapshotInfo { state.withLockedValue { $0.snapshot } }
 
-  /// Writes the batch in one transaction. All of it is durable on return, and none of it after `.resourceExhausted`. An
-  /// entry that overwrites another also removes all later entries.
+  /// Writes the batch in one transaction. On return the whole batch is durable; after `.resourceExhausted` none of it
+  /// is stored. An entry that overwrites another also removes all later entries.
   package func write(_ batch: [LogWrite]) throws(WarrenError) {
     let before = state.withLockedValue { $0 }
     let change = try refusing { () throws(LogWriteError) in

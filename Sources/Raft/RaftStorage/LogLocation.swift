@@ -26,7 +26,7 @@ package struct LogLocation: Sendable {
     try DirectoryLock(path: dataDirectory + "/raft.lock", dataDirectory: dataDirectory)
   }
 
-  /// Returns the directory to which recovery number `number` moved the log that it replaced.
+  /// The directory to which the recovery with this number moved the old log.
   func setAside(_ number: Int) -> String { "\(directory).old-\(number)" }
 
   /// The highest number among the logs that were set aside; 0 if there are none. Older ones may have been removed.
@@ -36,7 +36,7 @@ package struct LogLocation: Sendable {
     return names.filter { $0.hasPrefix(prefix) }.compactMap { Int($0.dropFirst(prefix.count)) }.max() ?? 0
   }
 
-  /// Whether a recovery moved the damaged log away, but ended before it put the new one in place.
+  /// Whether a recovery moved the damaged log away, but stopped before putting the new log in place.
   var recoveryWasInterrupted: Bool {
     !FileSystem.exists(directory) && FileSystem.exists(unfinished) && lastSetAside > 0
   }

@@ -69,8 +69,8 @@ extension LogRecovery {
     package var snapshot: (index: LogIndex, data: [UInt8])?
     /// The intact entries after the snapshot. The last of them may never have been committed.
     package var entries: [Entry]
-    /// The term of the last entry. Of several logs, the one with the highest last term, and among those the longest,
-    /// has every committed entry (Raft paper, 5.4.1).
+    /// The term of the last entry. When several logs are compared, the one with the highest last term has every
+    /// committed entry; on a tie, the longest log does (Raft paper, 5.4.1).
     package var lastTerm: Term
     /// The highest term that the log's member has seen.
     package var term: Term
@@ -84,11 +84,11 @@ extension LogRecovery {
     return try content()
   }
 
-  /// Starts a new group on the last surviving manager: replaces the log with the one that `beginning` derives from its
-  /// content, and keeps the old files. After a crash, the log is either the old one or refused, and this can be run
+  /// Starts a new Raft group on the last surviving manager. `beginning` derives the new log from the old log's content,
+  /// and the old files are kept. A crash leaves either the old log or one that refuses to open, and this can be run
   /// again.
   /// - Returns: the directory that now holds the old files.
-  /// - Throws: `.failedPrecondition` while the log is in use; `.dataLoss` if not even its start can be read.
+  /// - Throws: `.failedPrecondition` while the log is in use; `.dataLoss` if even the start of the log is unreadable.
   package func refound(_ beginning: (Content) throws -> LogBeginning) throws -> String {
     let lock = try location.lock()
     defer { lock.release() }

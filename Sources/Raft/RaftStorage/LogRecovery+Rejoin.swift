@@ -2,13 +2,13 @@ import ClusterModel
 import Raft
 
 extension LogRecovery {
-  /// Sets the log of one of several managers aside, whatever its damage, and creates an empty log for a new member of
+  /// For a manager that has peers: sets its log aside, however damaged, and creates an empty log for a new member of
   /// the same cluster and node. The new member has no configuration, so it neither votes nor campaigns until the leader
   /// has added it as a learner, caught it up and promoted it. The leader removes the old member.
   ///
   /// The manager must not return under its old member ID. Entries were committed with its acknowledgements, and leaders
-  /// elected with its votes. Having forgotten those, it could help to elect a leader that lacks committed entries, or a
-  /// second leader in the same term.
+  /// elected with its votes. A member that has forgotten those could help to elect a leader that lacks committed
+  /// entries, or a second leader in the same term.
   ///
   /// After a crash the log is still refused, and this can be run again.
   /// - Parameter identity: the new identity, with a member ID that the cluster has never used.

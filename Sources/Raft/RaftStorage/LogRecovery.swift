@@ -28,7 +28,7 @@ package struct LogRecovery: Sendable {
   package init(dataDirectory: String) { location = LogLocation(dataDirectory: dataDirectory) }
 
   /// Reports what can be recovered, without changing the log.
-  /// - Throws: `.failedPrecondition` while the log is in use; `.dataLoss` if not even its start can be read.
+  /// - Throws: `.failedPrecondition` while the log is in use; `.dataLoss` if even the start of the log is unreadable.
   package func inspect() throws -> Report {
     let lock = try location.lock()
     defer { lock.release() }
@@ -37,7 +37,7 @@ package struct LogRecovery: Sendable {
 
   /// Replaces the damaged log with a new one that holds its intact entries. After a crash the log is still refused, and
   /// this can be run again.
-  /// - Throws: `.failedPrecondition` for one of several managers, which must `rejoin` instead.
+  /// - Throws: `.failedPrecondition` if the manager has peers, in which case it must `rejoin` instead.
   package func recover() throws -> Report {
     let lock = try location.lock()
     defer { lock.release() }

@@ -1,8 +1,9 @@
 import ClusterModel
 
-/// Finds corruption in SQLite's write-ahead log that SQLite would mistake for the log's end: it reads up to the first
-/// frame with a bad checksum, and silently drops the rest. Each commit is synced before the next begins, so a crash can
-/// tear only the last transaction. More than one commit from the bad frame on means that acknowledged data was damaged.
+/// Finds corruption in the write-ahead log that SQLite would mistake for the end of the log. SQLite reads up to the
+/// first frame with a bad checksum, and silently drops the rest. Each commit is synced before the next begins, so a
+/// crash can tear only the last transaction. If more than one commit lies at or after the bad frame, acknowledged data
+/// was damaged.
 ///
 /// Format: https://www.sqlite.org/fileformat2.html#the_write_ahead_log
 struct WriteAheadLogScan {

@@ -13,7 +13,8 @@ package protocol RaftTransport: Sendable {
   func send(_ messages: [Message])
 
   /// Sets the addresses of the other members, and closes the connections with members that are no longer listed.
-  /// - Parameter former: members that the cluster was recovered without. They are only told that they are superseded.
+  /// - Parameter former: the members that a recovery removed from the cluster. They are only told that they are
+  ///   superseded.
   func setPeers(_ peers: [MemberID: HostPort], former: [MemberID: HostPort])
 }
 
@@ -26,8 +27,8 @@ package protocol RaftTransportUser: AnyObject, Sendable {
   /// Reports that a message to the member was dropped.
   func unreachable(_ member: MemberID)
 
-  /// Reports that the member's process has very probably died: it closed its connections, and the reconnects of the
-  /// next few milliseconds completed no handshake. It is not reported again until the member has been connected.
+  /// Reports that the member's process has very probably died: it closed its connections, and all reconnects in the
+  /// next few milliseconds failed. The member is not reported again until it has reconnected.
   func lost(_ member: MemberID)
 
   /// The leader to name in this member's `PeerStatus`: `.none` if it knows of no leader, and nil to send no status
@@ -38,7 +39,8 @@ package protocol RaftTransportUser: AnyObject, Sendable {
 
   // MARK: Sending a snapshot
 
-  /// Returns the snapshot to transfer for a `.snapshot` message: the newest one, which may be newer than the message's.
+  /// Returns the snapshot to transfer for a `.snapshot` message. It is the newest snapshot, which may be newer than the
+  /// one that the message names.
   func snapshotToSend(to member: MemberID) async throws -> SnapshotOffer
   func readSnapshotChunk(_ number: Int, of offer: SnapshotOffer) async throws -> [UInt8]
   /// Reports the outcome of the transfer that a `.snapshot` message started.

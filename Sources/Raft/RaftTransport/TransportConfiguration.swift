@@ -10,7 +10,7 @@ package struct TransportConfiguration: Sendable {
   package var member: MemberID
   /// The address to listen on. Port 0 picks a free port; an empty host means every address of the machine.
   package var listen: HostPort
-  /// The listener for the default address, which also has a second port. If set, it is used instead of `listen`.
+  /// The listener for the default address, which can fall back to a second port. If set, it replaces `listen`.
   package var ports: YieldingListener?
   /// The default port and its fallback. A member that does not answer on the first is tried on the second.
   package var defaultPorts = OwnPort.raft
@@ -101,7 +101,8 @@ package struct TransportLimits: Sendable {
   package var silence = Duration.seconds(3)
   /// The limit on incoming connections whose `Hello` has not arrived.
   package var strangers = 64
-  /// The same limit for one source (`IPAddressText.source`), which several members may share.
+  /// The limit on incoming connections without a `Hello` from one source (`IPAddressText.source`). Several members may
+  /// share a source.
   package var strangersOfOneSource = 16
   /// The time after which a snapshot transfer is aborted if the other side sends nothing.
   package var snapshotStall = Duration.seconds(30)

@@ -39,7 +39,7 @@ package struct ChildCommand: Sendable {
   private let program: String
   private let arguments: [String]
   package var input: Input?
-  /// Nil inherits this process's environment. `PATH` is always set from `searchPath`.
+  /// The program's environment; nil inherits this process's environment. `PATH` is always set from `searchPath`.
   package var environment: [String: String]?
   package var searchPath = SearchPath()
   package var directory: String?
@@ -56,7 +56,8 @@ package struct ChildCommand: Sendable {
   }
 
   /// Collects the standard output.
-  /// - Throws: `deadlineExceeded`, `resourceExhausted` beyond `limit` bytes, `failedPrecondition` if it cannot run.
+  /// - Throws: `deadlineExceeded` after the timeout, `resourceExhausted` if the output exceeds `limit` bytes, or
+  ///   `failedPrecondition` if the program cannot run.
   package func text(
     timeout: Duration, clock: any Clock<Duration> = .continuous, limit: Int
   ) async throws -> Exit<String> {
@@ -82,7 +83,8 @@ package struct ChildCommand: Sendable {
     try await withDeadline(timeout, clock: clock) { try await runUntilCancelled(errors: errors, reading: read) }
   }
 
-  /// Runs the program without a deadline, for work whose time grows with its data or whose caller has a deadline.
+  /// Runs the program without a deadline, for work whose duration depends on the amount of data, or whose caller sets
+  /// its own deadline.
   /// - Parameter read: must read the standard output to its end, or throw.
   /// - Throws: errors from `read` and from the input, and `failedPrecondition` if the program cannot run.
   package func runUntilCancelled<Value>(
@@ -135,7 +137,8 @@ package struct ChildCommand: Sendable {
   /// The programs that lower the priority. Each execs the next, so all the command's children inherit the settings.
   private var wrapper: [String] {
     guard priority == .background else { return [] }
-    // Avoid the idle classes: a busy node would starve a transfer while a stopped application waits for it.
+    // Avoid the idle scheduling classes: on a busy node they would starve a transfer that a stopped application is
+    // waiting for.
     return [
       "setpriv", "--pdeathsig", needsCleanup ? "INT" : "KILL",
       "choom", "--adjust=1000", "--",
@@ -146,7 +149,7 @@ package struct ChildCommand: Sendable {
 
   private func configuration() throws -> Configuration {
     let words = wrapper + [program] + arguments
-    // Subprocess would search by spawning once for each directory, which takes longer than most programs run.
+    // Search `PATH` here. Subprocess would try a spawn in each directory, which takes longer than most programs run.
     guard let path = searchPath.find(words[0]) else {
       throw WarrenError(.failedPrecondition, "\(words[0]) is not installed; \(remedy)")
     }

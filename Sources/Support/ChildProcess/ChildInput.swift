@@ -3,10 +3,11 @@ import Glibc
 import Subprocess
 import SystemPackage
 
-/// Standard input that a program need not read to the end. Subprocess's own inputs end this process in that case, by
-/// SIGPIPE or a fatal error: https://github.com/swiftlang/swift-subprocess/issues/367.
+/// Standard input that a program need not read to the end. With Subprocess's own input types, a program that stops
+/// reading kills this process, by SIGPIPE or a fatal error: https://github.com/swiftlang/swift-subprocess/issues/367.
 struct ChildInput: InputProtocol {
-  /// The program closed its input. Not a `SubprocessError`, which would be blamed on a program that `source` runs.
+  /// Thrown when the program has closed its input. It is a separate type because `source` may run another program, and
+  /// a `SubprocessError` would be mistaken for a failure of that program.
   private struct Closed: Error {}
 
   /// Ignores SIGPIPE. SwiftNIO does the same when it opens its first socket, but that may not have happened yet.

@@ -9,7 +9,7 @@ package struct SearchPath: Sendable {
   /// - Parameter path: nil for the `PATH` of this process.
   package init(_ path: String? = nil) {
     let text = path ?? getenv("PATH").map { String(cString: $0) } ?? ""
-    // A relative entry could find a program in the volume that is being backed up.
+    // Ignore relative entries, which could resolve to a program inside the volume that is being backed up.
     let given = text.split(separator: ":").map(String.init).filter { $0.hasPrefix("/") }
     directories = given + Self.usual.filter { !given.contains($0) }
   }

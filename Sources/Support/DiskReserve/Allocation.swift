@@ -3,12 +3,13 @@ import Glibc
 
 /// Allocates disk blocks ahead of their use.
 ///
-/// A container that fills a disk takes any space that is released, so a reserve cannot be a file to delete. It has to
-/// belong to the file that will be written. This does not work on copy-on-write file systems such as Btrfs and ZFS.
+/// Deleting a spare file does not help on a full disk, because the container that filled the disk takes the released
+/// space. So the reserved blocks must belong to the file that will be written. This does not work on copy-on-write file
+/// systems such as Btrfs and ZFS.
 package enum Allocation {
   /// A disk that cannot take a new file of this size counts as full.
   private static let probeBytes: Int64 = 1 << 20
-  /// With less free space than this, blocks that are released may be impossible to allocate again.
+  /// Below this much free space, a disk counts as nearly full: released blocks may be impossible to allocate again.
   private static let scarceBytes: Int64 = 64 << 20
   private static let scarceInodes: UInt64 = 256
 

@@ -3,8 +3,8 @@ import GRDBSQLite
 
 /// Keeps room in the files of an SQLite database in WAL mode, so that it can be written while its disk is full.
 ///
-/// SQLite reuses its write-ahead log after each checkpoint, and the pages of deleted rows. A database whose content
-/// does not grow can therefore be written for any length of time. File controls:
+/// SQLite reuses the pages of deleted rows, and reuses its write-ahead log after each checkpoint. A database whose
+/// content does not grow can therefore be written for any length of time. File controls:
 /// https://www.sqlite.org/c3ref/c_fcntl_begin_atomic_write.html
 package struct DatabaseReserve: Sendable {
   /// The reserve for the write-ahead log, which is more than the log holds between two checkpoints.
@@ -40,7 +40,8 @@ package struct DatabaseReserve: Sendable {
     sqlite3_file_control(database.sqliteConnection, "main", SQLITE_FCNTL_SIZE_HINT, &wanted)
   }
 
-  /// Keeps an earlier process's reserve if the disk is nearly full. Must precede any statement on a new connection.
+  /// Keeps the space that an earlier process reserved, if the disk is nearly full. Call this before running any
+  /// statement on a new connection.
   package func adopt(_ database: Database) throws {
     guard isNeeded else { return }
     keepSize(Allocation.size(of: path), of: database)
@@ -48,8 +49,8 @@ package struct DatabaseReserve: Sendable {
     try database.execute(sql: "PRAGMA locking_mode = EXCLUSIVE")
   }
 
-  /// Leaves the reserve to the next process if it is needed now. Otherwise SQLite deletes the write-ahead log when the
-  /// connection is closed.
+  /// If the disk is nearly full, keeps the write-ahead log and its reserved space for the next process. Otherwise
+  /// SQLite deletes the log when the connection is closed.
   package func retain(_ database: Database) {
     guard database.sqliteConnection != nil else { return }
     var isPersistent: Int32 = isNeeded ? 1 : 0
@@ -58,7 +59,8 @@ package struct DatabaseReserve: Sendable {
 
   /// Keeps checkpoints from shrinking the file. They truncate to whole chunks, so the chunk size is set to `bytes`.
   private func keepSize(_ bytes: Int64, of database: Database) {
-    // A file that is not a whole number of steps has no reserve, and would double in size when it next grows.
+    // Skip a file whose size is not a multiple of `stepBytes`. It has no reserve to keep, and this chunk size would
+    // make it double when it next grows.
     guard bytes.isMultiple(of: Self.stepBytes), var chunk = Int32(exactly: bytes) else { return }
     sqlite3_file_control(database.sqliteConnection, "main", SQLITE_FCNTL_CHUNK_SIZE, &chunk)
   }

@@ -3,8 +3,8 @@ import SystemPackage
 
 /// Resolves paths within the root of a container or of this machine, so that no path escapes that root.
 ///
-/// Each system call looks up one name in an open directory, and never follows a link, or `..` in a container. So
-/// concurrent renames cannot redirect a lookup. Every call blocks.
+/// Each system call looks up one name in an open directory, and never follows a symbolic link. In a container it never
+/// follows `..` either. So concurrent renames cannot redirect a lookup. Every call blocks.
 package struct FileRoot: Sendable {
   /// The entry that a path resolves to, with its parent directory.
   struct Location {

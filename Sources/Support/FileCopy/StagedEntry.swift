@@ -12,7 +12,8 @@ final class StagedEntry: Sendable {
     let old = try directory.entry(name)
     if old?.kind == .directory { throw Errno.isDirectory }
     if old?.kind == .other { throw Errno.notSupported }
-    // Refuse to replace a mount point. The kernel protects only the caller's mounts, and would detach a container's.
+    // Refuse to replace a mount point. The kernel refuses that only for mounts in the caller's namespace; a mount in a
+    // container would be detached.
     if let old, try old.mountID() != directory.mountID() { throw Errno.resourceBusy }
     self.directory = directory
     self.name = name

@@ -2,8 +2,9 @@ package import ClusterModel
 
 /// Splits an uncompressed tar stream into its members.
 ///
-/// GNU tar accepts an empty stream, and one that ends between two members. Only the headers tell the end marker from
-/// a file that ends in zeros. https://www.gnu.org/software/tar/manual/html_node/Standard.html
+/// The scanner also detects truncation, which GNU tar misses if the stream is empty or ends between two members. It
+/// must parse every header to tell the end marker from a file that ends in zeros.
+/// https://www.gnu.org/software/tar/manual/html_node/Standard.html
 package struct TarScanner: Sendable {
   /// How the members of a whole archive are named.
   package struct Summary: Sendable {

@@ -22,7 +22,7 @@ package struct TreeExtractor: Sendable {
   private var lastPath: [RawPath] = []
 
   /// - Parameter flush: called at the end with a directory on each file system that was written to. It may block.
-  /// - Throws: unless the whole archive was written. Even then, no file is left partly written.
+  /// - Throws: if the archive could not be written completely. No file is left partly written.
   package static func extract(
     _ archive: ArchiveSource, to destination: CopyDestination, in root: FileRoot, ownership: Ownership,
     flush: @Sendable (String) throws -> Void = { _ in }

@@ -6,7 +6,8 @@ struct TreeWriter {
   private struct Level {
     var name: RawPath
     var inode: Inode
-    /// Attributes to set on leaving the directory: its mode may forbid writing, and new entries change its time.
+    /// The attributes to set once the directory's entries are written. Setting them earlier would not work: the mode
+    /// may forbid writing, and each new entry changes the modification time.
     var member: TarMember?
   }
 

@@ -2,7 +2,7 @@ import HummingbirdCore
 import NIOCore
 import Synchronization
 
-/// A connection on its way from the listener to the task that serves it.
+/// Holds an accepted connection until the task that serves it takes it.
 ///
 /// A listener that closes drops the connections that it has accepted and not yet delivered. NIO ends the process when
 /// an `NIOAsyncChannel` is dropped without `executeThenClose`, so `deinit` closes an undelivered connection.

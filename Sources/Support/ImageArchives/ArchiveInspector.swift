@@ -8,7 +8,7 @@ import struct Crypto.SHA256
 
 /// Reads the names and digests in an administrator's archive, without containerd and without storing it.
 package struct ArchiveInspector {
-  /// Indexes are limited because they are kept in memory, and their digests are written to the cluster's log.
+  /// The size limits for an index, which is kept in memory, and whose digests are written to the cluster's log.
   private static let largestIndex = 1 << 20
   private static let mostDigests = 4096
 
@@ -17,7 +17,8 @@ package struct ArchiveInspector {
 
   /// Inspects the archive while `load` consumes it.
   /// - Parameter approve: called before `load` sees the archive's end. If it throws, the node tags none of the images.
-  /// - Throws: the error of `load` first, so that a damaged archive is reported in the node's words.
+  /// - Throws: the error of `load` in preference to an inspection error, so that the user sees the node's description
+  ///   of a damaged archive.
   package static func inspect(
     _ source: AsyncThrowingStream<[UInt8], any Error>, approve: (@Sendable ([ImageRecord]) throws -> Void)? = nil,
     during load: (AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage]
@@ -67,7 +68,7 @@ package struct ArchiveInspector {
     var hash = SHA256()
     while let chunk = try await reader.read() {
       head += chunk.readableBytesView.prefix(keptBytes - head.count)
-      // A blob that is named by its digest is not hashed here, because each node that loads it verifies it.
+      // Do not hash a blob that is named by its digest, because every node verifies such a blob when loading the image.
       if named == nil { chunk.withUnsafeReadableBytes { hash.update(bufferPointer: $0) } }
     }
     let digest = named ?? Digest(bytes: hash.finalize())

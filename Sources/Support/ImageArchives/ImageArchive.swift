@@ -138,7 +138,8 @@ package struct ImageArchive: Sendable {
     }
   }
 
-  /// Returns the image's name from containerd's annotation, or else from the OCI annotation if that is more than a tag.
+  /// Returns the image's name from containerd's annotation. Falls back to the OCI annotation, unless that holds only a
+  /// tag.
   static func name(of entry: Descriptor) throws -> ImageReference? {
     let annotations = entry.annotations ?? [:]
     let written =

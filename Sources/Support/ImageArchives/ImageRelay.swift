@@ -52,7 +52,7 @@ package actor ImageRelay {
       throw Self.refusal("has a file that is not a blob")
     }
     remainingBytes -= Int64(TarHeader.size)
-    // If a size overflowed its header field, the rest of the blob would be parsed as further files.
+    // Limit the size: if it overflowed the header's size field, the rest of the blob would be parsed as further files.
     guard entry.size <= min(remainingBytes, LayoutArchive.largestFile) else { throw Self.refusal("is too large") }
     remainingBytes -= entry.size
     let header = LayoutArchive.header(ImageArchive.blobDirectory + digest.hex, size: entry.size)

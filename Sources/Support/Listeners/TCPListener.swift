@@ -2,8 +2,8 @@ package import ClusterModel
 import Glibc
 import NIOCore
 
-/// A listening TCP socket. It never calls getaddrinfo(3), which refuses the wildcard address of a family that the host
-/// has no address in.
+/// A listening TCP socket. It never calls getaddrinfo(3), which refuses the IPv4 or IPv6 wildcard address if the host
+/// has no address of that family.
 package struct TCPListener: Sendable {
   /// The listener's purpose and the option that sets its address, for error messages.
   package struct Purpose: Sendable {
@@ -62,7 +62,7 @@ package struct TCPListener: Sendable {
       setsockopt(socket, CInt(IPPROTO_IPV6), IPV6_V6ONLY, &only, socklen_t(MemoryLayout<CInt>.size))
     }
     let ip = !host.isEmpty ? host : family == AF_INET6 ? "::" : "0.0.0.0"
-    // NIO would pass an address with a scope to getaddrinfo(3).
+    // Refuse an address with a scope, such as `%eth0`, because NIO would pass it to getaddrinfo(3).
     guard !ip.contains("%"), let address = try? SocketAddress(ipAddress: ip, port: port & 0xffff) else {
       close(socket)
       throw WarrenError(

@@ -4,8 +4,9 @@ package import NIOCore
 import NIOPosix
 import Synchronization
 
-/// Listens on a server's first (default) port, and hands the connections to the server, which listens on its second
-/// port. The first port can thus be given up to a task, and later reopened, without ending any connection.
+/// Listens on a server's first (default) port, and hands each connection to the server, which listens only on its
+/// second port. The first port can thus be closed when a task needs it, and reopened later, without ending any
+/// connection.
 package final class YieldingListener: Sendable {
   private enum FirstPort {
     case closed
@@ -84,7 +85,7 @@ package final class YieldingListener: Sendable {
     state.first = .serving(bootstrap.withBoundSocket(listener.descriptor))
   }
 
-  /// Passes accepted connections to the server's pipeline, which sets them up as if it had accepted them.
+  /// Passes accepted connections to the server's pipeline, which treats them as its own.
   private final class HandOver: ChannelInboundHandler {
     typealias InboundIn = any Channel
 

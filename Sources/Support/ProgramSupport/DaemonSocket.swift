@@ -59,7 +59,8 @@ package enum DaemonSocket {
 
   package static func unregister(address: String, registry: String = registry) { unlink("\(registry)/\(address)") }
 
-  /// Whether two addresses match. The ports must be equal; a wildcard host, or a `wanted` loopback host, matches any.
+  /// Whether two addresses match. The ports must be equal. Different hosts still match if either is a wildcard, or if
+  /// `wanted` is a loopback address.
   static func matches(_ registered: String, _ wanted: String) -> Bool {
     if registered == wanted { return true }
     guard let one = split(registered), let other = split(wanted), one.port == other.port else { return false }

@@ -2,8 +2,8 @@ import Foundation
 
 /// A file that exists while restic may hold an exclusive lock on a repository, and that records the lock's host name.
 ///
-/// A note from an earlier boot proves that the lock's owner is dead, which saves the usual 30-minute wait. Shared locks
-/// get no note: they block no backup, and a note could be copied into a disk image while a backup runs.
+/// Such a note from an earlier boot proves that the lock's owner is dead, which saves the usual 30-minute wait. Shared
+/// locks get no note: they block no backup, and a note could be copied into a disk image while a backup runs.
 enum ExclusiveLockNote {
   private static let commands: Set = ["prune", "forget", "rebuild-index", "repair", "tag", "check"]
 

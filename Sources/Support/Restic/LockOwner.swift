@@ -48,8 +48,9 @@ enum LockOwner {
     return suffix.map { hostName.hasSuffix($0.prefix(suffixLength)) } ?? false
   }
 
-  /// Returns the arguments of `unshare` for `restic unlock`. In its empty PID namespace, restic can signal no process
-  /// and treats every lock with its host name as stale. So it gets this machine's name only while no other restic runs.
+  /// Returns the arguments of `unshare` for `restic unlock`. restic runs in an empty PID namespace, so it can signal no
+  /// process, and treats every lock with its own host name as stale. It is therefore given this machine's host name
+  /// only while no other restic runs.
   /// - Parameter earlierName: the name that this machine had in an earlier boot.
   static func unlocking(_ restic: [String], as earlierName: String? = nil) -> [String] {
     let script = """

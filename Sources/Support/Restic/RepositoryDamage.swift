@@ -36,7 +36,8 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
 
   package var description: String { firstLine ?? "" }
 
-  /// Whether the index and all packs other than `packs` are intact, so that at most some snapshots lack data.
+  /// Whether the index and all packs other than `packs` are intact. Any remaining damage is then only data that some
+  /// snapshots lack.
   func affectsNoFile(besides packs: Set<String>) -> Bool {
     corruptPacks.isSubset(of: packs) && missingPacks.isEmpty && !hasUnreadableIndex && !hasFailedDownload
   }

@@ -34,7 +34,7 @@ extension Restic {
     var summary: Line?
   }
 
-  /// A first backup may take days, so the limit is on the time without progress.
+  /// How long a backup may go without progress. There is no overall limit, because a first backup may take days.
   private static let stallTimeout = Duration.seconds(20 * 60)
 
   /// Saves a directory or a file.
@@ -83,7 +83,7 @@ extension Restic {
     }
     let report = exit.messages.backupErrors
     let unread = (report.unread + (try await absent(report.doubtful, from: id, savedIn: directory))).prefix(3)
-    // Live files may be deleted while they are read.
+    // Vanished files are expected only in a live backup, where the application may delete them while restic reads.
     let isExplained = report.hasVanishedFiles ? snapshot.kind == .live : !report.doubtful.isEmpty
     if exit.status == 0 || unread.isEmpty && isExplained {
       let lastDataAt = listing.snapshots.lastData(before: snapshot)
@@ -122,15 +122,16 @@ extension Restic {
     return try await backUp(try files.write(bytes, as: name), as: snapshot, rereadsAll: true)
   }
 
-  /// - Parameter name: an entry of the working directory. A backup of `.` would lose its owner and attributes.
+  /// - Parameter name: an entry of the working directory. Backing up `.` instead would lose the directory's owner and
+  ///   attributes.
   func backupArguments(_ name: String, as snapshot: BackupSnapshot) -> [String] {
     let staging = ".warren-restore-" + String(repeating: "?", count: VolumeID.randomLength)
     let options = ["--host=\(snapshot.name)", "--time=\(snapshot.time.resticText)", "--exclude=\(staging)"]
     return ["backup", "--json"] + options + snapshot.tags.map { "--tag=\($0)" } + ["--", name]
   }
 
-  /// Discards a backup that lost its lock: a prune may have deleted packs that it indexed, and later backups would
-  /// trust those entries. Returns the error to report.
+  /// Discards a backup that lost its lock, and returns the error to report. A concurrent prune may have deleted packs
+  /// that this backup added to the index, and later backups would trust those index entries.
   private func discardUnlockedBackup(_ id: String?) async -> WarrenError {
     let problem = "the backup's lock on \(repository) was removed, so a prune may have deleted its data"
     // Newer versions call "rebuild-index" "repair index", but still accept the old name.

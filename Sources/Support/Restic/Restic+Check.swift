@@ -1,7 +1,7 @@
 import ChildProcess
 import ClusterModel
 
-/// Finding damage. An error about damage has a `RepositoryDamage` as its cause.
+/// Methods that find damage. An error about damage has a `RepositoryDamage` as its cause.
 extension Restic {
   /// One of the groups into which restic divides the packs by their ids.
   package struct Subset: Equatable, Sendable {
@@ -51,7 +51,7 @@ extension Restic {
     if exit.messages.damage.lacksIndexedData { exit = try await runUnlocked(arguments, timeout: Self.longTimeout) }
     if exit.status == 0 { return }
     let error = exit.messages.error(status: exit.status, of: self)
-    // Damage to earlier snapshots does not affect the new one.
+    // Ignore damage that concerns only earlier snapshots, since it cannot affect the new snapshot.
     if error.code != .dataLoss || exit.messages.damage.lacksIndexedData { throw error }
   }
 

@@ -16,7 +16,7 @@ extension Restic {
     /// The IDs of the snapshots that are marked as damaged, even those made by other programs.
     package var damaged: [String] { readable.filter { marks.time(of: $0) != nil } }
     var undamaged: [String] { readable.filter { marks.time(of: $0) == nil } }
-    /// Whether the repository has marks, even if their snapshots are gone.
+    /// Whether the repository has damage marks, even if the marked snapshots no longer exist.
     package var hasMarks: Bool { !marks.records.isEmpty }
   }
 

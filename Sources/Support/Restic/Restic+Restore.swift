@@ -21,7 +21,8 @@ extension Restic {
     var leftOut: Set<String> = []
     if exit.messages.damage.concernsIndex || !exit.messages.hasFinishedRestore {
       let marks = try await listing().marks
-      // Accept data loss only in a snapshot that a repair has marked: a repair may restore the missing index entries.
+      // Accept data loss only if a repair has marked the snapshot as damaged. Otherwise a repair may still recover the
+      // missing index entries.
       if marks.time(of: snapshot.id) == nil { throw error }
       if !exit.messages.hasFinishedRestore {
         (exit, leftOut) = try await restore(snapshot.id, into: directory, without: lostBlobs(knownFrom: marks))
@@ -41,7 +42,7 @@ extension Restic {
     return unrestored.map { String($0.trimmingPrefix("\(top)/")) }.sorted()
   }
 
-  /// - Returns: an exit without errors, or with errors about damage only.
+  /// - Returns: restic's exit, if it succeeded or reported only damage. Other failures are thrown.
   func restore(_ id: String, into directory: String, excluding patterns: [String] = []) async throws -> Exit {
     let options = (try await restoresHoles() ? ["--sparse"] : []) + patterns.map { "--exclude=\($0)" }
     let arguments = ["restore", "--no-lock", "--verify", "--target", directory] + options + ["--", id]

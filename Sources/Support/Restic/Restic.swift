@@ -16,7 +16,8 @@ package struct Restic: Sendable {
     var messages: ResticMessages
   }
 
-  /// The timeout of a command that reads a few small files. Newer restics retry an unreachable server for 15 minutes.
+  /// The timeout of a command that reads a few small files. Without it, newer versions of restic would retry an
+  /// unreachable server for 15 minutes.
   package static let shortTimeout = Duration.seconds(40)
   package static let longTimeout = Duration.seconds(48 * 3600)
   private static let lockInterval = Duration.seconds(3)
@@ -128,7 +129,8 @@ package struct Restic: Sendable {
     command.environment = environment
     command.directory = directory
     command.input = input.map { .stream($0) }
-    // Background priority also ends restic with the daemon, or it could read a copy while the next daemon changes it.
+    // Background priority also ends restic when the daemon ends. Otherwise restic could still be reading a copy of a
+    // volume while the next daemon changes that copy.
     command.priority = .background
     // restic 0.14 removes its lock only after SIGINT.
     command.needsCleanup = true

@@ -92,7 +92,8 @@ struct ResticMessages {
         "cannot reach \(repository): no answer within \(limit.components.seconds)s; check the server and the network")
   }
 
-  /// Recognises common failures. Never uses `unavailable` or `unauthenticated`, which clients attribute to the manager.
+  /// Converts common failures to errors. It never uses the codes `unavailable` or `unauthenticated`, because clients
+  /// take those for a problem with the manager.
   private func knownError(of restic: Restic) -> WarrenError? {
     func failure(_ message: String) -> WarrenError { WarrenError(.failedPrecondition, message) }
     if line(with: "wrong password") != nil {

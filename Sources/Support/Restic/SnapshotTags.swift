@@ -46,7 +46,8 @@ extension BackupSnapshot {
     return tags
   }
 
-  /// Fails for a snapshot that Warren did not make. Values used in paths are checked, as any node can write snapshots.
+  /// Returns nil for a snapshot that Warren did not make. Values that are used in paths are validated, because any node
+  /// can write snapshots.
   init?(_ listed: Listed) {
     let tags = listed.tags ?? []
     func all(_ key: String, count: Int) -> [[String]] {

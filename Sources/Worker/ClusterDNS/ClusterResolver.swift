@@ -6,10 +6,11 @@ import Synchronization
 
 /// The process `warren names`, which answers the DNS queries of a node's containers.
 ///
-/// It outlives the daemon, so lookups work while that is stopped. It parses what containers send, so it has no
-/// privileges: the daemon makes its sockets, and sends it the zone over the unix socket that is its standard input.
+/// The resolver outlives the daemon, so lookups work while the daemon is stopped. It runs without privileges because it
+/// parses untrusted queries. The daemon creates the sockets, and sends the zone over a unix socket, which is the
+/// resolver's standard input.
 package enum ClusterResolver {
-  /// The first argument; `main` looks for it before anything else, to keep the process small.
+  /// The subcommand that starts the resolver. `main` checks for it before any other setup, to keep the process small.
   package static let argument = "names"
   package static let domain = "warren.internal"
   /// The resolver's address in each container: 127.0.0.11, as in Docker, because users' configurations hard-code it.

@@ -52,8 +52,8 @@ struct DNSQuery {
   /// The largest reply that the client takes over UDP.
   var udpLimit: Int { Int(min(max(advertisedSize ?? 0, 512), Self.maximumUDPSize)) }
 
-  /// Builds a reply with as many records as fit, marked as truncated if some do not. musl uses a truncated reply as it
-  /// is, and would fail on an empty one.
+  /// Builds a reply with as many records as fit, marked as truncated if some do not. A truncated reply still carries
+  /// records, because musl uses it without retrying and would fail on an empty reply.
   func reply(_ code: ResponseCode, records: [Record] = [], limit: Int = 512) -> [UInt8] {
     let options: [UInt8] =
       advertisedSize == nil

@@ -11,7 +11,7 @@ struct Forwarder {
   /// How long to wait for a server before also asking the next one. Two silent servers then still leave time for a
   /// reply within the 5 s that glibc and musl wait.
   private static let headStartSeconds = 2
-  /// SERVFAIL, NOTIMP and REFUSED: another server may do better.
+  /// The response codes SERVFAIL, NOTIMP and REFUSED, after which another server may still have the answer.
   private static let failures: Set<UInt8> = [2, 4, 5]
 
   /// The servers from `--dns` or the container's settings; if empty, the node's own are used.
@@ -27,7 +27,7 @@ struct Forwarder {
     var pending: [Socket] = []
     defer { for socket in pending { pool?.add(socket) } }
     for (number, server) in servers.enumerated() {
-      // Queries that wait for a silent server must not hold all the sockets.
+      // If the pool is empty, reuse this query's oldest socket, so that a silent server cannot tie up all sockets.
       if let pool, pool.isEmpty, !pending.isEmpty { pool.add(pending.removeFirst()) }
       if let socket = send(query, to: server, overTCP: overTCP, from: pool) { pending.append(socket) }
       let isLast = number == servers.count - 1
@@ -42,7 +42,7 @@ struct Forwarder {
     return nil
   }
 
-  /// The name servers in a resolv.conf. If it names none, the local machine is used: resolv.conf(5).
+  /// Returns the name servers in a resolv.conf, or the local machine if the file names none: resolv.conf(5).
   static func servers(in file: String) -> [String] {
     let servers = file.split(whereSeparator: \.isNewline).compactMap { line -> String? in
       let words = line.split(whereSeparator: \.isWhitespace)

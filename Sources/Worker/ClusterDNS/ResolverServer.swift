@@ -119,7 +119,8 @@ final class ResolverServer: Sendable {
     let response = (client.forwarder ?? state.withLock { $0.forwarder }).ask(query, overTCP: overTCP)
     state.withLock { $0.counts[response == nil ? "failed" : "forwarded", default: 0] += 1 }
     guard let response else { return query.reply(.serverFailure) }
-    // Turn NXDOMAIN for an alias into an empty answer, or caches would drop its addresses too (RFC 2308, section 5).
+    // If an upstream server returns NXDOMAIN for a cluster alias, send an empty answer instead. Otherwise caches would
+    // drop the alias's addresses too (RFC 2308, section 5).
     let isDenied = response.count > 3 && UInt16(response[3] & 0x0F) == DNSQuery.ResponseCode.noSuchName.rawValue
     return isDenied && hasAddresses(query.name, for: client) ? query.reply(.noError) : response
   }

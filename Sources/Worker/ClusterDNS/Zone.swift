@@ -3,7 +3,8 @@ import ClusterModel
 /// The cluster's DNS names. The answer for a name depends on the networks of the task that asks.
 struct Zone {
   enum Answer: Equatable {
-    /// The records; empty if the name has only other types, since NXDOMAIN would make musl drop its addresses too.
+    /// The matching records. Empty if the name has only records of other types: answering NXDOMAIN would make musl drop
+    /// the name's addresses too.
     case records([DNSQuery.Record])
     case noSuchName
     case forward
@@ -34,7 +35,8 @@ struct Zone {
     for key in service.map(Self.keys) ?? [] { index[key, default: []].insert(id) }
   }
 
-  /// - Parameter hasOwnServers: always allows forwarding, as the queries leave from the task's firewalled network.
+  /// - Parameter hasOwnServers: whether the task has its own DNS servers. Such a task may always forward queries,
+  ///   because they leave from its own network namespace and so pass its firewall rules.
   func answer(_ name: String, type: UInt16, from address: IPv4Address, hasOwnServers: Bool = false) -> Answer {
     let service = matches(.address(address)).first { $0.tasks.contains { $0.address == address } }
     let asker = service?.tasks.first { $0.address == address }
@@ -95,7 +97,7 @@ struct Zone {
     }
     func addresses(of service: ZoneService) -> [IPv4Address] {
       if let own = asker.ownAddress, service.name == home.name {
-        // Replicas that are resolved round-robin find each other by this name.
+        // Include the other ready replicas of a round-robin service, because they use this name to find each other.
         return [own] + (service.isRoundRobin ? ready(service).filter { $0 != asker.address } : [])
       }
       if let fixed = service.fixedAddresses(in: networks).first { return [fixed] }

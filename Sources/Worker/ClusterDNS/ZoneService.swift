@@ -24,7 +24,7 @@ package struct ZoneService: Hashable, Sendable, Codable {
   }
 
   package var name = ""
-  /// Nil when the node knows only the service's tasks, and not its record.
+  /// The service's virtual IP; nil if this node has received the service's tasks but not its `ServiceRecord`.
   package var virtualIP: IPv4Address?
   package var networks: [NetworkAttachment] = []
   package var tasks: [Task] = []

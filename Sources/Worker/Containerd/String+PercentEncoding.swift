@@ -1,5 +1,5 @@
 extension String {
-  /// Keeps the unreserved characters of RFC 3986, section 2.3, and `others`.
+  /// Percent-encodes all but the unreserved characters of RFC 3986, section 2.3, and the characters in `others`.
   func percentEncoded(keeping others: String = "") -> String {
     let plain = Set("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~\(others)".utf8)
     return utf8.map { byte in

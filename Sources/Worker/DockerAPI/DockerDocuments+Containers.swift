@@ -3,7 +3,7 @@ import ClusterModel
 /// Each task of the cluster as a container, whichever node it is on.
 extension DockerDocuments {
   /// The container's `container_name` or `--name`, or else the name that Swarm would give it. Only the first replica
-  /// has the stated name, and a replaced task gives it up when it ends.
+  /// has the stated name, and a replaced task falls back to its Swarm name once it has ended.
   func name(of task: ClusterTask) -> String {
     if task.isOneOff { return task.spec.container.labels[ServiceSpec.containerNameLabel] ?? task.swarmName }
     guard task.slot == 1, task.isMeantToRun || !task.status.state.isTerminal else { return task.swarmName }
@@ -94,7 +94,7 @@ extension DockerDocuments {
           changes.append((container, "health_status: healthy"))
         }
       } else if oldAttempt == nil, let exit = lastExit(of: container), exit != earlier.lastExit(of: container) {
-        // The container has run between the two catalogs.
+        // The container both started and ended between the two catalogs, so report both events.
         changes += [(container, "start"), (container, "die")]
       }
     }
@@ -141,7 +141,8 @@ extension DockerDocuments {
     return (published + exposed.subtracting(published.map(\.port)).map { ($0, nil) }).sorted(on: \.port.number)
   }
 
-  /// The container's `HostConfig`. Its network mode is never `host`, which would point a client at its own node.
+  /// The container's `HostConfig`. Its network mode is never `host`, because a client would then look for the container
+  /// on the client's own node.
   private func hostConfig(of task: ClusterTask, _ networks: [String: ClusterNetwork]) -> [String: String] {
     ["NetworkMode": task.spec.memberships.first.flatMap { networks[$0.name] }?.name ?? "none"]
   }

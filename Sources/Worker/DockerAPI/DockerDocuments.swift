@@ -1,7 +1,8 @@
 import ClusterModel
 import Foundation
 
-/// The catalog as Swarm's objects. Clients crash or lose routes without some of the empty fields, so none is left out.
+/// Presents the catalog as Docker Swarm's API objects. Empty fields are included, because some clients crash or lose
+/// their routes when a field is missing.
 struct DockerDocuments {
   let catalog: Catalog
 

@@ -3,7 +3,7 @@ import Foundation
 
 /// The read-only part of the Docker Engine API: https://docs.docker.com/reference/api/engine/version/v1.44/
 ///
-/// Pure. Every API version gets the same answers, so no version is refused.
+/// This type does no I/O. Every API version gets the same answers, so no version is refused.
 package struct DockerRoutes: Sendable {
   enum Answer {
     case ping
@@ -70,7 +70,7 @@ package struct DockerRoutes: Sendable {
     case ("networks", 2): return one("network", among: documents.networks)
     case ("nodes", 1): return try list(catalog.nodes.map(documents.document))
     case ("nodes", 2):
-      // Traefik asks for each task's node, and drops the service after an error.
+      // Answer for removed nodes too: Traefik requests each task's node, and drops the service if that fails.
       if let node = catalog.node(NodeID(parts[1])) { return .json(documents.document(node).body()) }
       return one("node", among: (catalog.nodes + documents.removedNodes).map(documents.document))
     case ("containers", 2) where parts[1] == "json":

@@ -70,7 +70,8 @@ package struct DockerServer: Sendable {
     return Response(.forbidden, type: "application/json", text: Self.json(["message": message]))
   }
 
-  /// A request's method and path without the version and object names, so that requests of one kind read the same.
+  /// A request's method and path, without the API version and object names, so that similar requests get equal
+  /// summaries.
   static func summary(method: String, path: String) -> String {
     var parts = path.trimmingPrefix(/\/v[0-9.]+/).split(separator: "/")
     if parts.count > 2 { parts.replaceSubrange(1..<parts.count - 1, with: ["{id}"]) }

@@ -4,11 +4,11 @@ import Foundation
 import HostNetwork
 import Listeners
 
-/// The listening socket that containers have mounted.
+/// The listening socket of the Docker API, which is bind-mounted into containers.
 ///
 /// A bind mount refers to an inode, so containers would not see a new socket at the same path. A sleeping process
-/// therefore holds the socket while no daemon runs, connections wait in its backlog, and the next daemon takes it from
-/// that process with pidfd_getfd(2).
+/// therefore holds the socket open while no daemon runs, and connections wait in the backlog. The next daemon takes the
+/// socket from that process with pidfd_getfd(2).
 package struct KeptSocket: Sendable {
   package let directory: String
 

@@ -34,13 +34,13 @@ struct LogRequest: Sendable {
       throw Filters.Invalid(message: "\(key) must be a UNIX timestamp")
     }
     let nanoseconds = Int32(((match.2 ?? "") + "000000000").prefix(9)) ?? 0
-    // Later times do not fit into 64 bits of nanoseconds.
+    // Clamp the seconds, because a later time would overflow 64 bits of nanoseconds.
     return seconds > 0 ? Timestamp(seconds: min(seconds, 9_000_000_000), nanoseconds: nanoseconds) : nil
   }
 }
 
 extension Timestamp {
-  /// The time with exactly nine fractional digits, because clients cut a line's timestamp off by its length.
+  /// The time with exactly nine fractional digits, because clients strip a fixed-length timestamp from each line.
   var rfc3339Nano: String {
     "\(rfc3339.dropLast()).\("\(1_000_000_000 + nanosecondsSinceEpoch % 1_000_000_000)".dropFirst())Z"
   }

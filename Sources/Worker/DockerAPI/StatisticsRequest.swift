@@ -6,7 +6,8 @@ struct StatisticsRequest: Sendable {
   static let interval = Duration.seconds(1)
 
   let isStream: Bool
-  /// Whether to answer at once. Otherwise a single answer waits for a second sample, which gives the CPU's share.
+  /// Whether to answer at once. Otherwise a non-streaming answer waits for a second sample, which the client needs to
+  /// compute CPU usage.
   let isOneShot: Bool
 
   init(_ parameters: [String: String]) {
@@ -33,8 +34,9 @@ struct StatisticsRequest: Sendable {
     ]
   }
 
-  /// Clients divide the difference of `total_usage` by that of `system_cpu_usage`, and multiply by `online_cpus`.
-  /// Reporting the wall clock and one CPU makes the result a fraction of one core, as with Docker.
+  /// The CPU statistics. Clients divide the growth of `total_usage` by the growth of `system_cpu_usage`, and multiply
+  /// the result by `online_cpus`. Reporting the wall clock and one CPU makes the result a fraction of one core, as with
+  /// Docker.
   private static func cpu(_ usage: ResourceUsage) -> [String: Any] {
     [
       "cpu_usage": ["total_usage": Int64(usage.cpuSeconds * 1e9)], "system_cpu_usage": usage.at.nanosecondsSinceEpoch,

@@ -6,8 +6,8 @@ import NIOCore
 
 /// Opens a TCP connection from inside a network namespace.
 ///
-/// A socket stays in the namespace in which it was made. A thread waits for the connection, because NIO adopts only
-/// connected sockets.
+/// A dedicated thread creates the socket inside the namespace, where the socket then stays. That thread also waits for
+/// the connection, because NIO can adopt only connected sockets.
 final class Dial: Sendable {
   private struct State {
     /// The socket, while it is being connected.
@@ -19,7 +19,7 @@ final class Dial: Sendable {
 
   /// - Parameter namespace: the namespace's file, or nil for the caller's own.
   /// - Returns: a socket that the caller has to close.
-  /// - Throws: `DialFailure` and `CancellationError`, at once when the task is cancelled.
+  /// - Throws: `DialFailure`, or `CancellationError` as soon as the task is cancelled.
   static func connect(to server: ServerAddress, in namespace: String?) async throws -> CInt {
     let dial = Dial()
     return try await withTaskCancellationHandler {

@@ -1,6 +1,6 @@
 import Glibc
 
-/// Why there is no connection.
+/// The reason why a probe could not connect.
 struct DialFailure: Error, CustomStringConvertible {
   /// The value of errno.
   let number: CInt
@@ -18,7 +18,8 @@ struct DialFailure: Error, CustomStringConvertible {
       ? "connection to \(server) refused" : "no connection to \(server): \(String(cString: strerror(number)))"
   }
 
-  /// Whether the server is absent from this address, and may be at another. EAFNOSUPPORT means a kernel without IPv6.
+  /// Whether the error means that no server is reachable at this address, so the next address is worth trying.
+  /// EAFNOSUPPORT occurs on a kernel without IPv6.
   var nextAddressMayAnswer: Bool {
     [ECONNREFUSED, ENETUNREACH, EHOSTUNREACH, EADDRNOTAVAIL, EAFNOSUPPORT].contains(number)
   }

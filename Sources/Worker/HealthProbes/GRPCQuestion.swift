@@ -4,7 +4,7 @@ import NIOCore
 import NIOHPACK
 import NIOHTTP2
 
-/// One call of `grpc.health.v1.Health/Check` on HTTP/2's frames
+/// Makes one call of `grpc.health.v1.Health/Check`, written directly as HTTP/2 frames
 /// (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md).
 final class GRPCQuestion: ChannelInboundHandler {
   typealias InboundIn = HTTP2Frame

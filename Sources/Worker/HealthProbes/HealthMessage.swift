@@ -1,7 +1,7 @@
 import SwiftProtobuf
 
-/// The two messages of `grpc.health.v1.Health/Check`, which have one field each, as gRPC frames them: not compressed
-/// (0), the length, protobuf. Protobuf's wrapper types have the same encoding.
+/// Encodes the request and decodes the response of `grpc.health.v1.Health/Check`. A gRPC frame is a compression flag
+/// (0), a length and a protobuf message. Both messages have one field, so protobuf's wrapper types can stand in.
 enum HealthMessage {
   /// A health status, printed as the protocol names it.
   struct Status: Hashable, CustomStringConvertible {

@@ -1,6 +1,6 @@
 import NIOCore
 
-/// Where a server listens; printed as a URL has it, `10.99.0.5:8080` or `[fd00::5]:8080`.
+/// A server's address and port. It prints as in a URL: `10.99.0.5:8080` or `[fd00::5]:8080`.
 struct ServerAddress: CustomStringConvertible {
   let socket: SocketAddress
   let description: String

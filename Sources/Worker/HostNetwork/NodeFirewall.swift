@@ -13,9 +13,9 @@ package actor NodeFirewall {
   private var published: [String: PublishedTask] = [:]
   /// The backends of mesh ports that are on other nodes.
   private var remote: [ServiceID: [PublishedTask]] = [:]
-  /// The local tasks that are not ready, but get their service's published ports because it has no ready task.
+  /// The local tasks that are not ready, but still serve published ports because their service has no ready task.
   private var unready: [ServiceID: [PublishedTask]] = [:]
-  /// The containers that have ports or the host's network, whether they serve or not.
+  /// The containers that publish ports or use the host's network, whether or not they are serving.
   private var portUsers: [String: ClusterTask] = [:]
   private var reservations = PortReservations()
   private var cluster: ClusterRules
@@ -23,7 +23,7 @@ package actor NodeFirewall {
   private var havePortsChanged = false
   /// Transactions of this process that `watch` has not seen yet.
   private var ownTransactions = 0
-  /// Whether another program has changed a table since Warren last wrote it.
+  /// Whether another program has changed one of Warren's tables since the last write.
   private var isStale = false
   /// Whether the tables were deleted on purpose, so that nothing may put them back.
   private var isRemoved = false
@@ -31,7 +31,7 @@ package actor NodeFirewall {
   /// Nil until `relayIPv6` is called.
   private var relay: RelaySupervisor?
   private var lastRelayUpdate: Task<Void, Never>?
-  /// Whether `restore` has run. Until then the ports are unknown, and a running relay keeps the ones that it has.
+  /// Whether `restore` has run. Until then the published ports are unknown, so a running IPv6 relay is not updated.
   private var isRestored = false
   private var foreignFilters: [ForwardFilter] = []
   private var haveForeignRulesChanged = true
@@ -46,11 +46,12 @@ package actor NodeFirewall {
   }
 
   /// Keeps other programs from binding a container's ports.
-  /// - Parameter task: nil ends its reservation.
+  /// - Parameter task: nil releases the container's reservation.
   package func reservePorts(of task: ClusterTask?, for id: String) async {
     let new = task.flatMap { $0.spec.ports.isEmpty && $0.spec.network != .host ? nil : $0 }
     if exchange(&portUsers[id], with: new) != nil || new != nil { updateReservations() }
-    // A host-network task may bind ports that the relay served for its predecessor, so wait until they are closed.
+    // A host-network task may bind ports that the IPv6 relay held for the previous task, so wait for the relay to close
+    // them.
     if new?.spec.network == .host { await lastRelayUpdate?.value }
   }
 
@@ -62,7 +63,8 @@ package actor NodeFirewall {
   /// Enables the IPv6 relay. `program` is the path of Warren's binary, which also runs as the relay.
   package func relayIPv6(with program: String) { relay = RelaySupervisor(configuration, program: program) }
 
-  /// The services with a host-network task. Such a task binds ports itself, perhaps those of the task that it replaces.
+  /// The services with a host-network task. Such a task binds ports itself, and may need the ports that its predecessor
+  /// published.
   private var hostNetworkServices: Set<ServiceID> {
     Set(portUsers.values.filter { $0.spec.network == .host }.map(\.serviceID))
   }
@@ -113,7 +115,7 @@ package actor NodeFirewall {
     return true
   }
 
-  /// Routes the ports to the task. Tasks that publish the same port get new connections in turn.
+  /// Routes the ports to the task. If several tasks publish a port, new connections are distributed round-robin.
   package func publish(_ id: String, address: String, ports: [PublishedPort]) async throws {
     guard !ports.isEmpty else { return }
     let known = udpPorts
@@ -184,7 +186,8 @@ package actor NodeFirewall {
     try await Tool.run("nft", ["list", "chain", "ip", configuration.table, "forward"]).succeeded
   }
 
-  /// The local tasks that get their ports although not ready. An unready ingress proxy has no routes, so it is omitted.
+  /// The local tasks that serve published ports although they are not ready. The ingress proxy is never included,
+  /// because it has no routes until it is ready.
   private func unreadyTargets(of route: ServiceRoute, node: NodeID) -> [PublishedTask]? {
     let tasks = route.fallback.filter { $0.node == node }.compactMap { endpoint -> PublishedTask? in
       let task = portUsers.values.first { $0.id == endpoint.id }
@@ -211,8 +214,9 @@ package actor NodeFirewall {
       ? nil : backends.map { PublishedTask(address: $0.address.description, ports: $0.meshPorts.filter(open.contains)) }
   }
 
-  /// Each port is routed to the first of these groups that publishes it: local tasks that serve, local tasks that are
-  /// not ready, and tasks on other nodes. A local task sees the client's address.
+  /// The tasks that the published ports are routed to. Each port goes to the first of these groups that publishes it:
+  /// local tasks that serve, local tasks that are not ready, and tasks on other nodes. Local tasks are preferred
+  /// because they see the client's real address.
   private var targets: [PublishedTask] {
     var targets = published.sorted(on: \.key).map(\.value)
     for others in [unready, remote] where !others.isEmpty {
@@ -257,10 +261,10 @@ package actor NodeFirewall {
     try await openIPTables()
   }
 
-  /// Restores the rules that a firewall removed when it started or reloaded, and lets containers' packets through that
-  /// firewall. Writes nothing while all is in place.
+  /// Restores Warren's rules after another firewall has removed them by starting or reloading, and lets containers'
+  /// packets through that firewall. Writes nothing if all rules are in place.
   ///
-  /// Call it only after `restore`, which says what is published.
+  /// Call it only after `restore`, which sets the published ports.
   package func reopen() async throws {
     guard !isStale, forwarding.isOn, try await hasPortRules() else {
       isStale = true
@@ -310,7 +314,7 @@ package actor NodeFirewall {
     for await _ in changes {
       defer { haveForeignRulesChanged = true }
       do {
-        // Wait for the burst of transactions that a reload makes.
+        // A firewall reload is a burst of transactions, so wait for it to end.
         try await Task.sleep(for: .milliseconds(100))
         try await reopen()
       } catch  where !Task.isCancelled {
@@ -331,7 +335,8 @@ package actor NodeFirewall {
     try await PeerPort(configuration.links).forbid()
   }
 
-  /// Writes the pending changes and waits for them. One nft process runs at a time, with all changes made until then.
+  /// Writes the pending changes, and waits until they are applied. Only one nft process runs at a time, and each run
+  /// includes all changes made before it starts.
   private func write(ports: Bool) async throws {
     if ports { havePortsChanged = true }
     let previous = lastWrite

@@ -3,7 +3,8 @@ import Foundation
 package import Logging
 
 extension NodeNetwork {
-  /// Removes a node's earlier network so that it can have another. Does nothing if the bridge and subnet are unchanged.
+  /// Removes a node's earlier network, so that the node can use another bridge or subnet. Does nothing if the bridge
+  /// and subnet are unchanged.
   /// - Throws: `WarrenError(.failedPrecondition)` while containers are on the earlier network: they would be cut off.
   package static func change(from earlier: NetworkConfiguration, to later: NetworkConfiguration, logger: Logger)
     async throws

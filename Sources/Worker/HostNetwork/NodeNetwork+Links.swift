@@ -24,7 +24,7 @@ extension NodeNetwork {
   /// One line of `ip -json link show`.
   private struct Link: Decodable {
     var ifname: String
-    /// The id, local to this namespace, of the namespace at the link's other end.
+    /// The id of the namespace at the link's other end. The id is valid only within the current namespace.
     var link_netnsid: Int?
   }
 

@@ -38,10 +38,10 @@ package final class NodeNetwork: Sendable {
     return namespacePath(id)
   }
 
-  /// Connects the namespace made before, and returns its address.
+  /// Connects the namespace that `makeNamespace` created, and returns the container's address.
   /// - Parameters:
-  ///   - wanted: its address in the cluster network; nil puts it on the bridge.
-  ///   - fixed: further addresses of its interface, which work once its `NamespaceRules` are written.
+  ///   - wanted: the container's address in the cluster network; nil connects the container to the bridge instead.
+  ///   - fixed: additional addresses for the container's interface. They work once `NamespaceRules` are written.
   package func connect(
     _ id: String, as wanted: IPv4Address? = nil, fixed: [IPv4Address] = []
   ) async throws -> IPv4Address {

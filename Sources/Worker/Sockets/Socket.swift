@@ -10,8 +10,8 @@ package struct SystemError: Error, Equatable, CustomStringConvertible {
   package var description: String { String(cString: strerror(code)) }
 }
 
-/// A blocking socket, closed with its last reference. It serves what swift-nio does not offer (netlink, other network
-/// namespaces, passing descriptors), and the resolver, which must stay small.
+/// A blocking socket that closes when its last reference is released. It is used for features that swift-nio lacks
+/// (netlink, other network namespaces, passing descriptors), and in the resolver process, which must stay small.
 package final class Socket: Sendable {
   package enum Kind {
     case stream, datagram
@@ -22,7 +22,7 @@ package final class Socket: Sendable {
 
   package init(adopting descriptor: Int32) { self.descriptor = descriptor }
 
-  /// - Parameter namespace: the path of the network namespace to make it in; nil for this process's.
+  /// - Parameter namespace: the path of the socket's network namespace; nil for the namespace of this process.
   package init(_ family: Int32, _ kind: Kind, in namespace: String? = nil) throws(SystemError) {
     let (type, number): (__socket_type, Int32) =
       switch kind {
@@ -80,7 +80,7 @@ package final class Socket: Sendable {
 
   package func setNonblocking() { _ = fcntl(descriptor, F_SETFL, O_NONBLOCK) }
 
-  /// Shuts the socket down, which ends a receive that another thread waits in.
+  /// Shuts the socket down, which wakes any thread that is blocked receiving from it.
   package func shutDown() { shutdown(descriptor, Int32(SHUT_RDWR)) }
 
   /// Whether there is something to read within this time.
@@ -101,12 +101,12 @@ package final class Socket: Sendable {
     }
   }
 
-  /// Sends one datagram, or drops it.
+  /// Sends one datagram without blocking. The datagram is dropped if it cannot be sent.
   package func send(_ bytes: [UInt8], to address: RawAddress) {
     _ = address.withPointer { sendto(descriptor, bytes, bytes.count, Int32(MSG_DONTWAIT), $0, $1) }
   }
 
-  /// Receives one datagram, or what has arrived of a stream. The bytes are empty at the stream's end.
+  /// Receives one datagram, or the available bytes of a stream. Returns no bytes at the end of a stream.
   package func receive(atMost limit: Int) throws(SystemError) -> (bytes: [UInt8], from: RawAddress) {
     var (from, size) = (sockaddr_storage(), socklen_t(MemoryLayout<sockaddr_storage>.size))
     var failure: Int32 = 0

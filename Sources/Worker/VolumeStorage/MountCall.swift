@@ -1,7 +1,8 @@
 import ClusterModel
 import Foundation
 
-/// The mount(2) call for a volume's options. mount(8) would show a password in its arguments to every user of the node.
+/// The mount(2) call for a volume's options. The mount(8) program is not used, because its arguments would show a
+/// password to every user of the node.
 struct MountCall: Equatable, Sendable {
   var device: String
   /// The device without its credentials, for messages.

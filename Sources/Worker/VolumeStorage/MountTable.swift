@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// The node's mount points. Comparing device numbers would miss bind mounts.
+/// The node's mount points, from mountinfo. Detecting them by comparing device numbers would miss bind mounts.
 struct MountTable {
   let mountPoints: [String]
 

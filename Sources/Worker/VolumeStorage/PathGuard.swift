@@ -1,7 +1,8 @@
 package import ClusterModel
 import Foundation
 
-/// Remembers the paths that held data on this node, so that no task starts on an empty directory in their place.
+/// Remembers which host paths have held data on this node, so that no task starts on such a path after its data has
+/// gone missing.
 package struct PathGuard: Sendable {
   /// The maximum number of paths in a survey, because each path takes a thread.
   private static let mostSurveyedPaths = 1024
@@ -67,8 +68,8 @@ package struct PathGuard: Sendable {
 
   package func hasNote(of binding: VolumeBinding) -> Bool { notes.contains(binding.dataID) }
 
-  /// The paths that this node has mounted, and the state of the given ones. The device of a volume is listed only if
-  /// its note has a key, which distinguishes it from a path.
+  /// Reports the paths that this node has mounted, and the current state of `paths`. The host directory of a volume
+  /// with `o=bind` is listed only if its record has a key, because without one it would look like an ordinary path.
   package func survey(_ paths: [String]) async -> NodeData {
     let all = notes.all()
     var data = NodeData()
@@ -106,7 +107,7 @@ package struct PathGuard: Sendable {
     }
   }
 
-  /// Measures a path. Every deploy asks, so only the first entries of a large tree are read. Blocks.
+  /// Measures a path. This runs for every deploy, so only the first entries of a large tree are read. Blocks.
   private static func usage(of path: String) -> NodeData.PathUsage {
     var usage = NodeData.PathUsage()
     var entries = [path]
@@ -144,7 +145,7 @@ package struct PathGuard: Sendable {
       return try firstNames(2, in: path).allSatisfy { $0 == "lost+found" } ? .empty : .hasContent
     } catch {
       if error.code == .ENOENT { return .missing }
-      // A directory that root may not read, as on NFS, can still be mounted, and so can a file.
+      // The path can still be mounted if it is a file, or a directory that root may not read, as on NFS.
       if [.ENOTDIR, .EACCES].contains(error.code) {
         if access(path, F_OK) == 0 { return .hasContent }
         if errno != EACCES { return .missing }

@@ -1,6 +1,7 @@
 package import ClusterModel
 
-/// Hides the pipes and sockets below a drill's bind mounts, since they stay usable on a read-only mount.
+/// Hides the pipes and sockets below the bind mounts of a restore drill, because a container could still write to them
+/// through a read-only mount.
 package enum PipeMasks {
   private static let mostMasks = 100
 

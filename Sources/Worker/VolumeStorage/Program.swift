@@ -8,7 +8,7 @@ enum Program {
   private static let pieceBytes = 512 << 10
 
   /// - Parameters:
-  ///   - what: completes "cannot …" in the error: `copy volume data`.
+  ///   - what: the text that follows "cannot" in the error message, such as `copy volume data`.
   ///   - tolerated: an exit status besides 0 that also means success.
   ///   - package: what to install when the program is missing.
   ///   - failure: makes the error from the program's own message.

@@ -14,8 +14,8 @@ struct ResolvedPath {
   /// Every path in which a name was looked up. A process that can write to one of them can change the result.
   private(set) var searched: [FilePath] = []
 
-  /// Returns nil if the links form a loop, or a path that is too long to be examined. Blocks.
-  /// - Parameter honoursTrailingSlash: whether a link's target that ends in a slash counts as searched.
+  /// Returns nil if the links form a loop, or if they produce a path that is too long to examine. Blocks.
+  /// - Parameter honoursTrailingSlash: whether to add a link's target to `searched` if the target ends in a slash.
   init?(_ given: FilePath, honoursTrailingSlash: Bool = false) {
     var rest = Array(given.components)[...]
     while let name = rest.popFirst() {
@@ -33,7 +33,7 @@ struct ResolvedPath {
     }
   }
 
-  /// Reads a link as bytes, because a name need not be UTF-8. Returns nil for any other path.
+  /// Reads a link as bytes, because a name need not be UTF-8. Returns nil if the path is not a link.
   private static func target(of link: FilePath, honoursTrailingSlash: Bool) -> FilePath? {
     var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
     let count = link.withPlatformString { readlink($0, &buffer, Int(PATH_MAX)) }

@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// The JSON file in which a node keeps what it knows of a volume or a path.
+/// The JSON file in which a node stores the metadata of a volume or a path.
 ///
 /// The record only describes data, and never decides whether the data exists, so a damaged file counts as absent.
 struct StoredRecord: Codable, Equatable, Sendable {

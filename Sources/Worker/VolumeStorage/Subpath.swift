@@ -5,7 +5,8 @@ import Foundation
 import SystemPackage
 
 /// A file or directory in a volume. Other containers may replace any part of its path with a symbolic link at any time
-/// (CVE-2017-1002101). So it is opened beneath the volume, and the descriptor is mounted. All methods block.
+/// (CVE-2017-1002101). So the path is opened in a way that cannot leave the volume, and the resulting descriptor is
+/// mounted. All methods block.
 ///
 /// Links are resolved first, and the result is opened one name at a time without following any. Unlike openat2(2) with
 /// RESOLVE_BENEATH, that works on every kernel, and accepts an absolute link that stays inside the volume.
@@ -13,7 +14,7 @@ struct Subpath: Sendable {
   let path: String
   /// The volume's directory.
   let root: String
-  /// What the path belongs to, as errors name it: `volume data`.
+  /// The volume or node that the path belongs to, as named in error messages, such as `volume data`.
   private let owner: String
 
   init(path: String, root: String, volume: String) {
@@ -104,7 +105,7 @@ struct Subpath: Sendable {
     return WarrenError(.failedPrecondition, "cannot \(verb) \(path) of \(owner); \(reason); \(advice)")
   }
 
-  /// Splits bytes, because a `String` takes a slash with a combining mark for another character.
+  /// Splits a path as bytes, because `String` treats a slash followed by a combining mark as a different character.
   private static func names(in path: some Sequence<UInt8>) -> [[UInt8]] {
     Array(path).split(separator: UInt8(ascii: "/")).map(Array.init)
   }

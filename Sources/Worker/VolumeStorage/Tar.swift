@@ -12,7 +12,7 @@ enum Tar {
       tolerating: mayChange ? 1 : 0, output: write)
   }
 
-  /// A checksum of the directory's archive without holes, times and extended attributes, which vary by file system.
+  /// A checksum of the directory's archive. It ignores holes, times and extended attributes, which vary by file system.
   static func checksum(of directory: String) async throws -> String {
     let format = [
       "--format=gnu", "--sort=name", "--numeric-owner", "--mtime=@0", "--blocking-factor=128",

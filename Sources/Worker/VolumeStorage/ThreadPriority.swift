@@ -5,7 +5,7 @@ import Synchronization
 /// The CPU and disk priority of blocking work.
 package enum ThreadPriority: Sendable {
   case normal
-  /// The priority of rsync and restic. The work still proceeds on a busy node.
+  /// The low priority at which rsync and restic run. The work still makes progress on a busy node.
   case background
   /// The lowest priority, only for work that nothing waits for.
   case idle

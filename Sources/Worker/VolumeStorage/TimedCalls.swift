@@ -8,7 +8,7 @@ actor TimedCalls {
 
   init(timeout: Duration) { self.timeout = timeout }
 
-  /// - Parameter what: for the error: `the server of volume data`.
+  /// - Parameter what: the subject of the timeout's error message, such as `the server of volume data`.
   func run<Value: Sendable>(
     _ key: String, _ what: String, abandoned: @escaping @Sendable () -> Void = {},
     _ work: @escaping @Sendable () throws -> Value
@@ -23,7 +23,7 @@ actor TimedCalls {
       return try await withDeadline(timeout) { try await onOwnThread(abandoned: late, work) }
     } catch is DeadlineExceeded {
       hanging.insert(key)
-      // Unblock the key later in any case: the call may have returned just before the key was inserted.
+      // Also unblock the key after a delay, in case the call returned just before the key was inserted.
       Task {
         try? await Task.sleep(for: timeout * 10)
         returned(key)

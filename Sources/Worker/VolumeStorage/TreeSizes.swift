@@ -6,7 +6,7 @@ import Synchronization
 /// Measures many trees within one time limit. Unlike `du`, it reads the trees in turns, so that a huge one does not
 /// starve the others, and it reports partial results.
 package enum TreeSizes {
-  /// A tree, and the item that gets its size.
+  /// A directory tree to measure, and the `DiskItem` in which its size is reported.
   package struct Tree: Sendable {
     package var path: String
     package var item: DiskItem

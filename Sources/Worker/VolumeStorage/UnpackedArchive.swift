@@ -23,7 +23,7 @@ struct UnpackedArchive {
     if !hasTop { try copyOwnerAndMode(from: replaced) }
     guard let name = names.first else { return ["the archive holds no files, so the volume is empty"] }
     guard names.count == 1, name != "lost+found", Self.isDirectory("\(directory)/\(name)") else { return [] }
-    // The replaced volume has the same directory, so this is probably an export of it and needs no remark.
+    // The volume being replaced has a directory of the same name, so the archive is probably its export. Do not warn.
     if hasTop, let replaced, Self.isDirectory("\(replaced)/\(name)") { return [] }
     let chain = try enclosingDirectories()
     if chain.isEmpty { return [] }
@@ -33,7 +33,8 @@ struct UnpackedArchive {
     ]
   }
 
-  /// The names of the nested directories that hold everything. An empty one cannot be stripped, and does not count.
+  /// The names of the nested single directories that enclose all of the archive's files. An empty directory is not
+  /// included, because it cannot be stripped.
   private func enclosingDirectories() throws -> [String] {
     var chain: [String] = []
     var path = directory
@@ -46,7 +47,8 @@ struct UnpackedArchive {
     return chain
   }
 
-  /// Strips one level by renaming. tar's option silently drops files, merges directories, and loses the root's owner.
+  /// Strips one directory level by renaming. tar's own `--strip-components` is not used, because it silently drops
+  /// files, merges directories, and loses the root's owner.
   private func stripTop(_ count: Int) throws {
     let names = try firstNames(2, in: directory).sorted()
     guard let name = names.first else { throw Self.nothingLeft(count) }

@@ -27,7 +27,8 @@ extension VolumeDirectories {
         "the data of volume \(binding.name) is in this node's trash; "
           + "'warren volume undelete \(binding.dataID)' brings it back")
     }
-    // After a restart, the image name may refer to a new image, with a `VOLUME` that this task never mounted.
+    // A missing anonymous volume is lost only if this task has mounted it. After a restart, the image name may refer to
+    // a new image that declares another `VOLUME`.
     let wasMounted =
       task.status.hasMountedVolumes && (!binding.isAnonymous || task.status.anonymousVolumes.contains(binding.target))
     if binding.isNew, !wasMounted { return }

@@ -22,8 +22,8 @@ package struct VolumeDirectories: Sendable {
   /// The unfinished directories that a crash left. They are listed once, before any new work begins.
   private let leftovers: [String]
 
-  /// - Parameter notesRoot: nil for `root`. A node stores the notes elsewhere, because they are used to detect a
-  ///   missing data disk, and `root` may be on that disk.
+  /// - Parameter notesRoot: the directory of `PathNotes`; nil means `root`. A node uses a separate directory for the
+  ///   notes, because they are used to detect a missing data disk, and `root` may be on that disk.
   package init(root: String, notesRoot: String? = nil) {
     self.root = root
     self.notesRoot = notesRoot ?? root

@@ -1,9 +1,10 @@
 package import ClusterModel
 import Foundation
 
-/// Makes a task's volumes ready for its container. Only the task is needed, so this works with no manager in reach.
+/// Makes a task's volumes ready for its container. It needs nothing but the task, so it works while no manager is
+/// reachable.
 package actor VolumeMounter {
-  /// Runs its argument with the path of a directory of the image, or with nil if the image has none there.
+  /// Runs `body` with the host path of the image's directory at `path`, or with nil if the image has no such directory.
   package typealias ImageDirectory =
     @Sendable (_ path: String, _ body: @Sendable (String?) async throws -> Void) async throws -> Void
 
@@ -28,7 +29,7 @@ package actor VolumeMounter {
   }
 
   /// Runs `create` with a bind mount for each volume.
-  /// - Parameter progress: told which volume the task waits for.
+  /// - Parameter progress: receives a message that names the volume the task is waiting for.
   package nonisolated func withMounts<Result>(
     _ bindings: [VolumeBinding], of task: ClusterTask, image: ImageDirectory,
     progress: @escaping @Sendable (String) -> Void, _ create: ([Mount]) async throws -> Result
@@ -64,9 +65,10 @@ package actor VolumeMounter {
     try await calls.run(path, "the file system of \(path)") { [writable] in try writable.add(path) }
   }
 
-  /// Runs `create` with a mount point in place of each source that lies in a directory which containers write to.
-  /// The runtime would follow a link that a container puts there, so such a source is mounted by its descriptor.
-  /// - Parameter written: further writable paths, which could not be noted, as on a full disk.
+  /// Runs `create` with a safe mount point for each bind source inside a container-writable directory. A container
+  /// could replace such a source with a symbolic link, which the runtime would follow. So the source is opened here,
+  /// and its descriptor is mounted.
+  /// - Parameter written: additional writable paths that `noteWritable` could not record, for example on a full disk.
   /// - Throws: `failedPrecondition` for a source with a link that leads out of that directory.
   package nonisolated func withPinned<Result>(
     _ sources: [String], written: [String] = [], _ create: ([String: String]) async throws -> Result
@@ -119,7 +121,7 @@ package actor VolumeMounter {
         throw WarrenError(
           .failedPrecondition, "cannot make \(path) on this node; \(error.localizedDescription); create it by hand")
       }
-      // Sync, or a power cut could lose the directory but keep its note, and the path would count as lost.
+      // Sync, or a power cut could lose the directory but keep its `PathNotes` file, and its data would count as lost.
       try? VolumeDirectories.syncBlocking([path, "\(path)/.."])
     }
   }
@@ -136,7 +138,8 @@ package actor VolumeMounter {
   {
     let id = binding.dataID
     while busy[id] != nil {
-      // Wait on a stream, which cancellation ends: a task must be able to stop while another's mount hangs.
+      // Wait on a stream, so that cancellation ends the wait: a task must be able to stop while another task's mount
+      // hangs.
       let (turn, waiter) = AsyncStream<Never>.makeStream()
       busy[id]?.append(waiter)
       for await _ in turn {}
@@ -214,7 +217,7 @@ package actor VolumeMounter {
           try Data().write(to: URL(filePath: marker))
           try await VolumeDirectories.sync([directories.root])
         }
-        // A file server may refuse a change of owner. That matters only when there are files.
+        // A file server may refuse to change the owner. Tolerate that failure if the image has no files to copy.
         try await Program.run(
           "cp", ["--archive", "--no-target-directory", "--remove-destination", source, path],
           to: "copy the image's files to volume \(binding.name)",

@@ -5,7 +5,7 @@ import Foundation
 package struct VolumeTrash: Sendable {
   package struct Entry: Equatable, Sendable {
     package var volume: VolumeCopy
-    /// The daemon's total running time since the volume was deleted.
+    /// How long the daemon has run since the volume was deleted. Downtime does not count.
     package var age: Duration
 
     package init(_ volume: VolumeCopy, age: Duration) {
@@ -41,7 +41,7 @@ package struct VolumeTrash: Sendable {
     return withSizes ? await directories.measure(copies, suffix: Self.suffix) : copies
   }
 
-  /// Durably moves a volume to the trash. This works on a full disk too, but then the old record stays.
+  /// Durably moves a volume to the trash. This works on a full disk too, except that `record.json` is then not updated.
   package func add(_ volume: VolumeCopy) async throws {
     let id = volume.dataID
     let live = try directories.path(id)
@@ -74,7 +74,8 @@ package struct VolumeTrash: Sendable {
   package func purge(_ id: String) async throws {
     guard try await directories.discard(try path(id)) else { return }
     unlink("\(try directories.path(id)).filling")
-    // XFS and Btrfs free blocks in the background, and the caller decides by the free space whether to go on.
+    // Sync, because XFS and Btrfs free blocks in the background, and the caller checks the free space before purging
+    // more.
     try await VolumeDirectories.syncFileSystem(of: root)
   }
 

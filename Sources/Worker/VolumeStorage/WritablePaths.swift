@@ -6,19 +6,21 @@ import SystemPackage
 /// The directories of the node that containers have been able to write to. All calls block.
 ///
 /// A container may have put a symbolic link anywhere in such a directory (CVE-2017-1002101), and the link outlasts the
-/// container. So the list is a file, and a link in one of its directories is followed only if it stays inside.
+/// container. So the list is stored in a file, and a link inside a listed directory is followed only if its target is
+/// inside that directory too.
 struct WritablePaths: Sendable {
   private struct Stored: Codable, Equatable {
     /// The writable directories with their links resolved, the oldest first.
     var directories: [String] = []
-    /// The target of each mount source with links, as resolved before any container could have created those links.
-    /// That target stays allowed after a directory around the link has become writable.
+    /// The resolved target of each mount source that contains links, recorded before any container could have created
+    /// those links. The target stays allowed even if a directory that contains the link later becomes writable.
     var targets: [String: String] = [:]
   }
 
   /// The limit of `directories`, and of `targets`. Only an administrator can add an entry.
   private static let mostEntries = 4096
-  /// Directories that are never listed: system links point out of them, and whoever writes there is root anyway.
+  /// Directories that are never listed as writable. They contain system links that point elsewhere, and a container
+  /// that can write to them effectively has root on the node anyway.
   private static let systemDirectories = [
     "/", "/bin", "/etc", "/home", "/lib", "/root", "/run", "/sbin", "/usr", "/var",
   ]

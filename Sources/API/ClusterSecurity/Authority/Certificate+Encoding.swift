@@ -4,7 +4,7 @@ import SwiftASN1
 package import X509
 
 extension Certificate {
-  /// The size limit of a peer's certificate, in bytes of DER. Ours have under 1,000.
+  /// The size limit of a peer's certificate, in bytes of DER. Warren's own are under 1,000 bytes.
   package static let largestEncoding = 16 << 10
 
   package var der: [UInt8] {

@@ -10,7 +10,7 @@ extension CertificateAuthority {
   /// Issues a certificate, and returns the chain for handshakes: the new certificate, then the links and roots.
   ///
   /// The identity is the only URI among the alternative names (`NodeIdentity.uri`). The DNS names are for TLS libraries
-  /// that insist on checking one. They derive from the node and its role, not from an address.
+  /// that insist on checking one. The DNS names derive from the node and its role, not from an address.
   /// - Throws: `permissionDenied` for another cluster's identity.
   package func issue(
     _ identity: NodeIdentity, for publicKey: P256.Signing.PublicKey, now: Timestamp, validity: Duration = nodeValidity

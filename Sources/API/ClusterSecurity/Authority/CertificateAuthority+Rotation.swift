@@ -5,8 +5,8 @@ import X509
 extension CertificateAuthority {
   /// Starts a rotation: the returned authority signs with a new key, and trusts both the new and the old root.
   ///
-  /// Nodes get the new roots with their next certificate, which they request at once (`RenewalSchedule`). When all
-  /// nodes have one, the leader ends the rotation.
+  /// Nodes get the new roots with their next certificate, which they request at once (`RenewalSchedule`). When every
+  /// node has a new certificate, the leader ends the rotation.
   /// - Throws: `failedPrecondition` while a rotation is under way.
   package func rotated(now: Timestamp) throws -> CertificateAuthority {
     guard !trust.isRotating else {

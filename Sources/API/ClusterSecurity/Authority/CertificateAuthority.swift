@@ -7,7 +7,8 @@ import X509
 /// A cluster's certificate authority (P-256, ECDSA with SHA-256): a root certificate and its key, held only by
 /// managers.
 package struct CertificateAuthority: Sendable, CustomStringConvertible {
-  /// A root outlives any device. A rotation can replace it earlier.
+  /// The lifetime of a root certificate, which is longer than that of any device. A rotation can replace a root
+  /// earlier.
   static let rootValidity = Duration.seconds(20 * 365 * 86_400)
   /// How far certificates are backdated, so that machines whose clocks are behind accept them.
   package static let clockTolerance = Duration.seconds(600)
@@ -51,7 +52,7 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
     }
     return try certificate(
       of: name, Certificate.PublicKey(key.publicKey), signedBy: (name, key), from: .epoch, until: now + rootValidity,
-      // A path length of 1 allows for the link that a rotation adds below this root.
+      // A path length of 1 allows for the cross-signed certificate (a link) that a rotation adds below this root.
       extensions: authorityExtensions(of: key, below: 1))
   }
 

@@ -17,8 +17,9 @@ package struct TrustBundle: Sendable, Hashable {
     self.links = links
   }
 
-  /// The certificates that follow one's own in a handshake. The roots are included for joining nodes, which have only a
-  /// pin. The links come first, because OpenSSL-like verifiers take the first matching issuer and never backtrack.
+  /// The certificates that a peer sends after its own certificate in a handshake. The roots are included for joining
+  /// nodes, which have only a pin. The links come first, because OpenSSL-like verifiers take the first matching issuer
+  /// and never backtrack.
   package var attachments: [Certificate] { links + roots }
 
   package var isRotating: Bool { roots.count > 1 }

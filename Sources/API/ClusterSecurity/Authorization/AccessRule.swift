@@ -5,7 +5,8 @@ package struct AccessRule: Sendable, Equatable {
   /// The objects that a role may reach.
   package enum Scope: Sendable, Equatable {
     case everything
-    /// A node reaches only itself, its tasks and their dependencies (the handler checks); a deployer, its own stacks.
+    /// A node may access only itself, its tasks and their dependencies, which the handler checks. A deployer may access
+    /// only its own stacks.
     case own
   }
 

@@ -44,7 +44,8 @@ package enum Caller: Sendable, Equatable {
   }
 
   /// The value of `forwardedKey` for this caller.
-  /// - Parameter manager: the forwarding manager. A local caller is forwarded as an administrator with its name.
+  /// - Parameter manager: the forwarding manager. A local caller is forwarded as an administrator with that manager's
+  ///   name.
   package func forwardedValue(by manager: NodeIdentity) throws(WarrenError) -> String {
     switch self {
     case .stranger: Self.forwardedStranger

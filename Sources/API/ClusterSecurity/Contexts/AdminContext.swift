@@ -69,7 +69,8 @@ extension AdminContext {
   }
 
   /// Reads an exported context, and verifies its certificate against the roots in the same file.
-  /// - Throws: `invalidArgument` if the file is not a context, `unauthenticated` if it has expired. No error quotes it.
+  /// - Throws: `invalidArgument` if the file is not a context, `unauthenticated` if it has expired. No error quotes the
+  ///   file.
   package static func imported(_ bytes: [UInt8], now: Timestamp) async throws(WarrenError) -> AdminContext {
     let remedy = "export it again on a manager: warren context export"
     let context: AdminContext

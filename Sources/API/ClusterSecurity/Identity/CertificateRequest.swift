@@ -5,13 +5,13 @@ import X509
 
 /// A PKCS #10 request: a public key, its node's name, and proof that the sender has the private key.
 package struct CertificateRequest: Sendable {
-  /// The size limit of a request, in bytes. Ours have about 300.
+  /// The size limit of a request, in bytes. Warren's own requests are about 300 bytes.
   package static let largestEncoding = 4096
 
   package let node: NodeID
   package let publicKey: P256.Signing.PublicKey
 
-  /// A DER-encoded request, signed with the private key, which is not included.
+  /// Returns a DER-encoded request for the key's public half. The private key only signs the request.
   package static func make(for node: NodeID, key: P256.Signing.PrivateKey) throws -> [UInt8] {
     let request = try CertificateSigningRequest(
       version: .v1, subject: DistinguishedName { CommonName(node.rawValue) }, privateKey: Certificate.PrivateKey(key),

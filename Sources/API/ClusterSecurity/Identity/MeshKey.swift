@@ -1,7 +1,7 @@
 package import ClusterModel
 import Crypto
 
-/// A node's WireGuard key. It is made on the node, and only its public half ever leaves it.
+/// A node's WireGuard key pair. The node generates the pair, and the private key never leaves the node.
 package struct MeshKey: Sendable {
   package let privateKey: [UInt8]
   package let publicKey: [UInt8]

@@ -68,7 +68,7 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
 
   package var uri: String { "spiffe://\(cluster)/\(role.rawValue)/\(node)\(isBrowser ? "/browser" : "")" }
 
-  /// Whether the holder may call only while the cluster has a record of its context.
+  /// Whether the holder's calls are accepted only while the cluster has a record of the holder's context.
   package var isLimited: Bool { role.isLimitedContext || isBrowser }
 
   /// The DNS names for TLS clients that check one: the node's own name, and the role's name (`ROLE.warren`).

@@ -18,10 +18,12 @@ package struct RenewalSchedule: Sendable, Equatable {
 
   package let issuedAt: Timestamp
   package let expiresAt: Timestamp
-  /// Halfway through the lifetime, plus up to 5 % of it, so that nodes that joined together do not renew together.
+  /// When renewal is due: halfway through the lifetime, plus a jitter of up to 5 % of the lifetime, so that nodes that
+  /// joined together do not renew together.
   package let dueAt: Timestamp
 
-  /// - Parameter spread: the fraction of that jitter to use, 0 to 1, chosen at random for each certificate.
+  /// - Parameter spread: the fraction of the maximum jitter to add to `dueAt`, 0 to 1, chosen at random for each
+  ///   certificate.
   package init(_ certificate: Certificate, trust: TrustBundle, spread: Double) {
     issuedAt = Timestamp(certificate.notValidBefore)
     expiresAt = certificate.expiresAt

@@ -13,7 +13,7 @@ package struct PrivateFile: Sendable {
   package func read() throws(WarrenError) -> [UInt8]? {
     let file = open(path, O_RDONLY | O_CLOEXEC)
     guard file >= 0 else {
-      // If a file is in the directory's place (`ENOTDIR`), the code that creates the directory reports that.
+      // `ENOTDIR` means that the parent is a file. The code that creates the directory reports that error.
       if errno == ENOENT || errno == ENOTDIR { return nil }
       throw failure("read")
     }

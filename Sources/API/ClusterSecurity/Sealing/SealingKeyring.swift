@@ -44,12 +44,14 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
     } catch { throw damaged }
   }
 
-  /// Adds a new key for sealing. Older boxes still open: seal them again, and then call `withoutOldKeys`.
+  /// Returns the keyring with a new sealing key. The old keys remain, so older boxes still open. Seal those boxes
+  /// again, and then call `withoutOldKeys`.
   package func rotated() -> SealingKeyring { SealingKeyring([SealingKey()] + keys) }
 
   package func withoutOldKeys() -> SealingKeyring { SealingKeyring([keys[0]]) }
 
-  /// This keyring with another's keys in front, as when a node adopts the keys of the cluster that it joins.
+  /// Returns a keyring with the keys of `other` first, followed by the existing keys. A joining node adopts its
+  /// cluster's keys this way.
   package func adopting(_ other: SealingKeyring) -> SealingKeyring {
     SealingKeyring(other.keys + keys.filter { !other.keys.contains($0) })
   }

@@ -21,7 +21,8 @@ package struct SealingPurpose: Hashable, Sendable {
   package static let standbyPlan = SealingPurpose(text: "warren standby plan")
   package static func projectFiles(of stack: String) -> SealingPurpose { SealingPurpose(text: "warren files \(stack)") }
   package static func alertURL(_ id: AlertReceiver.ID) -> SealingPurpose { SealingPurpose(text: "warren alert \(id)") }
-  /// This purpose names no volume, because a global service's volumes copy their sealed options.
+  /// The purpose for all volumes' options. It includes no volume name, because the sealed options are copied to each of
+  /// a global service's volumes.
   package static let volumeOptions = SealingPurpose(text: "warren volume options")
   package static func secret(_ id: SecretValue.ID) -> SealingPurpose { SealingPurpose(text: "warren secret \(id)") }
 }

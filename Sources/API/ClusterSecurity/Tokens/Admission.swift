@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Decides which nodes get a certificate. The caller signs a grant with `CertificateAuthority.issue`, and stores its
-/// `keys` in the node's record in the same transaction.
+/// Decides which nodes get a certificate. The caller issues the certificate with `CertificateAuthority.issue`, and
+/// stores the grant's `keys` in the node's record in the same transaction.
 package struct Admission: Sendable {
   /// An approved certificate request.
   package struct Grant: Sendable {
@@ -23,7 +23,8 @@ package struct Admission: Sendable {
 
   /// Admits an unauthenticated node that has a join token.
   ///
-  /// A node may repeat its request with the same key, since the answer may be lost. Another key cannot take its name.
+  /// A node may repeat its request with the same key, since the answer may be lost. A request with another key cannot
+  /// take the node's name.
   /// - Parameters:
   ///   - roles: the roles that the node asks for.
   ///   - stored: the existing node of that name, if any.

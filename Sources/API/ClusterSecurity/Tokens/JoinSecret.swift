@@ -32,7 +32,7 @@ package struct JoinSecret: Sendable, Equatable, CustomStringConvertible, CustomR
   /// The whole token. `description` omits the secret, so that it cannot get into a log by accident.
   package var text: String { pin.text + Hexadecimal.text(secret) }
 
-  /// The SHA-256 of the secret's 16 bytes, which is all that the store keeps of it (`JoinToken.id`).
+  /// The SHA-256 of the secret's 16 bytes. The store keeps only this hash (`JoinToken.id`), never the secret.
   package var hash: Identifier<JoinToken> { Identifier(Hexadecimal.text(SHA256.hash(data: secret))) }
 
   /// Compares the secret with a stored token in constant time.

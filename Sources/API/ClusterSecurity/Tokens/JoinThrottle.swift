@@ -12,7 +12,7 @@ package struct JoinThrottle: Sendable {
   /// How many sources are remembered. The one that has been quiet longest is forgotten first.
   static let mostSources = 1024
 
-  /// For each source, the time at which its failures will have drained, at one per `interval`.
+  /// For each source, the time at which all its failures will be forgotten. One failure is forgotten per `interval`.
   private var busyUntil: [String: ContinuousClock.Instant] = [:]
   private var underWay: [String: Int] = [:]
 

@@ -4,14 +4,15 @@ package import ClusterModel
 package struct JoinTokens: Sendable {
   package static let defaultLife = Duration.seconds(86_400)
   package static let longestLife = Duration.seconds(365 * 86_400)
-  /// How long an expired or rotated token is kept, so that its error differs from that of an unknown token.
+  /// How long an expired or rotated token stays in the store, so that using it gives a more specific error than
+  /// "unknown token".
   static let memory = Duration.seconds(7 * 86_400)
 
   package var tokens: [JoinToken]
 
   package init(_ tokens: [JoinToken]) { self.tokens = tokens }
 
-  /// A new token, and what to put into the store and to remove from it.
+  /// A new token, with the token records to add to the store and to remove from the store.
   package struct Issue: Sendable {
     /// The token to show to the user once. Only its hash is stored.
     package var secret: JoinSecret
@@ -63,7 +64,8 @@ package struct JoinTokens: Sendable {
     guard let token = matching.first else {
       throw WarrenError(.unauthenticated, "the join token is not known here; it is mistyped or was removed; \(remedy)")
     }
-    // The rotation's time is not compared with `now`: this clock may be behind that of the manager that rotated.
+    // Refuse a rotated token without comparing its rotation time with `now`, because this manager's clock may be behind
+    // the clock of the manager that rotated the token.
     if let rotated = token.rotatedAt {
       throw WarrenError(.unauthenticated, "the join token was replaced by another at \(rotated.text); \(remedy)")
     }

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// The difference between two machines' clocks, with words for error messages.
+/// The difference between two machines' clocks, and its description in error messages.
 package struct ClockDifference: Sendable {
   /// How far the other machine's clock is ahead.
   package let lead: Duration
@@ -8,7 +8,7 @@ package struct ClockDifference: Sendable {
 
   package init(there: Timestamp, here: Timestamp) { (lead, self.here) = (there - here, here) }
 
-  /// Whether the difference is within the tolerance of certificates.
+  /// Whether the difference is small enough for each machine to accept the other's certificates.
   package var isBearable: Bool {
     lead <= CertificateAuthority.clockTolerance && lead >= .zero - CertificateAuthority.clockTolerance
   }

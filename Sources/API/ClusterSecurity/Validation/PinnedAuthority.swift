@@ -41,7 +41,8 @@ package struct PinnedAuthority: Sendable {
     }
   }
 
-  /// Rewords an error about validity dates. A joining node has nothing to renew, so a clock or the manager is at fault.
+  /// Rewords an error about the validity dates of the manager's certificate. A joining node has no certificate to
+  /// renew, so the cause is a wrong clock or the manager.
   private static func aboutClocks(_ refusal: CertificateRefusal) -> WarrenError? {
     switch refusal {
     case .notYetValid(let manager, let start, let now):

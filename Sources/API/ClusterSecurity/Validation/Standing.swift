@@ -23,7 +23,8 @@ package struct Standing: Sendable {
   private let node: @Sendable (NodeID) -> Node?
 
   /// - Parameters:
-  ///   - restoration: the period that a restore has lost, whose certificates the store cannot know.
+  ///   - restoration: the period between a backup and its restore. The store has no record of the certificates issued
+  ///     in that period.
   ///   - node: looks a node up; returns nil if it is not in the cluster.
   package init(
     revoked: [RevokedCertificate], removedKeys: [String] = [], restoration: Cluster.Restoration? = nil,
@@ -42,7 +43,8 @@ package struct Standing: Sendable {
     guard peer.identity.role.isNode else { return }
     let node = node(peer.identity.node)
     let isItsKey = node?.keys.contains(peer.keyFingerprint) == true
-    // Accept a removed key if this node's record has it: a failed join may have used the key under a removed name.
+    // A removed node's key is still accepted if this node's record lists it: the machine may have used the same key in
+    // a failed join under another name, which was then removed.
     if !isItsKey, removedKeys.contains(peer.keyFingerprint) { throw .removed(peer.identity) }
     guard let node else { throw .unknownNode(peer.identity) }
     guard isItsKey || isFromTheGap(peer, of: node) else { throw .replaced(peer.identity) }
@@ -52,8 +54,8 @@ package struct Standing: Sendable {
   }
 
   /// Whether a worker's certificate was issued between the backup and the restore, so that the store has lost its key.
-  /// The exception ends once a key is stored for the node again: the key of the first such certificate that is
-  /// presented, or the key of another machine that joined under the name.
+  /// Such a certificate is accepted only until the store has a new key for the node. That key comes from the first such
+  /// certificate to be presented, or from another machine that joins under the node's name.
   private func isFromTheGap(_ peer: VerifiedCertificate, of node: Node) -> Bool {
     guard let restoration, peer.identity.role == .worker else { return false }
     let issued = Timestamp(peer.certificate.notValidBefore) + CertificateAuthority.clockTolerance

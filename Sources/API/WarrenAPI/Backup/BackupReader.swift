@@ -5,7 +5,7 @@ import WarrenProto
 
 /// Reads a backup file in pieces as they arrive, and checks that it is a complete and unaltered backup.
 package struct BackupReader: Sendable {
-  /// The size limit of the header. Ours have less than 1 KiB.
+  /// The size limit of the header. Warren writes headers of less than 1 KiB.
   private static let largestHeader = 64 << 10
   /// The size limit of the state, which must fit in memory on the managers and during a restore.
   private static let largestState: UInt64 = 4 << 30
@@ -63,7 +63,7 @@ package struct BackupReader: Sendable {
     let magic = Backup.magic
     guard head.count >= magic.count else { return nil }
     guard head.starts(with: magic) else {
-      // The same magic text with another number means a later format.
+      // If only the version number in the magic text differs, the file has a later format.
       guard head.starts(with: magic.dropLast(2)) else { throw foreign }
       throw WarrenError(
         .failedPrecondition,

@@ -50,7 +50,7 @@ package struct CertificateCalls: Sendable {
     /// Only a manager receives the sealing keys and the fields below.
     package var sealingKeys: SealingKeyring?
     package var managers: [ClusterJoin.Manager]
-    /// The other managers' settings; nil if they send none.
+    /// The settings that the other managers use; nil if the answer does not include them.
     package var nodeDown: Duration?
     package var raftProfile: String?
   }

@@ -68,12 +68,14 @@ package struct ClusterJoin: Sendable {
     self.key = key
   }
 
-  /// The errors that a manager returns before it admits a node. After any other, the node may have been admitted.
+  /// The errors that a manager returns only before it admits a node. After any other error, the node may have been
+  /// admitted.
   private static let refusals: Set<WarrenError.Code> = [
     .invalidArgument, .unauthenticated, .permissionDenied, .failedPrecondition, .alreadyExists, .notFound,
   ]
 
-  /// Joins the cluster. A failed join may be retried: the key stays the same, so a lost answer is given again.
+  /// Joins the cluster. A failed join may be retried: the key stays the same, so the manager repeats an answer that was
+  /// lost.
   /// - Throws: a manager's refusal or, if none answered, an error that lists each address. Its reason is `notTakenIn`
   ///   if it is certain that no manager has admitted the node.
   package func run() async throws -> Member {

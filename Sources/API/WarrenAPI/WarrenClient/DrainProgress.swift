@@ -7,7 +7,7 @@ package struct DrainProgress: Sendable {
   private(set) var isSynced = false
   package private(set) var most = 0
   private var here: [String: Warren_V1_Task] = [:]
-  /// The pending tasks. Some may be the replacements that the tasks on this node wait for.
+  /// The pending tasks of the cluster. A task on this node may have to stay until its pending replacement is placed.
   private var waiting: [String: Warren_V1_Task] = [:]
 
   init(node: String) { self.node = node }

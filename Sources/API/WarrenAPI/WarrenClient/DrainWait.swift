@@ -1,7 +1,7 @@
 import ClusterModel
 import GRPCCore
 
-/// Waits until nothing is left on a node that drains.
+/// Waits until a draining node has no tasks left.
 package struct DrainWait {
   let client: WarrenClient
   let node: String

@@ -6,7 +6,7 @@ package import WarrenProto
 
 extension Warren_V1_WarrenAPI.ClientProtocol {
   /// Asks the managers to copy a loaded image from another node to this one.
-  /// - Returns: whether the node may now use its loaded image of that name. False if no node has the image, or if no
+  /// - Returns: whether the node now has a usable loaded image of that name. False if no node has the image, or if no
   ///   manager answers soon, since a node must be able to pull without managers.
   /// - Throws: if a copy has begun and failed.
   package func loadFromPeer(_ image: MissingImage, on node: NodeID) async throws -> Bool {

@@ -6,7 +6,7 @@ import WarrenProto
 final class LogPosition: Sendable {
   private struct State {
     var last: [String: LogMark] = [:]
-    /// The marks of the tasks whose printed lines will be sent again after a reconnect.
+    /// For each task, the last line printed before a reconnect. Lines up to that mark arrive again, and are skipped.
     var repeated: [String: LogMark] = [:]
   }
 
@@ -19,7 +19,7 @@ final class LogPosition: Sendable {
   /// - Parameter isTail: whether the request skips the start of the logs.
   init(isTail: Bool) { self.isTail = isTail }
 
-  /// When a daemon last answered; nil when none did.
+  /// When a daemon last answered; nil if none has answered yet.
   var heard: ContinuousClock.Instant? { heardAt.withLock { $0 } }
   func hear() { heardAt.withLock { $0 = .now } }
 
@@ -37,7 +37,8 @@ final class LogPosition: Sendable {
     }
   }
 
-  /// The request that resumes without a gap, from the last line of the task that is furthest behind.
+  /// Returns the request with which to resume. It starts at the oldest of the tasks' last printed lines, so that no
+  /// line is missed.
   func resumed(_ request: Warren_V1_ServiceLogsRequest) -> Warren_V1_ServiceLogsRequest {
     let oldest = state.withLock { state in
       state.repeated = state.last

@@ -11,7 +11,7 @@ package struct LogSubscription: Sendable {
   /// Receives notes that explain why lines are missing.
   let onNote: @Sendable (String) async -> Void
 
-  /// How long a daemon may be away before following ends.
+  /// How long to keep reconnecting to an unreachable daemon before giving up.
   private static let reconnectTimeout = Duration.seconds(60)
   private static let brief = Duration.seconds(5)
 
@@ -32,7 +32,8 @@ package struct LogSubscription: Sendable {
         return try await connect { try await stream(position.resumed(request), $0, options, position) }
       } catch let error where request.follow && Self.isUnavailable(error) {
         guard let heard = position.heard, ContinuousClock.now - heard < Self.reconnectTimeout else { throw error }
-        // A stream that ends right after it opened means that one task's log is unreachable, so poll the others.
+        // If the stream failed right after it opened, the daemon is up and one task's log is unreachable. Keep
+        // retrying, which still delivers the other tasks' logs.
         let isPartial = heard > begun && heard - begun < Self.brief
         if isPartial { await note("\(error)", position) }
         // A daemon restarts in under a second, and retrying more often would only slow it down.
@@ -46,7 +47,7 @@ package struct LogSubscription: Sendable {
   ) async throws {
     try await client.stream { stub in
       try await stub.serviceLogs(request, options: options) { response in
-        // Record the contact at the end of the stream, since the connection may be lost after hours.
+        // Record the time of contact when the stream ends, not when it starts: it may have been open for hours.
         defer { if case .success = response.accepted { position.hear() } }
         for try await entry in response.messages {
           if entry.taskID.isEmpty {

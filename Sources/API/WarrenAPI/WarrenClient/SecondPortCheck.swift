@@ -4,7 +4,7 @@ package import WarrenProto
 
 extension Warren_V1_WarrenAPI.ClientProtocol {
   /// Asks the leader to check that the other nodes can reach this node's second port.
-  /// - Throws: `failedPrecondition` if the first port must not be yielded.
+  /// - Throws: `failedPrecondition` if the node must not give up its first port to a task.
   package func requireSecondPort(_ port: OwnPort, of node: NodeID) async throws {
     let options = CallOptions.limited(to: .seconds(20))
     var request = Warren_V1_CheckSecondPortRequest()

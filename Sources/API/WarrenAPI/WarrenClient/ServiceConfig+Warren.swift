@@ -2,7 +2,8 @@ import GRPCCore
 import WarrenProto
 
 extension ServiceConfig {
-  /// Unary calls time out after a minute, and streams never do. No call waits for a manager; `WarrenClient.call` does.
+  /// Unary calls time out after a minute, and streams have no timeout. gRPC fails a call at once if no manager is
+  /// reachable; `WarrenClient.call` does the retrying.
   static var warren: ServiceConfig {
     let streams = Warren_V1_WarrenAPI.Method.descriptors.filter { $0.type != .unary }
     return ServiceConfig(methodConfig: [

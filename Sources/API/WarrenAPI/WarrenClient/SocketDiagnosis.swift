@@ -1,7 +1,7 @@
 import ClusterModel
 import Glibc
 
-/// Why nobody answers on a unix socket, as far as the file system tells.
+/// The reason why a unix socket does not answer, as far as the file system shows it.
 enum SocketDiagnosis {
   case missing, forbidden, silent
 

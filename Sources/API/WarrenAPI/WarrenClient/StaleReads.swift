@@ -1,10 +1,10 @@
 package import GRPCCore
 
-/// Marks each call as one that the manager may answer from its own, possibly stale state, which needs no quorum.
+/// Allows stale reads on every call: the manager may answer from its own copy of the state, which needs no quorum.
 package struct StaleReads: ClientInterceptor {
   /// The metadata key, which is sent with the value `true`.
   package static let key = "warren-stale"
-  /// Allows stale reads for one task's calls, on a client that does not allow them for all.
+  /// Whether the current Swift task's calls may be stale reads, even on a client that does not allow them in general.
   @TaskLocal private static var isAllowedInTask = false
 
   let isAlwaysAllowed: Bool

@@ -2,7 +2,8 @@ import ClusterModel
 package import GRPCCore
 package import WarrenProto
 
-/// Selects the events that concern some services: their own, and those of their deploys, data and nodes.
+/// Selects the events that concern a set of services: events of the services and their tasks, and of their deploys,
+/// data and nodes.
 package struct Timeline: Sendable {
   /// The events of a node that explain what happened to its tasks.
   private static let nodeActions: Set = [
@@ -24,7 +25,8 @@ package struct Timeline: Sendable {
     nodes = Set(tasks.map(\.nodeID))
   }
 
-  /// Whether the event belongs in the timeline. Pass events oldest first: a node counts once a task has been on it.
+  /// Whether the event belongs in the timeline. Pass events oldest first, because a node's events are included only
+  /// once one of the services' tasks has been on that node.
   package mutating func includes(_ event: Warren_V1_Event) -> Bool {
     switch event.kind {
     case .service, .task:
@@ -45,7 +47,8 @@ package struct Timeline: Sendable {
 }
 
 extension Warren_V1_Event {
-  /// The name of the event's service. Before 0.6.0 a task's event had it only in `SERVICE.SLOT`.
+  /// The name of the event's service. Before 0.6.0, a task's event named its service only in the task's name,
+  /// `SERVICE.SLOT`.
   package var serviceName: String {
     kind == .service ? name : services.first ?? String(name[..<(name.lastIndex(of: ".") ?? name.endIndex)])
   }

@@ -2,7 +2,7 @@ package import ClusterModel
 package import GRPCCore
 package import WarrenProto
 
-/// Turns successive samples into CPU rates, and sums tasks up.
+/// Computes CPU rates from successive usage samples, and totals the tasks' usage by service or node.
 package struct UsageMeter {
   package enum Grouping: String, CaseIterable, Sendable { case service, task, node }
 
@@ -26,7 +26,8 @@ package struct UsageMeter {
     }
   }
 
-  /// - Parameter services: counts only these services' tasks. If nil, a node's CPU and memory are the whole machine's.
+  /// - Parameter services: the services whose tasks are counted. If nil, a node's row shows the CPU and memory usage of
+  ///   the whole machine.
   package func rows(by grouping: Grouping, of services: Set<String>? = nil) -> [Warren_V1_Usage] {
     let tasks = rows.filter { !$0.taskID.isEmpty && services?.contains($0.service) != false }
     switch grouping {

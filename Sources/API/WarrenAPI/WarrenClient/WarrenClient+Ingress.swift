@@ -3,7 +3,7 @@ package import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
-  /// The ingress, with the hosts of all pages.
+  /// Returns the ingress, with its hosts collected from all pages of the response.
   package func ingress(_ options: CallOptions) async throws -> Warren_V1_GetIngressResponse {
     var request = Warren_V1_GetIngressRequest()
     var hosts: [Warren_V1_IngressHost] = []

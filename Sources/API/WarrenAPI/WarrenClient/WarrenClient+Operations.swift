@@ -3,7 +3,7 @@ package import GRPCCore
 import SwiftProtobuf
 package import WarrenProto
 
-/// While a manager is too old for operations, these calls throw with the reason `managersTooOld`.
+/// These calls throw an error with the reason `managersTooOld` if any manager is too old to support operations.
 extension WarrenClient {
   package func deleteStacks(
     _ names: [String], withVolumes: Bool, now: Bool = false, _ options: CallOptions
@@ -29,7 +29,8 @@ extension WarrenClient {
     return try await call(needing: .operations) { try await $0.startVolumeMove(request, options: options) }.operation
   }
 
-  /// - Parameter confirmed: nil for a dry run, which returns what there is to confirm.
+  /// - Parameter confirmed: the failover that the user has confirmed; nil for a dry run, which returns the failover to
+  ///   confirm.
   package func startFailover(
     ofVolume name: String, confirmed: Warren_V1_Failover?, _ options: CallOptions
   ) async throws -> Warren_V1_StartFailoverResponse {

@@ -3,7 +3,8 @@ package import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
-  /// Makes a call that managers below `level` do not implement. If one of those answers, the error names all of them.
+  /// Makes a call that needs feature level `level`. If the answering manager does not implement the call, the error
+  /// names every manager that is below that level.
   package func call<Result: Sendable>(needing level: FeatureLevel, _ body: (Stub) async throws -> Result) async throws
     -> Result
   {

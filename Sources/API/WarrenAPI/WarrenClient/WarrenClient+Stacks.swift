@@ -17,7 +17,8 @@ extension WarrenClient {
   }
 
   /// - Parameters:
-  ///   - current: the deploy that the caller saw. If another is current by now, the call fails with a conflict.
+  ///   - current: the deploy that the caller saw. If another deploy has become current since, the call fails with a
+  ///     conflict.
   ///   - deploy: the deploy to return to; nil for the previous one.
   package func rollBackStack(
     _ name: String, from current: UInt64, to deploy: UInt64?, _ options: CallOptions
@@ -41,6 +42,6 @@ extension WarrenClient {
 
 extension Warren_V1_Service {
   package var stack: String? { spec.labels[ServiceSpec.stackLabel] }
-  /// Whether `run` or `up --no-start` has stored the service, and it has never had a container of its own.
+  /// Whether `compose run` or `compose up --no-start` created the service, and the service has never been started.
   package var wasNeverStarted: Bool { waitsToStart && control.stopped }
 }

@@ -21,7 +21,8 @@ extension WarrenClient {
     return try await allPages(of: request, options)
   }
 
-  /// The volumes in the nodes' trash, by name. An older manager is refused, since it would list the live volumes.
+  /// Returns the volumes in the nodes' trash, by name. Throws if a manager is too old, since an older manager would
+  /// list the live volumes instead.
   package func deletedVolumes(
     sizes: Bool = false, _ options: CallOptions
   ) async throws -> Warren_V1_ListVolumesResponse {
@@ -69,7 +70,8 @@ extension WarrenClient {
     return try await call { try await $0.deleteVolume(request, options: options) }
   }
 
-  /// Throws unless all managers have this level. Use it before a request with a field that older ones would ignore.
+  /// Throws unless all managers have this feature level. Call this before sending a field that older managers would
+  /// ignore.
   package func require(_ level: FeatureLevel, _ options: CallOptions) async throws {
     try level.require(ofManagersAmong: await clusterNodes(options))
   }

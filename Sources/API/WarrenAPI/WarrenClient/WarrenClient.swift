@@ -52,8 +52,9 @@ package struct WarrenClient: Sendable {
     try HTTP2ClientTransport.Posix(
       target: .unixDomainSocket(path: socketPath, authority: "localhost"), transportSecurity: .plaintext,
       config: .defaults { config in
-        // While the socket is unwritable, swift-nio-http2 1.46 queues a window update for each frame that it reads.
-        // With the default of 8 MiB their sum overflows the window, which ends the connection.
+        // Use a small window. While the socket is unwritable, swift-nio-http2 1.46 queues a window update for each
+        // frame that it reads. With the default window of 8 MiB, those updates add up to an overflow, which ends the
+        // connection.
         config.http2.targetWindowSize = ManagerReach.windowSize
         config.connection.flushCoalescing = nil
         config.connection.maxIdleTime = nil
@@ -64,7 +65,7 @@ package struct WarrenClient: Sendable {
       serviceConfig: .warren, eventLoopGroup: executor.loop)
   }
 
-  /// Connects to the first of these managers that can be reached, over TLS, and to another when that one is lost.
+  /// Connects over TLS to the first reachable manager, and fails over to another manager if the connection is lost.
   package static func connected<Result: Sendable>(
     to managers: ManagerReach, tls: ManagerTLS, patience: Duration = .seconds(2), mayBeStale: Bool = false,
     isolation: isolated (any Actor)? = #isolation,
@@ -115,7 +116,8 @@ package struct WarrenClient: Sendable {
     }
   }
 
-  /// Checks whether the certificate was refused. A manager disconnects silently, but tells the next call why.
+  /// Checks whether a lost connection was caused by a refused certificate. A manager closes the connection without a
+  /// reason, so this makes a second call, whose error gives the reason.
   private func refusal(behind error: RPCError) async -> WarrenError? {
     guard case .network = way, error.code == .unavailable, error.detail == nil else { return nil }
     var brief = self

@@ -160,7 +160,7 @@ extension NodeData.PathState {
 
 extension VolumeImport {
   package init(wire: Warren_V1_VolumeOperation) {
-    // A manager of 0.2.0 sends no record.
+    // A manager of version 0.2.0 sends no `record`, only the data id and the name.
     self.init(wire.hasRecord ? VolumeCopy(wire: wire.record) : VolumeCopy(dataID: wire.dataID, name: wire.name))
     stripComponents = Int(wire.stripComponents)
     replaces = wire.replaces.isEmpty ? nil : wire.replaces

@@ -6,7 +6,8 @@ extension ExitStatus {
     let legacy = Cause(legacyReason: wire.reason)
     // An unknown cause from a later release must not make the report unreadable.
     let given = try? Cause(wire: wire.cause, default: legacy, field: "ExitStatus.cause")
-    // A worker of 0.3.0 that stops a task rewrites the reason, and keeps the earlier cause as an unknown field.
+    // When a 0.3.0 worker stops a task, it updates `reason` but leaves `cause` stale, since it does not know that
+    // field. So in this case trust the reason.
     let cause = legacy == .stoppedOnRequest ? legacy : given ?? legacy
     self.init(code: wire.code, cause: cause, reason: wire.reason, at: Timestamp(wire: wire.at))
     lastLines = wire.lastLines

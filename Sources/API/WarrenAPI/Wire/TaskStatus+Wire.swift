@@ -44,7 +44,8 @@ extension TaskStatus {
       if let health { $0.health = health.wire }
       if let imageCheck { $0.imageCheck = imageCheck.wire }
       $0.standby = isStandby
-      // A loaded image's digest has its own field: an older leader would make other nodes pull any `image_digest`.
+      // Send a loaded image's digest in a separate field. If it were in `image_digest`, an older leader would make
+      // other nodes try to pull the image.
       if isImageLoaded { $0.loadedDigest = imageDigest } else { $0.imageDigest = imageDigest }
       $0.mountedVolumes = hasMountedVolumes
       $0.anonymousVolumes = anonymousVolumes

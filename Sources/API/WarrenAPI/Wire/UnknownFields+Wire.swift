@@ -2,8 +2,8 @@ import ClusterModel
 import SwiftProtobuf
 
 extension UnknownFields {
-  /// The fields that a newer version wrote and this one does not know. If they include a protobuf group, all are
-  /// dropped: proto3 has no groups, and deeply nested ones would push the stored object past the readers' depth limit.
+  /// Keeps the fields of a message that this version does not know. If they include a protobuf group, all are dropped:
+  /// proto3 has no groups, and deeply nested groups would push the stored object past the readers' depth limit.
   init(of message: some SwiftProtobuf.Message) {
     let data = message.unknownFields.data
     var flat = BinaryDecodingOptions()

@@ -42,7 +42,7 @@ extension UsageSeries {
     self.init(service: wire.isNode ? "" : wire.name, periods: wire.periods.map(UsagePeriod.init(wire:)))
   }
 
-  /// - Parameter node: the name to give a machine's series, which has no service.
+  /// - Parameter node: used as the series' name if the series is for a whole machine, not for a service.
   package func wire(on node: NodeID) -> Warren_V1_UsageSeries {
     .with {
       $0.name = service.isEmpty ? node.rawValue : service

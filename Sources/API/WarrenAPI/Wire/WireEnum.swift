@@ -1,7 +1,7 @@
 import ClusterModel
 import SwiftProtobuf
 
-// The model's enums have the numbers of their counterparts in api/proto, so one conversion serves them all.
+// The raw values of the model's enums equal the numbers in api/proto, so one conversion works for all of them.
 
 extension SwiftProtobuf.Enum where RawValue == Int {
   init(_ value: some RawRepresentable<UInt8>) {

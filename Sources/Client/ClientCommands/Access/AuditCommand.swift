@@ -25,7 +25,7 @@ struct AuditCommand: AsyncParsableCommand {
     static let header = ["TIME", "CALLER", "ACTION", "OBJECT", "RESULT", "DETAIL"]
     static let emptyText = "No records found"
     let record: Warren_V1_AuditRecord
-    /// Whether to show the serial number, because several contexts have the caller's name.
+    /// Whether to show the certificate's serial number, which is needed if several contexts share the caller's name.
     let showsSerial: Bool
 
     var identifier: String { record.id }

@@ -44,7 +44,7 @@ struct BackupRestore: AsyncParsableCommand {
     guard [volume != nil, stack != nil, lost].count(where: \.self) == 1 else {
       throw ValidationError("give one of a volume, --stack NAME and --lost")
     }
-    // An unset shell variable must not turn a copy into a replacement.
+    // An empty name, as from an unset shell variable, must not make the restore replace the original data.
     if newName?.isEmpty == true { throw ValidationError("--as needs a name") }
   }
 

@@ -40,7 +40,7 @@ struct ClusterRotateCA: AsyncParsableCommand {
             "nodes have no certificate of the new authority yet: \(state.waitingFor.joined(separator: ", ")); start them, or remove them; rotation continues"
           )
         }
-        // No event reports that a node has renewed its certificate, so poll.
+        // Poll, because there is no event for a node's certificate renewal.
         try await Task.sleep(for: .seconds(1))
         do { state = try await ask(client, begin: false) } catch let error as WarrenError
           where error.code == .unauthenticated

@@ -105,7 +105,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
     let running = try await tasks(on: node, client).filter { $0.status.state == .running }
     let after = try await client.withOrderedRestart(of: node.id, options.callOptions) {
       try await package.install(on: machine)
-      // Installing the package succeeds with a mere warning if the daemon does not start, so check the daemon.
+      // The package installs successfully, with only a warning, even if the daemon fails to start. So check the daemon.
       try await machine.run(
         "systemctl is-active --quiet warren.service || { echo 'its daemon is not running' >&2; exit 1; }",
         to: "restart Warren")
@@ -159,8 +159,8 @@ struct ClusterUpgrade: AsyncParsableCommand {
     try await client.allTasks(service: "", node: node.id.rawValue, currentOnly: true, options.callOptions)
   }
 
-  /// Backs up the cluster's state. Returns a glob for the backups of this and earlier runs, because the old version may
-  /// be able to restore only the oldest of them.
+  /// Backs up the cluster's state. Returns a glob that matches the backups of this upgrade and of earlier attempts at
+  /// it, because the old version may be able to restore only the oldest of those backups.
   private func backUp(_ cluster: ClusterID, before version: String, _ client: WarrenClient) async throws -> String {
     let directory = try ContextDirectory()
     try directory.prepare()

@@ -29,7 +29,8 @@ struct DashboardCommand: AsyncParsableCommand {
     var isReadOnly = readOnly
     let found = try await ClusterTarget.find(socket: options.socket, manager: options.manager, context: options.context)
     if case .managers(_, let credentials) = found.0, credentials.identity.role == .viewer { isReadOnly = true }
-    // The default of 10 s is for calls, and too short to type a passphrase for SSH.
+    // Connect with the original options. The 10 s timeout set above is meant for calls, and is too short for typing an
+    // SSH passphrase.
     try await self.options.withClient { [options, isReadOnly] client in
       // Fail now if the cluster is unreachable. A lost quorum is not an error here: the page shows it.
       _ = try await StaleReads.allowed { try await client.allNodes(options.callOptions) }

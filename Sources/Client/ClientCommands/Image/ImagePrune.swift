@@ -24,7 +24,7 @@ struct ImagePrune: AsyncParsableCommand {
     request.allNodes = node == nil
     request.dryRun = dryRun
     let answer = try await options.withClient { [request] client in
-      // An older manager would remove images that a rollback needs, even in a dry run.
+      // Refuse an older manager, which would remove images that a rollback needs, and would do so even in a dry run.
       try await client.require(.verification, options.callOptions)
       return try await client.call { try await $0.pruneImages(request, options: options.streamOptions) }
     }

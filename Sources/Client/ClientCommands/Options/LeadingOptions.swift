@@ -35,7 +35,7 @@ package struct LeadingOptions {
     } else if !Self.commandsWithVerbs.contains(path), !command.configuration.subcommands.isEmpty,
       words.first?.hasPrefix("-") != true
     {
-      // No command is named, so help or an error about the unknown word follows.
+      // No subcommand is named, so drop the options: the parser will print help or report the unknown word.
       options = []
     }
     arguments = path + options + words

@@ -32,7 +32,8 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
-  /// How often to try the update. After a concurrent change, the service is read again and the options are reapplied.
+  /// How many times to try the update. After a concurrent change, the service is read again and the options are
+  /// reapplied.
   private static let tries = 5
 
   static func options(for field: ServiceField) -> [FieldOption] { FieldOption.update(field) }
@@ -67,7 +68,8 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     return spec
   }
 
-  /// Whether `--image` repeats the service's pinned tag. Only a new revision resolves that tag to a digest again.
+  /// Whether `--image` names the service's current tag, and that tag is pinned to a digest. The update must then create
+  /// a new revision, because only a new revision looks up the tag's digest again.
   private func resolvesAgain(_ old: ClusterService) throws -> Bool {
     var given = old.spec
     given.task.container.image = ""
@@ -103,7 +105,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     findings.printAboutData()
     let isRollout = service.hasRollout && service.rollout.startedAt != old.rollout?.startedAt.wire
     if let wait {
-      // Repeating the update of a paused rollout must report that rollout's result, not a success.
+      // If the user repeats an update whose rollout is paused, report that rollout's result instead of a success.
       if isRollout || old.rollout?.state == .running || old.rollout?.state == .paused && spec == old.spec {
         service = try await wait.forRollout(of: service)
       } else if spec.mode != old.spec.mode || releasePins {

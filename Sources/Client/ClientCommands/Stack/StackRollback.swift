@@ -57,7 +57,8 @@ struct StackRollback: AsyncParsableCommand {
     }
   }
 
-  /// Notes that local files are not rolled back: with a mount such as `.:/code`, the old image may run newer code.
+  /// Returns a note that files sent by deploys are not rolled back. With a mount such as `.:/code`, the old image may
+  /// then run newer code.
   static func notes(
     onCopiesAmong volumes: [Warren_V1_Volume], mountedBy specs: [Warren_V1_ServiceSpec]
   ) throws -> [String] {

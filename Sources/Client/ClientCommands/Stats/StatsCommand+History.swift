@@ -65,7 +65,7 @@ struct Sparkline {
   let from: Timestamp
   let to: Timestamp
 
-  /// - Parameter least: the lowest value that may fill a bar, so that an idle service looks idle.
+  /// - Parameter least: the minimum for the top of the scale, so that an idle service does not get full-height bars.
   func text(_ periods: [Warren_V1_UsagePeriod], least: Double, _ value: (Warren_V1_UsagePeriod) -> Double) -> String {
     let top = max(periods.map(value).max() ?? 0, least)
     let cell = (to - from) / Self.width

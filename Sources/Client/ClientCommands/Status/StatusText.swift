@@ -4,7 +4,8 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// The output of `warren status`. It has times, not ages, so that `--watch` prints only real changes.
+/// The output of `warren status`. It shows absolute times instead of ages, so that `--watch` reprints only when
+/// something has changed.
 enum StatusText {
   /// Limits that keep the list of conditions within 24 lines.
   private static let mostInFull = 5

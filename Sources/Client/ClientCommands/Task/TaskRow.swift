@@ -51,7 +51,8 @@ struct TaskRow: ListDisplayable {
     return "no service names, because node \(node.id) is outside the cluster network: \(node.networkProblem)"
   }
 
-  /// Notes that the task uses a copy of a path, as after a drain or a failover. The copy lacks edits since the deploy.
+  /// A note that the task mounts a copy of a path because it runs on another node, as after a drain or a failover. The
+  /// copy lacks any edits made since the last deploy.
   private var copyNote: String {
     guard task.status.state == .running,
       let path = task.spec.container.options.livePaths.first(where: { $0.nodeID != task.nodeID })

@@ -71,7 +71,8 @@ struct VolumeExport: AsyncParsableCommand {
           for try await message in response.messages {
             if message.hasConsistency { consistency = ExportConsistency(wire: message.consistency) }
             total = max(total, message.totalBytes)
-            // Write in small pieces, so that even a slow reader shows the progress that renews the lease.
+            // Write in small pieces, so that the byte count grows even with a slow reader. The lease is renewed only
+            // while that count grows.
             for start in stride(from: 0, to: message.chunk.count, by: 64 << 10) {
               let piece = Array(message.chunk.dropFirst(start).prefix(64 << 10))
               try take(piece)

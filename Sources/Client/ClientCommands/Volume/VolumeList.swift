@@ -23,7 +23,7 @@ struct VolumeList: AsyncParsableCommand {
         for note in list.notes { Terminal.note("note: \(note)") }
         return try format.render(list.volumes, as: VolumeRow.init)
       }
-      // A standby copy ages without any event, so poll if a volume has a standby.
+      // A standby's age changes without any event, so poll if a volume has a standby.
       let watched = watching.watch ? try await client.allVolumes(paths: true, options.callOptions).volumes : []
       if watched.contains(where: \.hasStandbyStatus) { return try await watching.poll(every: .seconds(5), render) }
       try await watching.show(client, kinds: [.volume, .service], render: render)

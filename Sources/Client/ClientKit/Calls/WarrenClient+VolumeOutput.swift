@@ -22,7 +22,8 @@ extension WarrenClient {
 
 extension Warren_V1_DeleteVolumeResponse {
   package func printNotes(about volume: Warren_V1_Volume) {
-    // An unknown volume may share its name with other volumes, so the advice names it by its trash id.
+    // A volume that the cluster has no record of may share its name with other volumes, so the advice uses its trash
+    // id.
     let name = volume.unknown ? "\(trashID) --name NAME" : volume.name
     let days = VolumeCopy.trashPeriod.components.seconds / 86400
     let wayBack =

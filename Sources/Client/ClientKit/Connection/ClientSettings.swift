@@ -2,8 +2,7 @@ package import ClusterModel
 package import GRPCCore
 package import WarrenAPI
 
-/// Where a command finds the cluster, and how long it waits for it. A nil member leaves the choice to the environment
-/// and the defaults.
+/// The settings for reaching a cluster, and the timeout. If a setting is nil, the environment or the default applies.
 package struct ClientSettings: Sendable {
   package var socket: String?
   package var manager: String?

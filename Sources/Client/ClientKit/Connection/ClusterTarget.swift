@@ -15,7 +15,8 @@ package enum ClusterTarget: Sendable {
   /// Remote managers whose sockets are reached through SSH, and the name of the saved context, if there is one.
   case ssh(SSHContext, name: String? = nil)
 
-  /// The context given to `warren docker`. It is passed this way because the subcommands have only Docker's options.
+  /// The `--context` given to `warren docker`. It is a task-local value, because the subcommands declare only Docker's
+  /// own options.
   @TaskLocal package static var dockerContext: String?
 
   /// Chooses the cluster. Options take precedence over the environment, and the environment over the current context.
@@ -92,7 +93,8 @@ package enum ClusterTarget: Sendable {
 extension ContextDirectory {
   private static let hasWarned = Atomic(false)
 
-  /// Loads a context, and warns once if it expires soon. Contexts are not renewed, so a CI job would fail unannounced.
+  /// Loads a context, and warns once if it expires soon. Contexts are not renewed, so without the warning a CI job
+  /// would fail unexpectedly.
   fileprivate func contextInUse(_ name: String) async throws -> AdminContext {
     let context = try await context(name)
     if context.expiresSoon(now: .now), !Self.hasWarned.exchange(true, ordering: .relaxed) {

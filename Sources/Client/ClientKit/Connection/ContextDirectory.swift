@@ -6,7 +6,7 @@ import ProgramSupport
 
 /// The contexts that this user has imported, and the one that is used when no other is named.
 package struct ContextDirectory {
-  /// The reserved name for the manager on this machine. No context file has this name.
+  /// The reserved context name that stands for the manager on this machine. No context file has this name.
   static let none = "default"
 
   package let path: String

@@ -7,7 +7,7 @@ import FoundationEssentials
 package struct SSHContext: Codable, Equatable, Sendable {
   /// The managers, as URLs.
   package var ssh: [String]
-  /// Nil while `cluster create` has yet to start the cluster.
+  /// The cluster's id; nil until `cluster create` has started the cluster.
   package var cluster: String?
   /// The id by which `cluster create` recognises its own cluster while `cluster` is nil; see `Machine.setupID`.
   package var setupID: String?
@@ -15,7 +15,7 @@ package struct SSHContext: Codable, Equatable, Sendable {
   package var machines: [String: String] = [:]
   /// True once `--open-firewall` was given, after which promotions and removals change ufw's rules too.
   package var opensFirewall: Bool?
-  /// The workers that dial the managers at addresses that the managers do not advertise, as through a NAT.
+  /// The workers that reach the managers at addresses other than the advertised ones, for example through a NAT.
   package var outsideWorkers: [String]?
 
   package init(ssh: [String]) {
@@ -24,7 +24,8 @@ package struct SSHContext: Codable, Equatable, Sendable {
 
   package var managers: [SSHDestination] { ssh.compactMap { try? SSHDestination($0) } }
 
-  /// Warns that outside workers cannot learn of new managers, since the cluster knows only the managers' own addresses.
+  /// Warns that `outsideWorkers` cannot learn how to reach new managers, because the cluster knows only the addresses
+  /// that the managers advertise.
   package func warnOfOutsideWorkers() {
     for node in outsideWorkers ?? [] {
       Terminal.warn(

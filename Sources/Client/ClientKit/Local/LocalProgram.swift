@@ -34,8 +34,8 @@ package enum LocalProgram {
     return result.standardOutput
   }
 
-  /// Like `output`, but writes a new file. The program gets a pipe: a snap may not write outside the home directory,
-  /// not even to a file that it inherits open.
+  /// Like `output`, but saves the standard output in a new file. The output goes through a pipe, because a program
+  /// installed as a snap may not write to a file outside the home directory, even through an inherited descriptor.
   package static func writeOutput(_ name: String, _ arguments: [String], toFile path: String, to what: String)
     async throws
   {

@@ -3,7 +3,8 @@ import CommandKit
 package import Foundation
 import Manifests
 
-/// Reads the value of a secret. Values are never arguments, which every user of the machine could see.
+/// Reads the value of a secret from a file or standard input. A value is never taken as a command-line argument,
+/// because every user of the machine can see arguments.
 package enum SecretInput {
   /// - Parameter path: `-` for standard input.
   package static func read(_ path: String, for kind: ClusterSecret.Kind) throws -> Data {

@@ -4,7 +4,7 @@ import OCI
 
 import struct Crypto.SHA256
 
-/// Rewrites an uncompressed image archive as it is read, without the layers that the node has.
+/// Filters an uncompressed image archive as it is read, and leaves out the layers that the node already has.
 struct ThinArchive {
   private enum Member {
     /// The member's header is held back until its first bytes show whether it is a layer.
@@ -65,7 +65,8 @@ struct ThinArchive {
     return output
   }
 
-  /// The end-of-archive marker. Empty for an opaque archive, and for a truncated one, which the node then reports.
+  /// The end-of-archive marker. It is empty if the archive is passed on unchanged, or is truncated. The node then
+  /// reports the truncation.
   var end: [UInt8] { isOpaque || (try? scanner.finish()) == nil ? [] : TarMember.endOfArchive }
 
   private mutating func decide(_ file: TarMember, head: [UInt8]) async -> [UInt8] {

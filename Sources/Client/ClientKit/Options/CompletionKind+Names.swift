@@ -39,7 +39,7 @@ extension CompletionKind {
       guard let options = try? GlobalOptions.parse(CompletionConnection.arguments(arguments) + ["--timeout", "500ms"])
       else { return [] }
       let names = try? await SudoPassword.$mayAsk.withValue(false) {
-        // An SSH login often takes longer than the call's timeout, so it gets its own.
+        // An SSH login often takes longer than the call's timeout, so the login gets a separate timeout.
         try await options.settings.target().withClient(patience: .zero, loginTimeout: .seconds(5)) {
           try await fetch($0, options.callOptions)
         }

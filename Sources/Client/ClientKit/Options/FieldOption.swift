@@ -29,7 +29,7 @@ package struct FieldOption: Sendable {
     case .value(let parse): return [value(field, parse)]
     case .flag, .arguments: return create(field)
     case .list(let list):
-      // Docker's `--cap-add` and `--cap-drop` are verbs already, so they get no `-add` suffix.
+      // `--cap-add` and `--cap-drop` keep Docker's names, and get no `-add` suffix.
       let add = field.name.hasPrefix("cap-") ? field.name : "\(field.name)-add"
       let help = ArgumentHelp("Remove what --\(add) adds.", valueName: list.identityName)
       let options = [

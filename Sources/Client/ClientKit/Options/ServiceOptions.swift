@@ -23,8 +23,8 @@ extension ServiceVerb {
   }
 }
 
-/// Options that come from a table instead of stored properties. ArgumentParser finds a type's options through its
-/// mirror and hands over their values through `Decodable`, so this type provides both.
+/// Options that are defined by a table instead of by stored properties. ArgumentParser discovers a type's options
+/// through its `Mirror`, and delivers their values through `Decodable`, so this type implements both.
 package struct FieldOptions<Table: OptionTable>: ParsableArguments, CustomReflectable {
   private var given: [FieldOption.Given] = []
 

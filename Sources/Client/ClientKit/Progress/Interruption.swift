@@ -8,7 +8,8 @@ import UnixSignals
 ///
 /// Once a process has trapped a signal, Dispatch never restores its default action. So every later wait has to trap the
 /// signal too, or it cannot be interrupted.
-/// - Parameter reportsSignal: whether SIGTERM exits with the shell's status for that signal, not the error's code.
+/// - Parameter reportsSignal: whether SIGTERM makes the process exit with status 143, instead of the exit code of
+///   `error`.
 package func untilInterrupted<Value: Sendable>(
   with error: WarrenError, reportsSignal: Bool = true, _ wait: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {

@@ -19,7 +19,8 @@ package struct OperationWait {
     self.timeout = timeout
   }
 
-  /// How long to keep trying while no manager answers. An election is far shorter; a sole manager's restart may not be.
+  /// How long to keep trying while no manager answers. An election takes far less, but the restart of a cluster's only
+  /// manager may take this long.
   private static let outageLimit = Duration.seconds(60)
 
   /// Waits for an operation. Ctrl-C and the timeout end only the wait, not the operation.

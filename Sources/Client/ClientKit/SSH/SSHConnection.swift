@@ -3,7 +3,7 @@ import Synchronization
 import WarrenAPI
 
 /// A command's one connection to a cluster through SSH, which carries all of its calls and streams until the process
-/// ends. Each further connection would be a login, and `ufw limit ssh` admits only six in 30 s.
+/// ends. Each further connection would need another SSH login, and `ufw limit ssh` refuses the sixth in 30 s.
 struct SSHConnection: Sendable {
   private static let opened = Mutex<[Set<SSHDestination>: SSHConnection]>([:])
 

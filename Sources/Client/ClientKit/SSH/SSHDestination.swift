@@ -52,14 +52,14 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
       + ["--", host.filter { $0 != "[" && $0 != "]" }]
   }
 
-  /// Wraps a command so that any login shell can parse it. fish and csh quote differently from sh, and base64 has no
-  /// quote, backslash or line feed.
+  /// Encodes a command in base64 so that any login shell can parse it. The quoting rules of fish and csh differ from
+  /// those of sh, and base64 text has no quote, backslash or line feed to be misread.
   private static func forAnyShell(_ command: [String]) -> String {
     let encoded = Data("exec \(command.map(\.shellQuoted).joined(separator: " "))".utf8).base64EncodedString()
     return #"sh -c 'eval "$(echo \#(encoded) | base64 -d)"'"#
   }
 
-  /// The host that ssh connects to, which differs from `host` if that is an alias of its configuration.
+  /// The host that ssh connects to. It differs from `host` if `host` is an alias in the user's ssh configuration.
   package func configuredHost() async throws -> String {
     let listing = try await LocalProgram.output("ssh", ["-G"] + login, to: "read ssh's configuration")
     let match = String(decoding: listing, as: UTF8.self)
@@ -67,10 +67,11 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
     return match.map { String($0.1) } ?? host.filter { $0 != "[" && $0 != "]" }
   }
 
-  /// The ssh options that let the steps of a setup share one login, since `ufw limit` admits only six in 30 s.
+  /// The ssh options that let the steps of a setup share one login, since `ufw limit` refuses the sixth in 30 s.
   private static var sharedLogin: [String] {
     guard let directory = try? ContextDirectory(), (try? directory.prepare()) != nil else { return [] }
-    // ssh expands %C to 40 characters and adds 17, and a socket's path has at most 107.
+    // A socket's path is limited to 107 characters. ssh expands %C to 40 characters and appends 17 more, which leaves
+    // 49 for the directory.
     guard directory.path.wholeMatch(of: /[\w.\/-]{1,49}/.asciiOnlyWordCharacters()) != nil else { return [] }
     return ["ControlMaster=auto", "ControlPersist=20", "ControlPath=\(directory.path)/%C"]
   }

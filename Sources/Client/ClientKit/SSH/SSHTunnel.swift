@@ -9,8 +9,8 @@ import SystemPackage
 /// A socket on this machine that forwards to a manager's socket. Each connection is the standard input and output of
 /// one `ssh`, so no port is opened or forwarded.
 package final class SSHTunnel: Sendable {
-  /// The lines with which the manager's end reports that it is connected. A login script's output before them is
-  /// dropped. Both greetings must have the same length.
+  /// The lines that the remote end prints once it has connected to the manager. Anything that a login script prints
+  /// earlier is dropped. Both greetings must have the same length.
   package static let greeting = "warren: connected\n"
   package static let leaderlessGreeting = "warren: no leader\n"
   /// The longest time that a login may take, which is enough to type a passphrase.
@@ -42,7 +42,7 @@ package final class SSHTunnel: Sendable {
     let socket: Int32
     let process: Task<String, Never>
 
-    /// Waits for the login. If that takes too long, ssh has ended when this returns.
+    /// Waits for the login. If the login times out, ssh is ended before this method returns.
     func answer(within limit: Duration) async -> Answer {
       let answer = try? await withDeadline(limit) { () -> Answer in
         let end: @Sendable () -> Void = { shutdown(socket, Int32(SHUT_RDWR)) }
@@ -92,7 +92,7 @@ package final class SSHTunnel: Sendable {
   func open() async throws -> String {
     // Log in before the gRPC client starts, so that ssh has time to ask for a passphrase.
     let first = try await connect()
-    // The socket is reached through a descriptor, so that a command that is killed leaves no file.
+    // Open the socket through a descriptor and delete its file, so that a killed command leaves no file behind.
     let (listener, handle) = try await LocalProgram.withTemporaryDirectory(in: "/tmp") { directory in
       let listener = try UnixListener(path: "\(directory)/socket", group: "")
       return (listener.descriptor, Foundation.open(listener.path, Self.openPathOnly | O_CLOEXEC))

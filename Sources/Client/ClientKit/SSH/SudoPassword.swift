@@ -3,8 +3,8 @@ import CommandKit
 import Foundation
 import Synchronization
 
-/// The passwords for which sudo asks on machines that SSH reaches. They stay in this process's memory, and travel as
-/// the first line of a command's standard input.
+/// The sudo passwords of remote machines. They are kept only in this process's memory, and are sent as the first line
+/// of a remote command's standard input.
 package enum SudoPassword {
   /// The sudo command that reads the password from standard input. `-k` makes it read even with cached credentials.
   static let command = "sudo -S -k --prompt="
@@ -16,8 +16,8 @@ package enum SudoPassword {
   /// Returns the password line for standard input, or nil if sudo has not accepted a password on the machine.
   static func line(for machine: SSHDestination) -> String? { accepted.withLock { $0[machine] }.map { $0 + "\n" } }
 
-  /// Finds sudo's password for a machine on which `sudo -n` may have failed. The user's passwords on other machines are
-  /// tried before prompting, so that a shared one is typed only once.
+  /// Finds sudo's password for a machine on which `sudo -n` may have failed. Passwords that worked on other machines
+  /// are tried before prompting, so that a shared password is typed only once.
   /// - Returns: whether a password was accepted, so that the command is worth repeating with `line`.
   static func obtain(for machine: SSHDestination) async throws -> Bool {
     guard mayAsk, PasswordPrompt.hasTerminal, line(for: machine) == nil else { return false }
@@ -33,7 +33,8 @@ package enum SudoPassword {
       .permissionDenied, "sudo on \(machine) did not accept the password; check it, and that the user may use sudo")
   }
 
-  /// Checks a password with no other input, because after a wrong one sudo would read that input as the next try.
+  /// Checks a password in a separate command. With the real command, sudo would respond to a wrong password by reading
+  /// the command's input as the next attempt.
   private static func tryPassword(_ password: String, on machine: SSHDestination) async throws -> Bool {
     let check = ["sh", "-c", "\(command) true"]
     guard try await machine.runAsUser(check, input: ScriptInput(text: password + "\n")).status.isSuccess else {

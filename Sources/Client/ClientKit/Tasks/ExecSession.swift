@@ -38,7 +38,8 @@ package struct ExecSession: Sendable {
           try await writer.write(.with { $0.start = start })
           try await send(input, to: writer)
         } onResponse: { response in
-          // A slow reader blocks the write, so use a separate thread and keep the connection served.
+          // Receive on a separate thread: a slow reader of the output blocks writes, which must not stall the
+          // connection.
           try await BlockingExecutor.run { try await Self.receive(response) }
         }
       }

@@ -8,7 +8,7 @@ import UnixSignals
 import WarrenAPI
 import WarrenProto
 
-/// Connects this process's input, output and signals to a run that waits for its client.
+/// Connects this process's input, output and signals to a one-off run that is waiting for a client to attach.
 struct RunAttachment {
   let watch: RunWatch
   let tty: Bool
@@ -25,7 +25,8 @@ struct RunAttachment {
       return try await withCancellation(when: { await forward(signals) }) {
         try await watch.client.stream { stub in
           try await stub.attachRun(options: watch.options.streamOptions, requestProducer: send) { response in
-            // A slow reader blocks the write, so use a separate thread and keep the connection served.
+            // Receive on a separate thread: a slow reader of the output blocks writes, which must not stall the
+            // connection.
             try await BlockingExecutor.run { try await receive(response) }
           }
         }
@@ -42,8 +43,8 @@ struct RunAttachment {
     }
   }
 
-  /// Forwards signals in separate calls, so that unread input cannot delay them. Process 1 ignores a signal that it has
-  /// no handler for, so the third SIGINT or SIGTERM abandons the run.
+  /// Forwards signals in separate calls, so that unread input cannot delay them. A container's process 1 ignores any
+  /// signal that it has no handler for, so the third SIGINT or SIGTERM makes this client abandon the run.
   private func forward(_ signals: UnixSignalsSequence) async -> any Error {
     var interruptions = 0
     for await signal in signals {
@@ -95,7 +96,8 @@ struct RunAttachment {
   private func receive(_ response: StreamingClientResponse<Warren_V1_ExecResponse>) async throws -> Int32 {
     for try await message in response.messages {
       switch ExecOutput(wire: message) {
-      // Losing the reader cuts the run short, so exit with 141, as a shell does for SIGPIPE.
+      // Standard output was closed, which cuts the run short. Exit with 141, the status that a shell reports for
+      // SIGPIPE.
       case .stdout(let bytes): do { try Terminal.show(bytes: bytes) } catch { throw ExitCode(141) }
       case .stderr(let bytes): Terminal.write(bytes: bytes, to: .error)
       case .exit(let code): return code

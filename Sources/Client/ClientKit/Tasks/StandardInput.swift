@@ -3,8 +3,8 @@ import Dispatch
 import Glibc
 import Synchronization
 
-/// Standard input as a stream of chunks. A read blocks, so it has a thread of its own; the process ends without waiting
-/// for it.
+/// Standard input as a stream of chunks. Reading blocks, so it runs on a separate thread. The process exits without
+/// waiting for that thread.
 package final class StandardInput: Sendable {
   /// Limits the chunks that were read but not yet sent. A disk is faster than the network, so a large file would
   /// otherwise end up in memory.
@@ -47,7 +47,8 @@ package final class StandardInput: Sendable {
     guard type == S_IFIFO else { return false }
     var state = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
     if poll(&state, 1, 0) > 0 { return state.revents & Int16(POLLIN) != 0 }
-    // An empty pipe counts, as its writer may be slow, unless it was only inherited, as under ssh or in CI.
+    // An empty pipe counts as redirected, because its writer may be slow. The exception is a pipe that is also the
+    // parent's standard input, as under ssh or in CI.
     var parent = stat()
     return stat("/proc/\(getppid())/fd/0", &parent) != 0 || parent.st_ino != own.st_ino
   }

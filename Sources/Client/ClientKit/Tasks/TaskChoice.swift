@@ -23,7 +23,8 @@ package enum TaskChoice: Sendable, Equatable {
     }
     let tasks = try await client.allTasks(service: service, currentOnly: true, call).filter { !$0.hasRun }
     guard case .slot(let slot) = self else { return tasks }
-    // During an update a slot may have two tasks. A global service has no slots, so its tasks count by position.
+    // During an update a slot may have two tasks. A global service has no slots, so `slot` is then a position in the
+    // list of its tasks.
     let matches = tasks.enumerated().filter { slot == ($1.slot == 0 ? $0 + 1 : Int($1.slot)) }.map(\.element)
     if let task = matches.first(where: { $0.status.state == .running }) ?? matches.first { return [task] }
     throw WarrenError(.notFound, "service \(service) has no replica \(slot); \(advice)")

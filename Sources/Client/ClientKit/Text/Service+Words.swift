@@ -5,7 +5,8 @@ import WarrenAPI
 package import WarrenProto
 
 extension Warren_V1_Service {
-  /// Says when a job runs next, or is nil if no run is scheduled. An overdue run is waiting for the previous one.
+  /// A text that says when a job runs next; nil if no run is scheduled. A run is overdue while it waits for the
+  /// previous run to end.
   package var nextRunWords: String? {
     guard scheduleState.hasNextRunAt else { return nil }
     let left = scheduleState.nextRunAt.seconds - TimeText.now().seconds

@@ -11,7 +11,7 @@ package final class NewFile: Sendable {
     var size = 0
   }
 
-  /// O_TMPFILE without its O_DIRECTORY, which the Glibc module leaves out.
+  /// The O_TMPFILE flag without its O_DIRECTORY bit. The Glibc module does not export O_TMPFILE.
   private static let nameless: Int32 = 0o20_000_000
 
   let path: String

@@ -80,7 +80,7 @@ package enum Output {
     }
   }
 
-  /// Drops the quotes JSON needs where YAML reads the same string without them.
+  /// Removes the quotes from a JSON string if YAML reads the unquoted text as the same string.
   private static func plainIfSafe(_ scalar: Node.Scalar) -> Node.Scalar {
     guard scalar.style == .doubleQuoted,
       !scalar.string.unicodeScalars.contains(where: { $0 != "\n" && SafeText.isUnsafe($0) }),
@@ -92,8 +92,8 @@ package enum Output {
   }
 
   private static func isReadAsString(_ text: String) -> Bool {
-    // Skip the resolver's seven regular expressions where possible. If a text begins with a letter, they match it only
-    // if it is a short word such as "yes", "null" or "false", with or without a final line break.
+    // Avoid running the resolver's seven regular expressions where possible. A text that begins with a letter matches
+    // one of them only if it is a short word such as "yes", "null" or "false", with an optional final line break.
     if let first = text.first, first.isLetter, text.count > 6 || !"fnotyFNOTY".contains(first) { return true }
     return Resolver.default.resolveTag(of: .scalar(.init(text, .implicit, .plain))) == .str
   }

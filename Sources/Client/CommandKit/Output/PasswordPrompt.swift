@@ -20,7 +20,7 @@ package enum PasswordPrompt {
     guard tcgetattr(terminal, &saved) == 0 else {
       throw WarrenError(.failedPrecondition, "there is no terminal to ask for the password on; run this on one")
     }
-    // Ctrl-C ends the line instead of the process, so that the echo is turned on again.
+    // Make Ctrl-C end the input line instead of the process, so that this function can turn the echo back on.
     var silent = saved
     silent.c_lflag &= ~tcflag_t(ECHO | ISIG)
     withUnsafeMutableBytes(of: &silent.c_cc) { $0[Int(VEOL)] = interrupt }

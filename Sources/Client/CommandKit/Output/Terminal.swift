@@ -4,7 +4,7 @@ import Glibc
 import ProgramSupport
 import Synchronization
 
-/// The three standard streams, and what a terminal can do.
+/// Access to the three standard streams, and to the terminal's capabilities.
 package enum Terminal {
   package enum Stream: Int32 {
     case input = 0

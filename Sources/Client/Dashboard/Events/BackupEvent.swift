@@ -1,7 +1,7 @@
 import ClusterModel
 import WarrenProto
 
-/// The progress of a backup that a button has started. The last event has `succeeded`.
+/// The progress of a backup that a button has started. `succeeded` is set only in the last event.
 struct BackupEvent: Encodable, Sendable {
   private var text = ""
   private var succeeded: Bool?

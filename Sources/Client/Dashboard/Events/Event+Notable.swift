@@ -4,7 +4,7 @@ import WarrenProto
 extension Warren_V1_Event {
   /// Whether a stack's timeline shows the event. It leaves out the routine steps of each task and each object.
   var isNotable: Bool {
-    // A drill or a rehearsal reports on its temporary stack itself.
+    // Hide the events of a drill's or a rehearsal's temporary stack. The operation reports its own result.
     if [id, name, stack].contains(where: Self.namesDrill) { return false }
     return switch kind {
     case .task: ["crashed", "memory-kill", "unhealthy", "failed", "rejected", "warning"].contains(action)

@@ -2,7 +2,8 @@ import FoundationEssentials
 import SwiftProtobuf
 import WarrenAPI
 
-// An event's data is one line. The order of keys is fixed, because a feed compares texts to skip unchanged parts.
+// Encodes an event's data as one line of JSON. The order of keys is fixed, because a feed compares the texts to skip
+// unchanged parts.
 
 extension Encodable {
   func json() throws -> String {

@@ -28,7 +28,8 @@ final class BrowserLogins: Sendable {
   private let verifier: CertificateVerifier
   private let manager: HostPort
   private let now: @Sendable () -> Timestamp
-  /// The codes and tokens that are no longer valid. Only the cluster can issue them, so the set is bounded.
+  /// The invitation codes and tokens that are no longer valid. Only values that the cluster issued are added, so an
+  /// attacker cannot make the set grow.
   private let refused = NIOLockedValueBox<Set<String>>([])
 
   init(keys: SealingKeyring, verifier: CertificateVerifier, manager: HostPort, now: @escaping @Sendable () -> Timestamp)
@@ -65,7 +66,7 @@ final class BrowserLogins: Sendable {
     }
   }
 
-  /// Asks the manager whose token this is.
+  /// Asks the manager which user the token belongs to.
   func session(of token: String) async throws -> (DashboardCluster, DashboardCaller) {
     let connect = try connection(with: token)
     var caller: Warren_V1_GetCallerResponse?

@@ -5,8 +5,8 @@ import HummingbirdCore
 /// The routes of the dashboard that managers serve. The assets are public, and everything else needs a credential.
 ///
 /// The credential is in a header, which only the page's own scripts set. A cookie would also go to the applications on
-/// the host's other ports, and with requests that other sites make. So `Host` and `Origin` need no check, and a proxy
-/// may rewrite them.
+/// the host's other ports, and with requests that other sites make. Since no cookie is used, `Host` and `Origin` need
+/// no check, and a proxy may rewrite them.
 struct LoginRoutes: Sendable {
   /// The header with the credential. It is not `Authorization`, which a reverse proxy may need for its own password.
   private static let credentialHeader = HTTPField.Name("Warren-Login")

@@ -6,7 +6,7 @@ import NIOCore
 
 /// Serves `feeds/NAME` and `actions/NAME` to a caller that `LocalRoutes` or `LoginRoutes` has admitted.
 struct PageRoutes: Sendable {
-  /// Proxies close a connection that is silent for a minute.
+  /// The interval between heartbeats. Proxies close a connection that is silent for a minute.
   private static let heartbeatInterval = Duration.seconds(20)
 
   let backend: any DashboardBackend

@@ -34,7 +34,7 @@ extension Response {
     return Response(status: .ok, headers: [.contentType: asset.type], body: body)
   }
 
-  /// The response with the headers that keep other origins and injected markup out.
+  /// The response with added security headers, which block other origins and injected markup.
   var hardened: Response {
     var response = self
     response.headers[.contentSecurityPolicy] = Self.policy

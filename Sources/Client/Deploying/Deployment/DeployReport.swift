@@ -75,7 +75,8 @@ package struct DeployReport {
     for result in all where !untilStarted { result.service.printWhyIdle() }
   }
 
-  /// Prints the nodes of ports that are bound to one address, since such a port answers only where its task runs.
+  /// Prints the node of each port that is bound to a specific address, because such a port is reachable only on the
+  /// node where its task runs.
   private func noteAddressBoundPorts(of services: [Warren_V1_Service]) async throws {
     let bound = try services.map { try ServiceSpec(wire: $0.spec) }.filter { !$0.task.addressBoundPorts.isEmpty }
     if bound.isEmpty { return }
@@ -90,7 +91,8 @@ package struct DeployReport {
     }
   }
 
-  /// Whether all rollouts are over. The prune waits for them; a staged rollout, or one with idle tasks, may take days.
+  /// Whether all rollouts have completed. The prune runs only after that, which may take days if a rollout is staged or
+  /// has idle tasks.
   private func haveEndedRollouts(_ results: [ApplyResult]) async throws -> Bool {
     let ids = Set(results.map(\.service.id))
     return try await client.allServices(options.callOptions).allSatisfy {
@@ -112,7 +114,8 @@ extension Warren_V1_ApplyServicesResponse {
 }
 
 extension Warren_V1_Service {
-  /// Explains a wait that has succeeded with nothing running: the service is stopped, or waits for its scheduled time.
+  /// Explains why nothing is running after a successful wait: the service is stopped, or its scheduled time has not
+  /// come.
   func printWhyIdle() {
     if control.stopped {
       Terminal.note(stoppedNote)

@@ -39,7 +39,8 @@ package struct Deployment {
     try [Finding](wire: await client.apply(request, isDryRun: true, options.callOptions).findings)
   }
 
-  /// Has the effect and the output of `plan` and `commit`, with a dry run only where one is needed.
+  /// Deploys the request, with the same effect and output as `plan` followed by `commit`. The dry run is skipped unless
+  /// it is needed.
   package func deploy(_ request: DeployRequest) async throws -> Warren_V1_ApplyServicesResponse {
     let paths = try await readAndNotePaths(of: request.documents)
     if request.rehearses { return try await rehearseAndCommit(submit(request, paths, isDryRun: true)) }
@@ -138,7 +139,8 @@ package struct Deployment {
     return try finish(plan, with: await client.apply(plan.commit, isDryRun: false, options.callOptions))
   }
 
-  /// Returns once the deploy has succeeded. After the commit, the managers roll back a failure without this client.
+  /// Rehearses the deploy, commits it, and returns once it has succeeded. If the deploy fails after the commit, the
+  /// managers roll it back even if this client has exited.
   private func rehearseAndCommit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
     let copies = Set(plan.preview.resolvedPaths.filter(\.volume.path.isEmpty).map(\.volume.origin.path)).sorted()
     Terminal.notes(copies.map { "local changes in \($0) are sent only after the rehearsal, and are not rolled back" })

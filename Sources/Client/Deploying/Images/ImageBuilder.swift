@@ -85,8 +85,8 @@ package struct ImageBuilder {
     let values = build.variables.merging(self.variables) { $1 }
     let variables = try BuildArguments(values, inherited: ProcessInfo.processInfo.environment)
     var environment = variables.environment
-    // An attestation has the time of the build, and with Docker's containerd store it is part of the image's id.
-    // Unlike --provenance=false, the variable does no harm to a Docker without buildx.
+    // Turn attestations off: they contain the build time, so with Docker's containerd store every build would get a new
+    // image id. Unlike --provenance=false, this variable is harmless to a Docker without buildx.
     environment["BUILDX_NO_DEFAULT_ATTESTATIONS"] = "1"
     var arguments = ["build"] + build.arguments + flags + variables.flags
     let archive = "\(directory)/image.tar"
@@ -95,8 +95,8 @@ package struct ImageBuilder {
       try await LocalProgram.writeOutput(tool, ["save", image], toFile: archive, to: what)
       return image
     }
-    // Docker's format keeps a HEALTHCHECK. With cached layers the same sources give the same id, but buildah 1.28
-    // reuses an ENV step when an argument in it has changed.
+    // Use Docker's format, which keeps a HEALTHCHECK. Cache layers so that the same sources give the same id, but only
+    // without build arguments: buildah 1.28 reuses a cached ENV step even if an argument in that step has changed.
     arguments += ["--iidfile=\(directory)/id", "--format=docker", "--layers=\(values.isEmpty)"]
     if let text = build.inlineDockerfile {
       try text.write(toFile: "\(directory)/Dockerfile", atomically: false, encoding: .utf8)

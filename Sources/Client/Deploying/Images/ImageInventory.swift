@@ -15,7 +15,7 @@ package struct ImageInventory {
     return images.filter { (try? ImageReference($0.reference)) == wanted }
   }
 
-  /// The image that the last build of a service has loaded.
+  /// Returns the name of the most recently built image in a service's repository.
   package func lastBuild(of repository: String, deployed: Warren_V1_Service? = nil) -> String? {
     var builds = images.filter { $0.reference.hasPrefix(repository + ":") && !$0.reference.contains("@") }
     // Prefer the cluster's recorded times, since a worker can report any name and time. Older builds have no record.
@@ -34,7 +34,8 @@ package struct ImageInventory {
       .max { Timestamp(wire: $0.createdAt) < Timestamp(wire: $1.createdAt) }?.reference
   }
 
-  /// Returns a build's image name. A name keeps its first load time, so a repeated earlier build gets a new name.
+  /// Returns the image name for a build. An existing name keeps the time of its first load, so a build that reproduces
+  /// an older image gets a new name, such as `ID-2`, in order to count as the latest build.
   package func reference(forBuild id: String, of repository: String) -> String {
     let plain = "\(repository):\(id)"
     if let last = lastBuild(of: repository), last.hasPrefix(plain) { return last }
@@ -61,7 +62,7 @@ extension WarrenClient {
   package func removeImages(
     _ copies: [Warren_V1_Image], _ options: CallOptions
   ) async throws -> (removed: [String], inUse: [String]) {
-    // An older manager would remove all unused images.
+    // Refuse an older manager, which would remove all unused images instead of only these.
     try await require(.verification, options)
     var inUse: Set<String> = []
     for (node, images) in Dictionary(grouping: copies, by: \.nodeID) {

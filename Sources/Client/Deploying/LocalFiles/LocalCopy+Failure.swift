@@ -10,7 +10,8 @@ extension LocalCopy {
     throw WarrenError(error.code, "\(text), and --use-local requires them; no service was changed; \(error.message)")
   }
 
-  /// Throws if a `--use-local` path lies inside a conflict: a database is sent whole, so a part cannot be forced.
+  /// Throws if a `--use-local` path lies inside a conflicting directory. A database directory is sent only as a whole,
+  /// so `--use-local` cannot force just a part of it.
   func requireForcedParts(outside conflicts: [String]) throws(WarrenError) {
     for part in forcedParts {
       let above = part.subpath.treePaths

@@ -3,7 +3,7 @@ import Foundation
 import Manifests
 import WarrenProto
 
-/// A volume that holds a copy of paths on this machine, with the mounts that stand for parts of it.
+/// A volume that holds a copy of paths on this machine, together with the mounts that use parts of the volume.
 struct LocalCopy {
   struct Part {
     let path: RelativePath
@@ -41,7 +41,7 @@ struct LocalCopy {
     }
   }
 
-  /// The parts that have content and are not inside another.
+  /// The parts that have content and are not inside another part.
   var roots: [Part] {
     let subpaths = Set(parts.map { $0.subpath.split(separator: "/") })
     return parts.filter { part in
@@ -109,7 +109,8 @@ struct LocalCopy {
   }
 
   /// Returns the hidden paths below `root` that exist locally, and whether each is a directory. A hidden directory is
-  /// sent empty, as a mount point. A file below a read-only mount is needed as a mount point, so it is not listed.
+  /// sent empty, to serve as a mount point. A hidden file below a read-only mount is not listed: it must be sent,
+  /// because the runtime cannot create its mount point.
   private func leftOut(of root: Part) -> [String: Bool] {
     let top = root.subpath.isEmpty ? "" : "/\(root.subpath)"
     var paths: [String: Bool] = [:]

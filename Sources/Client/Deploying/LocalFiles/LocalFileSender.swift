@@ -5,7 +5,8 @@ import Manifests
 package import WarrenAPI
 import WarrenProto
 
-/// Sends this machine's files to the volumes that stand for relative paths, between a deploy's dry run and its commit.
+/// Sends this machine's files to the volumes that replace a project's relative paths. This happens between a deploy's
+/// dry run and its commit.
 package struct LocalFileSender {
   let client: WarrenClient
   let options: ClientSettings
@@ -31,7 +32,7 @@ package struct LocalFileSender {
   }
 
   package func send(_ plan: ApplyPlan) async throws {
-    // A missing object or image will fail the deploy, which should leave no volume behind.
+    // A missing object or image will make the deploy fail, so send nothing: a failed deploy should create no volume.
     if plan.findings.contains(where: { [.missingExternal, .notBuilt].contains($0.kind) }) { return }
     let copies = try await self.copies(in: plan)
     // Check all first copies now, so that an oversized one fails the deploy before anything is sent.
@@ -42,7 +43,8 @@ package struct LocalFileSender {
       } else if !copy.roots.isEmpty {
         try await fill(copy)
         Terminal.notes(copy.roots.map { "\($0.path.origin.path) was copied to volume \(copy.volume.name)" })
-        // Record the base for later comparisons. If this fails, the next deploy reports conflicts or the reason.
+        // Record what was sent, as the base for later comparisons. If this call fails, the next deploy reports either
+        // conflicts or the cause of the failure.
         _ = try? await client.syncFiles(LocalSnapshot(copy).sync, to: copy.volume.name, options.streamOptions)
       }
     }
@@ -58,7 +60,8 @@ package struct LocalFileSender {
     return copies.filter { !$0.forcedParts.isEmpty } + copies.filter(\.forcedParts.isEmpty)
   }
 
-  /// Whether `--use-local` replaces a node's directory with this copy. The old record keeps the name until the commit.
+  /// Whether `--use-local` replaces a node's directory with this copy. The directory's record holds the volume name
+  /// until the commit, so the copy needs another name.
   private func replacesDirectory(_ copy: LocalCopy) async throws -> Bool {
     guard !copy.volume.hasData_p, copy.parts.contains(where: \.useLocal) else { return false }
     let records = try await client.allVolumes(paths: true, options.callOptions).volumes

@@ -3,7 +3,7 @@ import Crypto
 import Foundation
 import Manifests
 
-/// This machine's files for one volume. They are read once, so that the contents match the digests.
+/// This machine's files for one volume. Each file is read only once, so the content that is sent matches its digest.
 struct LocalSnapshot {
   private(set) var sync = FileSync()
   private var contents: [String: Data] = [:]

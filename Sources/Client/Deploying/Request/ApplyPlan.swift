@@ -7,7 +7,7 @@ package import WarrenProto
 /// A deploy request and the leader's answer: to the dry run, or to the commit if no dry run is needed. Pure.
 package struct ApplyPlan {
   let request: Warren_V1_ApplyServicesRequest
-  /// The relative paths that the leader decides on.
+  /// The relative paths for which the leader chooses a volume or a node's directory.
   let paths: [RelativePath]
   package let preview: Warren_V1_ApplyServicesResponse
   let findings: [Finding]
@@ -24,8 +24,8 @@ package struct ApplyPlan {
     specs = try preview.services.map { try ServiceSpec(wire: $0.spec) }
   }
 
-  /// The request to commit after the files have been sent. The dry run may have turned an empty copy into a file. That
-  /// copy is no longer empty by then, so the commit must set `useLocal` to get the same result.
+  /// The request to commit after the files have been sent. The dry run may have decided to replace an empty copy with a
+  /// file. Once that file is sent the copy is no longer empty, so the commit sets `useLocal` to get the same decision.
   package var commit: Warren_V1_ApplyServicesRequest {
     var request = request
     for path in preview.resolvedPaths where path.volume.path.isEmpty && path.volume.hasData_p && !path.subpath.isEmpty {

@@ -9,7 +9,7 @@ package struct DeployRequest {
   package var documents: DocumentSet
   package var isDryRun = false
   package var ignoresUnsupported = false
-  /// The relative paths for which this machine's files win, as the user wrote them.
+  /// The `--use-local` paths, as the user wrote them. For these paths, this machine's files override the cluster's.
   var useLocal: [String] = []
   package var prunes = false
   /// Whether the deploy is preceded by a backup and a rehearsal, and rolled back if it fails.
@@ -38,7 +38,8 @@ package struct DeployRequest {
 
   private func sources(named text: String) throws(WarrenError) -> [String] {
     if let source = documents.source(named: text) { return [source] }
-    // The managers' advice names the recorded directory, but the Compose file may now mount only paths below it.
+    // A manager's error may suggest `--use-local` with the recorded directory, although the Compose file now mounts
+    // only paths below that directory. Accept the directory as naming those paths.
     let parts = documents.relativePaths.filter { text.contains("/") && $0.origin.path.hasPrefix("\(text)/") }
     if !parts.isEmpty { return parts.map(\.mount.source) }
     let paths = Set(documents.relativePaths.map(\.origin.path)).sorted()
@@ -68,7 +69,7 @@ package struct DeployRequest {
   }
 
   /// - Parameters:
-  ///   - set: the documents, with the files that travel as configs.
+  ///   - set: the documents, in which small read-only paths have been converted to configs.
   ///   - paths: the other relative paths.
   func wire(_ set: DocumentSet, paths: [RelativePath], localNode: NodeID?) throws -> Warren_V1_ApplyServicesRequest {
     var request = Self.resources(of: set)

@@ -21,7 +21,8 @@ enum GitCommit {
     else { return "" }
     let isDirty = exit.output.split(separator: "\n").contains { line in
       guard line.hasPrefix("? ") else { return !line.hasPrefix("#") }
-      // Data directories are often untracked, so only an untracked Compose file or project counts as dirty.
+      // Data directories are often untracked. So an untracked path counts as a change only if it is a YAML file, or is
+      // the project's directory itself.
       return line.contains(/\.ya?ml"?$/) || line == "? ./" || "\(directory)/".hasSuffix("/\(line.dropFirst(2))")
     }
     return commit.prefix(length) + (isDirty ? "-dirty" : "")

@@ -4,7 +4,8 @@ import Manifests
 import WarrenProto
 
 extension SourceFiles {
-  /// The files that fit the cluster's size limit, in reading order, so Compose files and variables have priority.
+  /// The project's files, as many as fit the cluster's size limit. They are taken in the order in which they were read,
+  /// so Compose files and env files have priority.
   var wire: Warren_V1_ProjectFiles {
     var message = Warren_V1_ProjectFiles()
     message.composeFiles = composeFiles.prefix(32).map(name)

@@ -3,8 +3,8 @@ import ClusterModel
 import WarrenAPI
 import WarrenProto
 
-/// Reports what a service keeps in anonymous volumes, and which of them it no longer mounts. Only a node that has the
-/// image knows its `VOLUME`s, so the report is made once the service runs. Pure.
+/// Reports the paths that a service keeps in anonymous volumes, and the anonymous volumes that it no longer mounts.
+/// Only a node that has the image knows the image's `VOLUME`s, so the report is made once the service runs. Pure.
 struct AnonymousVolumeReport {
   private let spec: Warren_V1_ServiceSpec
   private let paths: [String]

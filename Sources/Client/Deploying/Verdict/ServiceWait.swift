@@ -29,8 +29,8 @@ package struct ServiceWait {
     }
   }
 
-  /// Returns a note for each node that is down and has a task of the service, because scaling does not wait for it.
-  /// Call it before the change: the managers forget a surplus task on such a node at once.
+  /// Returns a note for each node that is down and has a task of the service, because scaling does not wait for such a
+  /// node. Call this before scaling: the managers immediately forget a surplus task on a down node.
   package func notesOnDownNodes(ofService name: String) async throws -> [String] {
     let down = Set(nodes.filter { $0.state == .down }.map(\.id.rawValue))
     if down.isEmpty { return [] }
@@ -77,7 +77,8 @@ package struct ServiceWait {
     }
   }
 
-  /// Runs `wait`, and throws `notFound` if the service was deleted, whether the leader reports it as failed or unknown.
+  /// Runs `wait`, and throws `notFound` if the service was deleted meanwhile. The leader may report a deleted service
+  /// either as failed or as unknown.
   private func noticingDeletion<Value>(
     of service: Warren_V1_Service, _ wait: () async throws -> Value
   ) async throws -> Value {

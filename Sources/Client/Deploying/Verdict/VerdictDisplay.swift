@@ -1,9 +1,9 @@
 import CommandKit
 import WarrenProto
 
-/// Draws the progress that comes with the leader's verdicts: a bar for each service that had to be waited for.
+/// Draws the progress from the leader's verdicts, with one bar for each service that was not ready at once.
 struct VerdictDisplay {
-  /// Whether the wait is for a single service, which always gets a bar, and shows the verdict's reason for waiting.
+  /// Whether the wait is for a single service. That service always gets a bar, which shows why the wait continues.
   private let isForOneService: Bool
   private let makeBoard: (_ count: Int) -> ProgressBoard
   private var printers: [String: ProgressPrinter] = [:]

@@ -6,7 +6,7 @@ import NIOConcurrencyHelpers
 package import WarrenAPI
 package import WarrenProto
 
-/// Asks the leader for its verdict until that is final, and shows the progress that comes with it.
+/// Polls the leader until its verdict is final, and shows the progress that each answer reports.
 package struct VerdictWait {
   typealias Verdict = Warren_V1_CheckDeployResponse
 
@@ -72,7 +72,8 @@ package struct VerdictWait {
     var printedLogLines: Set<String> = []
   }
 
-  /// Prints the problems' logs. A deploy reprints lines already shown, since other services' output came in between.
+  /// Prints the log lines of the problems. For a deploy, lines that were already shown are printed again, because
+  /// output about other services has followed them.
   private func printLogs(of problems: [Warren_V1_DeployProblem], after seen: Seen) {
     for line in problems.flatMap(\.logLines) where subject.service == nil || !seen.printedLogLines.contains(line) {
       Terminal.note(line)
@@ -101,8 +102,8 @@ package struct VerdictWait {
     }
   }
 
-  /// Polls for the verdict with growing pauses. A change of the subject's tasks ends the pause early, and the next
-  /// pause is then just long enough for a started container to count as running.
+  /// Polls for the verdict with growing pauses. When a task of the awaited service changes, the current pause ends
+  /// early. The next pause is then just long enough for a newly started container to count as running.
   private func poll(_ observe: (Seen) -> Void) async throws {
     var request = request
     var display = VerdictDisplay(isForOneService: subject.service != nil)
@@ -134,7 +135,7 @@ package struct VerdictWait {
     do {
       return try await client.call { try await $0.checkDeploy(request) }
     } catch  where ErrorKind(error) == .unavailable {
-      // Scripts rely on exit code 5 from a service's rollout when no manager answers at all.
+      // When waiting for a rollout, fail with exit code 5 if no manager answers at all. Scripts rely on that code.
       if case .rollout(let service) = subject { _ = try await client.service(service.id, .defaults) }
       return nil
     }
@@ -149,7 +150,7 @@ package struct VerdictWait {
   private func reportChanges(to waker: AsyncStream<Wake>.Continuation) async {
     guard let service = subject.service else { return }
     try? await client.followTasks(ofService: service.id) { change in
-      // A task that is still starting cannot make a verdict final.
+      // Do not poll for a task that is still starting, since that change cannot produce a final verdict.
       let isStarting = [.pending, .assigned, .preparing, .starting].contains(change.task.status.state)
       if change.kind == .removed || !isStarting { waker.yield(.change) }
       return true

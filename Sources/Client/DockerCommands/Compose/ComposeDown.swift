@@ -88,7 +88,7 @@ struct ComposeDown: AsyncParsableCommand {
     } catch  where ErrorKind(error) == .notFound { return Terminal.notes(["project \(project.name) is not deployed"]) }
     for started in operations {
       let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: started)
-      // If volumes are deleted separately below, the report would wrongly list them as kept.
+      // Skip the report if the volumes are deleted in a later step, because it would wrongly list them as kept.
       if withVolumes == volumes { operation.printCleanup(isText: false) }
       try operation.requireSuccess()
     }

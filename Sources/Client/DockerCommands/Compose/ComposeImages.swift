@@ -30,7 +30,7 @@ struct ComposeImages: AsyncParsableCommand {
       let name = reference.prefix { $0 != "@" }
       let tagged = name.wholeMatch(of: /(.*):([^\/:]*)/)
       let copy = inventory.copies(of: reference).first { $0.nodeID == task.nodeID?.rawValue }
-      // Prefer the task's digest: after a pull, the tag may name another image than the container runs.
+      // Prefer the task's digest: after a pull, the tag may point to a different image from the one the container runs.
       let digest = task.status.imageDigest.isEmpty ? copy?.digest ?? "" : task.status.imageDigest
       self.container = container.name
       self.digest = digest

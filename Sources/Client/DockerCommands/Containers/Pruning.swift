@@ -5,8 +5,9 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Removes unused objects for Docker's `prune` commands. Besides all that Docker would keep, stopped services that
-/// `docker run` did not create are kept: the cluster holds their history, and often their only definition.
+/// Removes unused objects for Docker's `prune` commands. It keeps everything that Docker would keep. It also keeps
+/// stopped services that were not created by `docker run`, because the cluster holds their history, and often their
+/// only definition.
 struct Pruning {
   enum Kind: Equatable {
     case containers, networks, images
@@ -63,7 +64,8 @@ struct Pruning {
     among containers: [ProjectContainer], of services: [Warren_V1_Service], _ filter: PruneFilter
   ) -> [ProjectContainer] {
     func isRemovable(_ container: ProjectContainer) -> Bool {
-      // A drill or a `run --rm` client still has to read this run's result, and then removes the run itself.
+      // Keep a run that belongs to a drill or to `run --rm`. Its owner still has to read the result, and then removes
+      // the run.
       if container.labels[Drill.label] != nil || container.task.run?.isRemovedAfterwards == true { return false }
       // An orphaned task may still run on its lost node.
       return container.state == .exited && container.task.status.state != .orphaned
@@ -110,7 +112,7 @@ struct Pruning {
     func prune(_ request: Warren_V1_PruneImagesRequest) async throws -> Warren_V1_PruneImagesResponse {
       try await index.client.call { try await $0.pruneImages(request, options: index.options.streamOptions) }
     }
-    // An older manager would remove images that a rollback needs, even in a dry run.
+    // Refuse an older manager, which would remove images that a rollback needs, and would do so even in a dry run.
     try await index.client.require(.verification, index.options.callOptions)
     let unused = try await prune(
       .with {

@@ -36,7 +36,8 @@ enum VolumeSharing {
     spec.container.options.dockerAPIPaths += container.options.dockerAPIPaths.filter {
       spec.container.mount(at: $0) == nil && !spec.container.options.dockerAPIPaths.contains($0)
     }
-    // Pin the task: a volume does so by itself, but a bind path is a different directory on another node.
+    // Pin the task to the source's node, because a bind path is a different directory on every node. A shared volume
+    // needs no constraint, since it pins the task anyway.
     if shared.contains(where: { $0.kind == .bind }) { spec.placement.constraints.append("node.id==\(node)") }
 
     let originals = livePaths.flatMap(\.copyTargets)

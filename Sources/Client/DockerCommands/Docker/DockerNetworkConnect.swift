@@ -25,8 +25,8 @@ struct DockerNetworkConnect: AsyncParsableCommand {
     if networks.contains(where: { $0.name == network.lowercased() }) {
       throw WarrenError(.alreadyExists, "\(container) is already in network \(network); nothing was changed")
     }
-    // An alias such as db may mean another service in the new network. So of the aliases that applied to every network,
-    // only the container's name is carried over.
+    // Do not carry the service-wide aliases into the new network, where an alias such as db may belong to another
+    // service. Only the container's name is kept.
     let names = spec.task.networkAliases.filter { $0 == spec.containerName } + alias
     networks.append(NetworkAttachment(name: network, aliases: names.distinct { $0.lowercased() }))
     spec.task.networks = networks

@@ -119,7 +119,7 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
     if !detach, health.asksForCheck { Terminal.warn("the --health options have no effect without --detach") }
     if !detach, !sigProxy { Terminal.warn("--sig-proxy=false has no effect: the container ends with this command") }
     let status = try await ContainerIndex.connected { index in
-      // If several containers have the same target, the last one provides it.
+      // If several source containers mount the same target, the last one wins.
       for source in volumesFrom.reversed() {
         try VolumeSharing.share(from: try index.find(source.name), as: source, with: &spec.task)
       }
@@ -141,7 +141,8 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
     throw ExitCode(status)
   }
 
-  /// Replaces ids by names, and applies the `host_binding_ipv4` of the network through which Docker would publish.
+  /// Replaces network ids with names. Also binds the published ports to the `host_binding_ipv4` of the network that
+  /// Docker would publish them on.
   static func resolveNetworks(of task: inout TaskSpec, among networks: [Warren_V1_Network]) {
     for (index, attachment) in task.networks.enumerated() {
       task.networks[index].name = networks.find(attachment.name)?.name ?? attachment.name

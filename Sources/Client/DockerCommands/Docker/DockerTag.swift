@@ -42,8 +42,8 @@ struct DockerTag: AsyncParsableCommand {
     }
   }
 
-  /// Builds an archive without content, whose index gives the new name to a digest that the node has. The size -1 asks
-  /// the node for the real descriptor, and makes an older node refuse the archive.
+  /// Builds an archive that contains only an index, which gives the new name to a digest that the node already has. The
+  /// size -1 tells the node to look up the real descriptor, and makes an older node refuse the archive.
   static func archive(naming image: Warren_V1_Image, _ name: String) throws -> [UInt8] {
     let digest = try Digest(image.digest)
     var entry = Descriptor(mediaType: MediaType.ociManifest, digest: digest, size: -1)

@@ -32,7 +32,8 @@ struct DockerHealthOptions: ParsableArguments {
     if noHealthcheck, asksForCheck { throw ValidationError("--no-healthcheck contradicts the --health options") }
   }
 
-  /// Sets the command as a readiness check only. A liveness check would end a container that Docker leaves running.
+  /// Sets the health command as a readiness check only. A liveness check would kill an unhealthy container, which
+  /// Docker leaves running.
   func apply(to task: inout TaskSpec) {
     task.ignoresImageHealth = noHealthcheck
     if !healthCmd.isEmpty {

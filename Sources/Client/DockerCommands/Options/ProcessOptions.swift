@@ -16,7 +16,8 @@ struct ProcessOptions: ParsableArguments {
   @Flag(name: .shortAndLong, help: .hidden) var interactive = false
   @Flag(name: .shortAndLong, help: .hidden) var tty = false
 
-  /// Whether the command gets a terminal. Input and output must both be terminals, or a redirected dump is altered.
+  /// Whether the command gets a terminal. Input and output must both be terminals, because a terminal would corrupt
+  /// redirected data such as a database dump.
   var usesTerminal: Bool { !noTty && Terminal.isInteractive }
 
   func validate() throws {

@@ -6,8 +6,9 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-/// Sends the changed files of read-only relative paths for `compose restart`, so that a task on another node sees the
-/// same files as one beside the checkout. A task's copy cannot change, so such a service gets new tasks.
+/// Sends changed files in read-only relative paths for `compose restart`, so that a task on another node sees the same
+/// files as a task that mounts the originals. A task's copy is immutable, so a service with changed files gets new
+/// tasks.
 struct CopyRefresh {
   let files: ProjectFiles
   let client: WarrenClient
@@ -26,7 +27,8 @@ struct CopyRefresh {
     let changed = plan.services.filter { $0.revision != revisions[$0.spec.name] }
     request.changes.removeAll { change in !changed.contains { $0.spec.name == change.spec.name } }
     if request.changes.isEmpty { return [] }
-    // Services that mount the same file share one config, so its new version replaces the containers of all of them.
+    // Services that mount the same file share one config, so a new version of the config replaces the containers of all
+    // those services.
     let others = try updated(.service, in: plan).filter { name in !changed.contains { $0.spec.name == name } }
     Terminal.notes(changed.map { "read-only files of \($0.spec.name) have changed, so its containers are replaced" })
     Terminal.notes(others.map { "\($0) mounts the same files, so its containers are replaced too" })
@@ -103,7 +105,7 @@ struct CopyRefresh {
     }
     let written = declared.relativePaths.filter { !$0.mount.readOnly }.map(\.mount.source)
     for path in declared.relativePaths where path.hasContent {
-      // A path that a service writes to is data, and has no original on this machine.
+      // Skip paths that a service writes to. They hold data, and the local files are not their source.
       guard !written.contains(where: { $0.overlaps(path: path.mount.source) }),
         let service = users.first(where: { $0.spec.name == path.serviceName }),
         let mount = service.spec.task.container.mount(at: path.mount.target), mount.kind != .tmpfs
@@ -136,7 +138,8 @@ struct CopyRefresh {
     return Set(references.filter { names.contains($0.name) }.map { "\($0.name) (\($0.target))" }).sorted()
   }
 
-  /// Whether the service can only run beside its original files. It then reads no copy, and keeps its containers.
+  /// Whether the service can run only on the node that has its original files. Such a service never reads a copy, so it
+  /// needs no new containers.
   private func staysWithOriginals(_ service: ClusterService, among nodes: [ClusterNode]) async throws -> Bool {
     guard let home = service.spec.task.container.options.livePaths.first?.nodeID else { return false }
     if nodes.filter(\.isWorker).map(\.id) == [home] { return true }

@@ -105,7 +105,7 @@ struct Project: Sendable {
   func delete(
     _ services: [Warren_V1_Service], withAnonymousVolumes: Bool = false, _ client: WarrenClient
   ) async throws {
-    // Delete waiting services first, because deleting their dependencies would start them.
+    // First delete the services that are waiting to start, because deleting their dependencies would start them.
     for service in services.filter(\.waitsToStart) + services.filter({ !$0.waitsToStart }) {
       _ = try await client.delete(service, options.callOptions)
     }

@@ -15,7 +15,8 @@ struct ProjectFiles {
     sources = try ApplyFiles.read(paths)
     let directory = common.projectDirectory ?? sources.first?.directory ?? "."
     if common.file.isEmpty, common.projectDirectory == nil, reader.environmentFiles.isEmpty, directory != "." {
-      // The working directory's .env, which may have named the files, overrides the .env beside them.
+      // The .env in the working directory, which may have set `COMPOSE_FILE`, overrides the .env beside the Compose
+      // files.
       reader.environmentFiles = ["\(directory)/.env", ".env"].filter(Self.isFile)
     }
     reader.projectDirectory = directory
@@ -24,7 +25,8 @@ struct ProjectFiles {
     project = Project(name: outline.name, outline: outline, options: try common.settings())
   }
 
-  /// Returns nil if the project is given only by name. With `-p` alone, a file here may belong to another project.
+  /// Finds the project's files, or returns nil if the project is given only by name. With `-p` and no `-f`, a Compose
+  /// file in the working directory is ignored, because it may belong to another project.
   static func ifAny(_ common: ProjectOptions, naming services: [String]) throws -> ProjectFiles? {
     if common.file.isEmpty {
       if !common.projectName.isEmpty { return nil }

@@ -73,8 +73,9 @@ struct ProjectImages {
         + "no service was changed; use 'warren compose \(service.build == nil ? "pull" : "build")'")
   }
 
-  /// Pulls the image on each node that has the tag, so that none keeps the old image, or else on one node that will
-  /// need it. The next deploy of its services pins the digest, which the other nodes then fetch.
+  /// Pulls the image on each node that has the tag, so that no node keeps the old image. If no node has the tag, pulls
+  /// it on one ready worker. The next deploy of the image's services pins the new digest, which the other nodes then
+  /// fetch.
   func pull(_ image: String, isQuiet: Bool) async throws {
     let users = declared.services.filter { $0.image == image }.map(\.spec.name)
     let tasks = try await project.containers(of: deployed.filter { users.contains($0.spec.name) }, client).map(\.task)

@@ -31,7 +31,7 @@ struct ProjectLogs: Sendable {
     if let failure { throw failure }
   }
 
-  /// Follows the logs until `body` ends, and then prints the lines that were still on their way.
+  /// Follows the logs until `body` ends, and then prints any lines that had not arrived yet.
   func follow<Value: Sendable>(during body: () async throws -> Value) async throws -> Value {
     Terminal.endWithReader()
     let positions = Positions()

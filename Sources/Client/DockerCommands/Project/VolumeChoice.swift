@@ -1,7 +1,7 @@
 import ClusterModel
 import WarrenProto
 
-/// The volumes that `down --volumes` deletes. As in Compose, one that the file no longer has is kept. Pure.
+/// The volumes that `down --volumes` deletes. As in Compose, a volume that is no longer in the file is kept. Pure.
 struct VolumeChoice {
   let stack: String
   /// Whether all volumes are chosen, because the whole project is deleted without a Compose file.
@@ -21,7 +21,8 @@ struct VolumeChoice {
     if named { names.formUnion(services.flatMap(\.task.namedVolumes).map(\.source)) }
   }
 
-  /// Whether the volume belongs to the stack. The copy of a path does not, since its files are the user's.
+  /// Whether the volume belongs to the stack. A volume that holds a copy of a local path does not, because those files
+  /// belong to the user.
   func belongsToStack(_ volume: Warren_V1_Volume) -> Bool {
     guard volume.path.isEmpty, !volume.hasOrigin else { return false }
     guard volume.hasOwner else { return volume.labels[ServiceSpec.stackLabel] == stack }

@@ -35,7 +35,8 @@ enum ComposeBackup {
 }
 
 extension ComposeService {
-  /// Stores a volume's policy with each of its mounts, so that the policy works for external volumes, and rolls back.
+  /// Copies each volume's backup policy to the mounts of that volume in the service's spec. The policy then also works
+  /// for external volumes, and is rolled back with the service.
   mutating func readBackups(of service: DocumentValue) throws {
     for volume in volumes { spec.backups[volume.mount.target] = volume.backup }
     guard let value = try service.entriesByKey()["x-warren"]?.value.field(ComposeBackup.key) else { return }

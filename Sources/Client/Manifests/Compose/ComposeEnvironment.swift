@@ -2,14 +2,14 @@
 struct ComposeEnvironment {
   /// The variables as `KEY=VALUE`, with each key once.
   let variables: [String]
-  /// The keys of `environment` that have a value neither there nor in the project's environment.
+  /// The keys listed in `environment` without a value, which the project's environment does not set either.
   let unset: [String]
 
   init(of service: DocumentValue, _ reading: ComposeReading) throws {
     let stated = try service.field("environment")
     let pairs = try stated?.pairs() ?? []
     let own = try Self.variables(pairs, stated?.scope)
-    // Under `warren apply`, `$VAR` in an env file expands to that file's own variable, and ignores `environment`.
+    // In a stack, `$VAR` in an env file can refer to the service's `environment`. Under `warren apply` it cannot.
     let values: [String: String] = reading.isStack ? Dictionary(own.map(\.keyAndValue)) { $1 } : [:]
     let fromFiles = try service.field("env_file").map { try Self.variables(inFiles: $0, stated: values) } ?? []
     let names = pairs.map(\.key).filter { !$0.isEmpty && $0.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7f } }
@@ -18,7 +18,8 @@ struct ComposeEnvironment {
     self.unset = unset.sorted()
   }
 
-  /// Converts pairs to `KEY=VALUE`. A key without a value takes the environment's, and is left out if there is none.
+  /// Converts pairs to `KEY=VALUE`. A key without a value takes its value from the project's environment, and is left
+  /// out if it is unset there.
   static func variables(
     _ pairs: [(key: String, value: String?, place: Place)], _ scope: ComposeScope?
   ) throws -> [String] {

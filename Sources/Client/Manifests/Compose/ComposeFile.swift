@@ -87,7 +87,8 @@ struct ComposeFile {
       declared.statedPullPolicy = try entries[service.key]?.field("pull_policy")?.text()
       declared.spec.imageUpdates = try ComposeUpdate.policy(of: entries[service.key], in: root, reading)
       declared.spec.labels.merge(reading.set.labels) { $1 }
-      // Label the container too: a worker sees only tasks, not services, and labels their metrics with the stack.
+      // Put the stack label on the container too. A worker adds it to a task's metrics, and sees only tasks, not
+      // services.
       declared.spec.task.container.labels.merge(reading.set.labels) { $1 }
       if reading.set.stack == nil, let statedName { declared.spec.labels[ServiceSpec.projectLabel] = statedName }
       declared.spec.expandLabelTemplates()

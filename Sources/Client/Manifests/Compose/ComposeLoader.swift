@@ -4,7 +4,8 @@ final class ComposeLoader {
   private struct Services {
     let file: String
     let entries: [String: DocumentValue.Entry]
-    /// The scope of a file that `extends` names. Such a file's entries are parsed without a scope.
+    /// The scope of a file that `extends` refers to. It is stored here because such a file's entries are parsed without
+    /// one.
     var scope: ComposeScope?
     /// The services that the file includes. They are resolved already.
     var included: [String: [DocumentValue.Entry]] = [:]

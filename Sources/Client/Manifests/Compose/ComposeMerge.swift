@@ -17,7 +17,7 @@ enum ComposeMerge {
   ) throws -> DocumentValue {
     // The key path within a service, a network or a volume.
     let key = path.dropFirst(2).joined(separator: ".")
-    // The earlier values that are merged with `top`. Together with it, they are all lists or all mappings.
+    // The earlier values to merge with `top`. These values and `top` are either all lists or all mappings.
     var lower: [DocumentValue] = []
     var top = base
     for over in overrides {

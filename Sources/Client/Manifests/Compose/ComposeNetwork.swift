@@ -5,7 +5,7 @@ struct ComposeNetwork {
   private(set) var isInternal = false
   /// False for a driver such as macvlan, whose addresses are those of the LAN.
   private(set) var isSupported = true
-  /// The host address for ports that name none. Empty means all addresses.
+  /// The host address for published ports that specify no address. Empty means all addresses.
   private(set) var hostAddress = ""
   /// The IPv4 subnets of `ipam`.
   private(set) var subnets: [IPv4Subnet] = []

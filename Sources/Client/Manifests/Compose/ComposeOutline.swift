@@ -1,4 +1,4 @@
-/// The names in a Compose project. Reading them needs none of the files that its services refer to.
+/// The names in a Compose project. They can be read even if files that the services refer to are missing.
 package struct ComposeOutline: Sendable {
   package struct Service: Sendable {
     package let key: String

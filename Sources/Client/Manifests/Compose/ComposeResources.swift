@@ -31,7 +31,8 @@ final class ComposeResources {
     names[kind, default: [:]][key] = name
     reading.set.resourceKeys[kind, default: []].append(key)
     if isExternal {
-      // A volume with placeholders is created on first use, and Docker's built-in networks are modes in Warren.
+      // Two kinds of external resource need not exist: a volume whose name has placeholders is created on first use,
+      // and Docker's built-in networks are network modes in Warren.
       let isBuiltInNetwork = kind == .network && ["host", "bridge", "none"].contains(name)
       let isImplicit = name.contains("{{") || isBuiltInNetwork
       if !isImplicit { reading.set.externals.append(ExternalObject(kind: kind, name: name)) }

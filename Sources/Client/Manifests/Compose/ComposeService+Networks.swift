@@ -38,8 +38,8 @@ extension ComposeService {
       attachments == [NetworkAttachment(name: ClusterNetwork.default.name)] ? [] : attachments.keepingLast { $0.name }
   }
 
-  /// Docker publishes ports through one network: of those that are not internal, the one with the highest
-  /// `gw_priority`, and then the first by name.
+  /// Docker publishes ports through only one network: the non-internal network with the highest `gw_priority`, with
+  /// ties broken by name.
   private mutating func setHostAddress(_ networks: [String], priorities: [Int], _ value: DocumentValue?) {
     let routed = zip(networks, priorities).filter { name, _ in resources.networks[name]?.isInternal != true }
     let highest = routed.map { _, priority in priority }.max()
@@ -100,7 +100,8 @@ extension ComposeService {
   /// Returns the names by which other services reach this one, besides its own name.
   func aliases(among siblings: ComposeSiblings) -> [String] {
     guard spec.task.network == .bridge else { return [] }
-    // Outside a stack all services share one network, so a host name such as localhost must not become an alias.
+    // Use the host name as an alias only in a stack. Outside a stack all services share one network, where an alias
+    // such as localhost would affect all of them.
     let hostname = spec.task.container.hostname
     let hostnames = reading.isStack && siblings.namesByKey[hostname] == nil ? [hostname] : []
     let names = [key, containerName] + hostnames + siblings.linkAliases[key, default: []].sorted()

@@ -17,7 +17,8 @@ struct ComposeService {
   let key: String
   let place: Place
   let resources: ComposeResources
-  /// Whether the service has Compose's life cycle, not Swarm's: it is in a stack, and `deploy` has at most `resources`.
+  /// Whether the service follows Compose's life cycle instead of Swarm's. This is true if it is in a stack, and its
+  /// `deploy` has no key other than `resources`.
   let followsCompose: Bool
   var spec: ServiceSpec
   var replicas: Int?
@@ -26,14 +27,14 @@ struct ComposeService {
   var isJob = false
   var statesRestart = false
   var containerName = ""
-  /// The host address for ports that name none. Empty means all addresses.
+  /// The host address for published ports that specify no address. Empty means all addresses.
   var hostAddress = ""
   var links: [(service: String, alias: String)] = []
   /// The service whose network this one shares, by its key or its `container_name`.
   var networkOwner: (name: String, place: Place)?
   var dependencies: [Dependency] = []
   var volumes: [ComposeVolume] = []
-  /// The items that `ComposeVolumeSharing` has yet to add to `volumes`.
+  /// The `volumes_from` items that `ComposeVolumeSharing` has not yet resolved into `volumes`.
   var volumesFrom: [ComposeVolumeSharing.Item] = []
   var build: ImageBuild?
 

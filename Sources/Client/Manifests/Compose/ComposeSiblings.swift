@@ -5,9 +5,9 @@ struct ComposeSiblings {
   private(set) var namesByContainerName: [String: String] = [:]
   /// The `hostname` of each service, by the service's name in the cluster.
   private(set) var hostnames: [String: String] = [:]
-  /// The aliases that `links` give to each key.
+  /// The aliases that other services' `links` give to each service, by the service's key.
   private(set) var linkAliases: [String: [String]] = [:]
-  /// The keys that a service waits for with `service_completed_successfully`.
+  /// The keys of the services that another service waits for with `service_completed_successfully`.
   private(set) var awaitedJobs: Set<String> = []
   /// The keys of all services, including those whose profiles are not selected.
   let allKeys: Set<String>

@@ -4,7 +4,7 @@ import ClusterModel
 enum ComposeUpdate {
   static let key = "update"
 
-  /// Returns the service's update policy. Its own setting replaces the file's.
+  /// Returns the service's update policy. A setting on the service overrides the setting at the top of the file.
   static func policy(of service: DocumentValue?, in root: DocumentValue, _ reading: ComposeReading) throws
     -> ImageUpdatePolicy?
   {

@@ -2,7 +2,8 @@
 /// colon, an empty variable counts as set.
 /// https://github.com/compose-spec/compose-spec/blob/main/12-interpolation.md
 struct ComposeVariables {
-  /// Limits the bytes that one Compose file takes from variables and env files: `B=$A$A` doubles with every line.
+  /// Limits how many bytes one Compose file may take from variables and env files, because lines such as `B=$A$A` can
+  /// make a value grow exponentially.
   final class Budget {
     private var left = 16 << 20
 

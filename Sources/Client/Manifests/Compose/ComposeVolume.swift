@@ -36,7 +36,8 @@ struct ComposeVolume {
       isLocal = !mount.source.hasPrefix("/")
       if mount.source.hasPrefix("~/") { homePath = "~" + String(mount.source.dropFirst()).normalisedPath }
       mount.source = resources.reading.reader.absolute(value.scope?.path(mount.source) ?? mount.source)
-      // Never create a missing socket or device as a directory: that would block its owner, and it holds no data.
+      // Never create a directory in place of a missing socket or device. The directory would keep the owning program
+      // from creating the real file, and such a path holds no data.
       let isSystem = ["/run/", "/var/run/", "/dev/", "/sys/", "/proc/"].contains { "\(mount.source)/".hasPrefix($0) }
       if isSystem || mount.source.hasSuffix(".sock") { mount.createsSource = false }
     case .tmpfs: mount.source = ""

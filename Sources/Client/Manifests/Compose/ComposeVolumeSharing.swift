@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// Resolves `volumes_from`: a service gets the named volumes and paths of another as if its own `volumes` listed them.
+/// Resolves `volumes_from`: a service gets another service's named volumes and paths, as if its own `volumes` listed
+/// them.
 struct ComposeVolumeSharing {
   /// An item of `volumes_from`.
   struct Item {
@@ -33,7 +34,8 @@ struct ComposeVolumeSharing {
     return sharing.services
   }
 
-  /// Adds shared volumes. As in Docker, a later item wins at the same target, and the service's own mounts always win.
+  /// Adds the shared volumes. As in Docker, if two items have the same target the later one wins, and the service's own
+  /// mounts override both.
   private mutating func resolve(_ index: Int, depth: Int) throws {
     for item in services[index].volumesFrom.reversed() {
       guard depth < Self.longestChain else {
@@ -71,7 +73,8 @@ struct ComposeVolumeSharing {
     let taken = Set(service.volumes.map(\.mount.target) + service.options.dockerAPIPaths)
     for volume in volumes where !taken.contains(volume.mount.target) {
       let mount = volume.mount
-      // Such a volume cannot be shared, because each service would get a directory of its own.
+      // An anonymous, per-replica or per-node volume cannot be shared, because each service would get its own
+      // directory.
       let isPrivate = mount.source.isEmpty || mount.source.contains("{{") || source.isGlobal != service.isGlobal
       if mount.kind == .volume, isPrivate {
         throw item.value.error(

@@ -14,7 +14,7 @@ package struct LocalPaths {
   private var secretBytes: Int
   private let home: Home?
 
-  /// The node on this machine, which mounts the originals of a stack's copies.
+  /// The node on this machine. Its tasks mount the original paths, while tasks on other nodes get copies.
   package struct Home {
     let node: NodeID
     let isOnlyWorker: Bool
@@ -52,7 +52,7 @@ package struct LocalPaths {
         $0.isPath && $0.origin == origin && $0.nodeID != home?.node
       }
       let enclosing = path.mount.source.enclosingPaths
-      // A path that overlaps a written one stays a mount, so that readers see the writes.
+      // A path that overlaps a writable mount is not converted to configs, so that its readers see the writes.
       let isWritten = aboveWritten.contains(path.mount.source) || enclosing.contains(where: written.contains)
       let isForeign = records.relative.contains {
         $0.overlap(with: path.origin, source: path.mount.source, on: home?.node) != nil
@@ -61,8 +61,8 @@ package struct LocalPaths {
     }
   }
 
-  /// Returns the `~/x` form, which identifies a path from any checkout. Returns nil if the path's record has a 0.2.0
-  /// name, which is relative to the project's directory.
+  /// Returns the path in the form `~/x`, which is the same from any checkout. Returns nil if the path already has a
+  /// record in the naming of 0.2.0, which is relative to the project's directory.
   private static func homePath(of path: RelativePath, in set: DocumentSet, _ records: Records) -> String? {
     var named = path
     named.homePath = set.services[path.service].homePaths[path.mount.target]
@@ -70,8 +70,8 @@ package struct LocalPaths {
     return isNew || records.origins.contains(named.origin) ? named.homePath : nil
   }
 
-  /// Whether the cluster has data at, above or below the path, which this machine's files must not hide. The data's
-  /// writer may be disabled or gone. A path that is already deployed as configs does not count.
+  /// Whether the cluster has data at, above or below the path. This machine's files must not hide such data, even if
+  /// the service that wrote it is disabled or gone. A path that is already deployed as configs does not count.
   private static func isRecorded(_ path: RelativePath, _ records: Records) -> Bool {
     let targets = records.configTargets[path.serviceName.lowercased()] ?? []
     if targets.contains(where: { $0.isWithin(path.mount.target) }), path.hasContent { return false }
@@ -80,7 +80,8 @@ package struct LocalPaths {
       || records.origins.contains { $0.project == own.project && !$0.path.isEmpty && $0.path.overlaps(path: own.path) }
   }
 
-  /// Replaces the mount with configs. Returns false if the path is too large, or has more than files and directories.
+  /// Replaces the mount with configs. Returns false if the path is too large, or contains anything other than regular
+  /// files and directories.
   private mutating func sendAsConfigs(_ use: RelativePath) -> Bool {
     let tree = LocalTree(use.mount.source)
     let container = set.services[use.service].spec.task.container
@@ -114,7 +115,8 @@ package struct LocalPaths {
       let mode = file.status.st_mode
       var reference = SecretReference(
         name: name(file), target: use.mount.target + file.path, mode: mode & 0o100 == 0 ? 0o444 : 0o555)
-      // Keep the file's owner and mode only if others cannot read it. Otherwise they are accidents of the checkout.
+      // Keep the file's owner and mode only if the file is not world-readable. For a world-readable file, they merely
+      // reflect how it was checked out.
       if mode & 0o004 == 0 {
         (reference.uid, reference.gid, reference.mode) = (file.status.st_uid, file.status.st_gid, mode & 0o550)
       }
@@ -127,7 +129,8 @@ package struct LocalPaths {
     return true
   }
 
-  /// Lets this machine's node mount the original path, and notes when a copy is used instead.
+  /// Makes the node on this machine mount the original path, and adds a note for the user wherever a copy is used
+  /// instead.
   /// - Parameter covering: the targets of the other mounts inside the path.
   private mutating func addOriginal(of use: RelativePath, top: LocalTree.Item, copies: [String], covering: [String]) {
     let asCopy = "is sent as a copy, so later edits need another deploy"

@@ -30,7 +30,8 @@ package struct LocalTree {
 
   package var isPartial: Bool { problem != nil }
 
-  /// - Parameter hidden: paths as in `Item`. A hidden file is left out, and a hidden directory is listed as empty.
+  /// - Parameter hidden: the paths to hide, in the form of `Item.path`. A hidden file is left out, and a hidden
+  ///   directory is listed as empty.
   package init(_ root: String, hiding hidden: Set<String> = []) {
     var pending = [""]
     while let path = pending.popLast(), !isPartial {

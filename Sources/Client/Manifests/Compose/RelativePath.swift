@@ -12,7 +12,7 @@ package struct RelativePath {
   let project: ComposeProject?
   /// The source as written, if it begins with `~/` and the path is identified by that form.
   var homePath: String?
-  /// Whether the cluster records the path as a directory on a node other than this machine.
+  /// Whether the cluster records the path as a directory on a node other than this machine's node.
   var isOnOtherNode = false
 
   package var origin: ClusterVolume.Origin {
@@ -24,7 +24,8 @@ package struct RelativePath {
     return stat(mount.source, &status) == 0 && status.st_mode & S_IFMT != S_IFDIR
   }
 
-  /// Whether the path is a file or a non-empty directory. An unreadable one counts, as it is often a container's data.
+  /// Whether the path is a file or a non-empty directory. An unreadable directory counts as non-empty, because it often
+  /// holds a container's data.
   package var hasContent: Bool {
     // Git stores no empty directories, so a checkout may have only a placeholder where the node has the data.
     let placeholders: Set = isOnOtherNode ? [".gitkeep", ".keep", ".gitignore"] : []
@@ -59,7 +60,8 @@ extension DocumentSet {
     }
   }
 
-  /// Finds the source of a relative path that the user named as in the Compose file, or from the working directory.
+  /// Returns the absolute source of the relative path that the user named. The name may be written as in the Compose
+  /// file, or relative to the working directory.
   package func source(named text: String, _ reader: DocumentReader = .system) -> String? {
     let paths = relativePaths
     let inProject = paths.first { reader.absolute("\($0.project?.directory ?? "")/\(text)") == $0.mount.source }
@@ -67,7 +69,8 @@ extension DocumentSet {
     return paths.first { reader.absolute(text) == $0.mount.source }?.mount.source
   }
 
-  /// Adds a note for each absolute mount inside the project: for a remote client, `${PWD}/conf` is a node's path.
+  /// Adds a note for each bind mount whose absolute source is inside the project's directory. A source such as
+  /// `${PWD}/conf` refers to the node's file system, so a remote client does not send those files.
   package mutating func noteAbsolutePathsOfProject() {
     for (index, service) in services.enumerated() {
       guard let directory = service.project?.directory, directory != "/" else { continue }

@@ -3,7 +3,7 @@ import Foundation
 
 /// Reads the files that `-f` names: a file, all YAML and JSON files of a directory, or `-` for standard input.
 package enum ApplyFiles {
-  /// The size limit for one file and for all files together. One transaction can hold far less.
+  /// The size limit for one file, and for all files together. It is far above what one transaction can store.
   static let mostBytes = 4 << 20
   private static let mostFiles = 1000
   private static let endings = [".yaml", ".yml", ".json"]

@@ -5,7 +5,7 @@ package struct DeclaredService {
   package var spec: ServiceSpec
   var place: Place
   package var build: ImageBuild?
-  /// The text of `pull_policy`, which has more values than the spec.
+  /// The `pull_policy` as written. Compose has more policies than the spec can represent.
   package var statedPullPolicy: String?
   /// The targets of the bind mounts whose source is a path on this machine, not on the nodes.
   package var localTargets: Set<String> = []

@@ -27,7 +27,7 @@ package struct DocumentReader {
       isDirectory: ApplyFiles.isDirectory, workingDirectory: FileManager.default.currentDirectoryPath)
   }
 
-  /// Reads each document on its own, without prefixing names with a stack's.
+  /// Reads each document on its own, without adding a stack's name as a prefix to the objects' names.
   /// - Throws: the first error, with its position.
   package func read(_ sources: [DocumentSource]) throws -> DocumentSet {
     let reading = ComposeReading(self, sources)
@@ -54,7 +54,7 @@ package struct DocumentReader {
     }
   }
 
-  /// Reads all documents as one merged Compose file, and prefixes their objects' names with the stack's.
+  /// Reads all documents as one merged Compose file, and adds the stack's name as a prefix to the objects' names.
   /// - Parameter name: nil for the name that Compose would use.
   package func readStack(_ name: String?, from sources: [DocumentSource]) throws -> DocumentSet {
     try withStack(name, from: sources) { file in

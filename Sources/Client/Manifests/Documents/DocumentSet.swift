@@ -19,7 +19,7 @@ package struct DocumentSet {
   /// The settings that Warren does not support, and whose omission would change behaviour.
   package var unsupported: [DocumentError] = []
   package var warnings: [DocumentError] = []
-  /// The settings that have no effect in Warren, or a different one than in Docker.
+  /// The settings that have no effect in Warren, or that behave differently than in Docker.
   package var notes: [DocumentError] = []
   package var sourceFiles = SourceFiles()
 

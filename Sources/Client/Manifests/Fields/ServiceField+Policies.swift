@@ -79,7 +79,7 @@ extension ServiceField {
 }
 
 extension ServiceSpec {
-  /// Accesses `startsAfterCompletion`, and keeps each of its names in `startsAfter` too.
+  /// `startsAfterCompletion`, with a setter that also keeps each of its names in `startsAfter`.
   fileprivate var jobs: [String] {
     get { startsAfterCompletion }
     set {

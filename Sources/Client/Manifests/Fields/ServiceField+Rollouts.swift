@@ -16,7 +16,8 @@ extension ServiceField {
         "canary": .canary(weights: [10]),
       ]
     ) { spec, strategy in
-      // Naming the current strategy keeps its weights or its keep time.
+      // If the strategy is unchanged, keep its current parameters (canary weights or keep time) instead of the
+      // defaults.
       if spec.update.strategy.word != strategy.word { spec.update.strategy = strategy }
     },
     value(

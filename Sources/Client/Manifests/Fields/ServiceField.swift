@@ -23,7 +23,7 @@ package struct ServiceField: Sendable {
     package var put: Parser
     /// Removes the element with this identity.
     package var remove: Parser
-    /// The help's name for what identifies an element, such as `key` or `path`.
+    /// The word that the help uses for an element's identity, such as `key` or `path`.
     package var identityName: String
   }
 
@@ -32,7 +32,8 @@ package struct ServiceField: Sendable {
     case immutable
     /// The field's value may be a password, so errors must not repeat it.
     case sensitive
-    /// An update adds elements before it removes others, because the empty list has a meaning of its own.
+    /// An update applies additions before removals, so that the list never becomes empty in between. An empty list of
+    /// networks, for example, means the `default` network.
     case addsFirst
   }
 
@@ -101,6 +102,7 @@ package struct ServiceField: Sendable {
 
 /// A value that contradicts the rest of the service.
 package struct FieldError: Error {
-  /// The message, given a function that spells a field's name as the user wrote it: as an option or as a key.
+  /// Builds the message. `spell` formats a field's name as the user would write it: as an option, or as a key in a
+  /// file.
   package let message: @Sendable (_ spell: (String) -> String) -> String
 }

@@ -2,7 +2,8 @@
 package enum KeyValue {
   /// Validates an environment variable, and returns it unchanged.
   package static func parseEnvironment(_ text: String) throws -> String {
-    // Errors show only this name, since the rest may be a secret, even if the '=' was mistyped.
+    // Errors quote only the variable's name, because the rest may be a secret. The name also ends at ':' or a space, in
+    // case the '=' was mistyped.
     let name = String(text.prefix { $0 != "=" && $0 != ":" && !$0.isWhitespace })
     let (key, _) = try split(text, shown: name, what: "an environment variable", example: "LOG_LEVEL=info")
     guard !key.contains(where: \.isWhitespace) else {

@@ -2,7 +2,7 @@ import ClusterModel
 
 /// The effect in Warren of an option of Docker's network drivers, from `driver_opts` or `docker network create --opt`.
 package enum NetworkDriverOption: Equatable {
-  /// The host address for published ports that name none. Empty means all addresses.
+  /// The host address for published ports that specify no address. Empty means all addresses.
   case hostAddress(String)
   /// Warren's networks already behave as the option asks.
   case satisfied

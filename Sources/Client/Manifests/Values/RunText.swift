@@ -10,7 +10,8 @@ package enum RunText {
     let source = String(text.prefix { $0 != ":" })
     if source == text, text.hasPrefix("/") { return Mount(kind: .volume, target: text) }
     var mount = try MountText.parse(source.hasPrefix(".") ? absolute(source) + text.dropFirst(source.count) : text)
-    // Never create a read-only source: an empty directory would hide that the file is on another machine.
+    // Never create the missing source of a read-only mount: an empty directory would hide the fact that the file is on
+    // another machine.
     mount.createsSource = mount.kind == .bind && !mount.readOnly
     return mount
   }

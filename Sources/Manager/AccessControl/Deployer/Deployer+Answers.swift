@@ -5,11 +5,13 @@ import WarrenAPI
 import WarrenProto
 
 extension Deployer {
-  /// Removes other stacks' objects from a list or a stream. `admit` has checked the calls that name an object.
+  /// Removes other stacks' objects from a list or a stream. Calls that name a single object have already been checked
+  /// by `admit`.
   /// - Returns: nil if nothing of the message is left.
   package func narrow<Answer: Sendable>(_ answer: Answer, in view: StoreView) -> Answer? {
     let ownership = StackOwnership(stacks: stacks, view: view)
-    // A service's last changes arrive after it is deleted, so its name then decides who owns it.
+    // A service's last changes arrive after it is deleted. The labels are gone by then, so ownership is decided by
+    // name.
     func isOwn(_ service: String) -> Bool {
       view.service(named: service).map { ownership.owns($0.spec.labels) } ?? ownership.mayCreate(service)
     }

@@ -28,7 +28,8 @@ extension Deployer {
         if old != new { try review(old, new, before) }
       case .stack(let old, let new):
         if let name = (new ?? old)?.name, !stacks.contains(name) { throw foreign("stack \(name)") }
-      // Changes of these kinds follow from those above, and no request sets their content.
+      // Changes of these kinds only follow from the changes reviewed above, and no request can set their content
+      // directly.
       case .cluster, .node, .secretValue, .stackDeploy, .operation, .request, .image, .standbyGroup: break
       case .context(_?, let new?) where new.id.rawValue == serial && new.revokedAt != nil: break
       default: throw refusal("change a \(change.kind)")
@@ -90,7 +91,8 @@ extension Deployer {
     }
   }
 
-  /// Reviews a change of a volume's record. Whether a service may mount the volume is judged with the service.
+  /// Reviews a change of a volume's record. The review of a service, not this one, checks whether the service may mount
+  /// the volume.
   private func review(_ old: ClusterVolume?, _ new: ClusterVolume?, _ ownership: StackOwnership) throws {
     guard let volume = new ?? old else { return }
     if (old?.options.values ?? [:]) != (new?.options.values ?? [:]) {
@@ -115,7 +117,8 @@ extension Deployer {
     try requireOwn(old?.labels, new?.labels, object, ownership)
     try requireSameLabels([Drill.label], old?.labels, new?.labels, "\(object)")
     guard let old, old.version != new?.version else { return }
-    // Check the secret's users here: a run stores a new value without a rollout, so no service change shows it.
+    // Check the services that use the secret here. A run stores a new value without a rollout, so the transaction has
+    // no service change to review.
     let users = ownership.view.services.filter { service in
       !service.deleting && service.spec.task.container.secretReferences.contains { $0.reference.secretID == old.id }
     }
@@ -127,7 +130,7 @@ extension Deployer {
     guard let network = new ?? old else { return }
     let object = ObjectName(.network, network.name)
     try requireOwn(old?.labels, new?.labels, object, ownership)
-    // The address decides where other stacks that join the network publish their ports.
+    // A network's host address must not change, because other stacks that join the network publish their ports on it.
     let fixed = old == nil ? [Drill.label] : [Drill.label, ClusterNetwork.hostAddressLabel]
     try requireSameLabels(fixed, old?.labels, new?.labels, "\(object)")
     let name = network.name.lowercased()
@@ -144,8 +147,8 @@ extension Deployer {
   }
 
   /// - Parameters:
-  ///   - old: the object's labels; nil if it is new.
-  ///   - new: nil if it is removed.
+  ///   - old: the object's labels; nil if the object is new.
+  ///   - new: the labels after the change; nil if the object is removed.
   private func requireOwn(
     _ old: [String: String]?, _ new: [String: String]?, _ object: ObjectName, _ ownership: StackOwnership
   ) throws {

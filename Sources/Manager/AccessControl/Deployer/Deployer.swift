@@ -11,7 +11,8 @@ import WarrenProto
 /// `admit` refuses a request before its handler can reveal anything. `review` checks every transaction, so no service
 /// change can bypass it: the deployer's stacks must gain no access, and other stacks' access must not change.
 package struct Deployer: Sendable {
-  /// A task id prefix must be so long that it cannot match a different task between the check and the handler.
+  /// The minimum length of a task id prefix. A shorter prefix could match one task in the check and another in the
+  /// handler.
   private static let shortestTaskPrefix = 8
 
   let name: String
@@ -24,8 +25,9 @@ package struct Deployer: Sendable {
     stacks = Set(context.stacks)
   }
 
-  /// - Parameter entersContainers: whether the call runs a command in its targets, or reads or writes their files.
-  /// - Returns: the request as the handler gets it.
+  /// - Parameter entersContainers: whether the call runs a command in the target containers, or reads or writes their
+  ///   files.
+  /// - Returns: the request to pass to the handler.
   package func admit<Request: Sendable>(
     _ request: Request, entersContainers: Bool, in view: StoreView
   ) throws -> Request {
@@ -49,7 +51,8 @@ package struct Deployer: Sendable {
       update.deploy = try admit(update.deploy, ownership)
       return update as? Request ?? request
     case let update as Warren_V1_StartUpdateRequest:
-      // The leader deploys later, outside this call, so `review` never sees that deploy.
+      // Check the services now: the leader deploys the update later, outside this call, so `review` never sees that
+      // deploy.
       for spec in try view.findServices(update.services, ofStack: update.stack).map(\.spec) {
         try requireConfined(spec.task, of: spec.name, to: "change", in: view)
       }
@@ -100,7 +103,8 @@ package struct Deployer: Sendable {
     return request
   }
 
-  /// Refuses a new path before the handler plans where its data is, since that plan's errors describe the data.
+  /// Refuses a newly mounted path before the handler plans the data's placement, because the errors of that plan would
+  /// reveal details of the data.
   private func requireKnownPaths(in specs: [Warren_V1_ServiceSpec], _ ownership: StackOwnership) throws {
     let view = ownership.view
     let change = ReachChange(from: view, to: view, ownership)
@@ -110,7 +114,8 @@ package struct Deployer: Sendable {
       try spec.validate()
       let old = view.service(named: spec.name)
       if let old, !ownership.owns(old.spec.labels) { throw foreign("service \(old.spec.name)") }
-      // Ignore automatic ports, live paths and the nodes of data. The handler settles those, and `review` checks them.
+      // Ignore automatic ports, live paths, and the nodes that hold data. The handler decides these, and `review`
+      // checks the result.
       spec.task.ports.removeAll { $0.hostPort == 0 }
       spec.task.container.options.livePaths = []
       gains += change.gains(of: ClusterService(id: old?.id ?? "", spec: spec)).filter { $0.place == .unspecified }
@@ -135,7 +140,7 @@ package struct Deployer: Sendable {
     throw refusal("\(verb) service \(service), because \(obstacle)")
   }
 
-  /// The paths about which a call of this deployer may ask the nodes.
+  /// Returns the paths that this deployer may ask the nodes about: those within its own stacks' paths.
   package func ownPaths(among paths: Set<String>, in view: StoreView) -> Set<String> {
     let own = StackOwnership(stacks: stacks, view: view).paths
     return paths.filter { own.contains(where: $0.normalisedPath.isWithin) }
@@ -145,7 +150,8 @@ package struct Deployer: Sendable {
   package func requireShipped(_ paths: [ResolvedPath]) throws {
     let unused = Set(paths.compactMap(\.unusedPath)).map { $0.isEmpty ? "a relative path" : $0 }
     if unused.isEmpty { return }
-    // The error offers no ready command: each path needs its own choice, and a wrong one hides the application's data.
+    // The error suggests no complete command, because each path needs its own decision, and a wrong decision hides the
+    // application's data.
     throw WarrenError(
       .failedPrecondition,
       "the files in \(unused.abridgedList) would not be shipped, because the stack mounts that from a node; nothing "

@@ -1,7 +1,7 @@
 import ClusterModel
 import ManagerCore
 
-/// The Compose keys for which a deployer's change is refused. They are collected, so that one error names all.
+/// The Compose keys for which a deployer's change is refused. They are collected, so that one error can list them all.
 struct RefusedKeys {
   private static let mostKeys = 20
   private static let mostServices = 10
@@ -17,7 +17,7 @@ struct RefusedKeys {
   mutating func add(_ grants: [Grant]) {
     let unplaced = Set(grants.filter { $0.place == .unspecified }.map(\.key))
     for grant in grants {
-      // If the resource is new on every node, the error need not list the nodes.
+      // If the key is refused regardless of the node, the error need not list the nodes.
       let place =
         switch unplaced.contains(grant.key) ? Grant.Place.unspecified : grant.place {
         case .unspecified: ""

@@ -20,7 +20,8 @@ enum RootSetting {
     "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/snap", "/sys", "/usr", "/var/run",
     "/var/spool", "/var/lib/containerd", "/var/lib/docker", "/var/lib/dpkg", "/var/lib/warren",
   ]
-  /// Directories of settings and programs. Mounting them read-only gives no root access, except for `credentials`.
+  /// Directories of settings and programs. A read-only mount of one gives no root access, unless it exposes a path in
+  /// `credentials`.
   private static let readableDirectories = ["/bin", "/etc", "/lib", "/lib64", "/sbin", "/usr"]
   private static let credentials = [
     "/etc/shadow", "/etc/shadow-", "/etc/gshadow", "/etc/gshadow-", "/etc/security", "/etc/ssh", "/etc/warren",

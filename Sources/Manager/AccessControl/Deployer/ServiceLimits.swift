@@ -2,8 +2,8 @@ import ClusterModel
 import DataRules
 import WarrenAPI
 
-/// Says for each field of a service whether a deployer may change it. A field that is not listed must stay as it is,
-/// so a new one is closed until someone has decided whether it belongs in `StackReach`.
+/// Defines which fields of a service a deployer may change. An unlisted field may not change, so a newly added field is
+/// refused until someone has decided whether `StackReach` must check it.
 enum ServiceLimits {
   private struct Rule {
     /// Returns the Compose key if the change is not allowed.
@@ -30,7 +30,7 @@ enum ServiceLimits {
   }
 
   /// - Parameter old: nil for a new service.
-  /// - Returns: the keys of the changes that are not allowed, whatever the stack can reach.
+  /// - Returns: the Compose keys of the changes that are refused regardless of the stack's existing access.
   static func violations(from old: ServiceSpec?, to new: ServiceSpec) -> [String] {
     let reference = old ?? ServiceSpec(name: new.name, task: TaskSpec(container: ContainerSpec(image: "")))
     let rules = freeRules + reachRules + protectionRules
@@ -42,7 +42,7 @@ enum ServiceLimits {
     return keys + (fields.isEmpty ? ["its settings"] : fields)
   }
 
-  /// The keys of the backups and standbys that removing the service would end.
+  /// The Compose keys of the service's backups and standbys, which would end if the service were removed.
   static func obstaclesToRemoval(of spec: ServiceSpec) -> [String] {
     var bare = spec
     bare.backups = [:]
@@ -67,7 +67,7 @@ enum ServiceLimits {
       .free(\.task.container.user), .free(\.task.container.workingDirectory),
       .free(\.task.container.readOnly), .free(\.task.container.initProcess), .free(\.task.container.stopSignal),
       .free(\.task.container.stopGrace), .free(\.task.container.allowNewPrivileges),
-      // A new service would have all of the default capabilities too.
+      // Changing `cap_drop` gains nothing, since a new service would have all of the default capabilities anyway.
       .free(\.task.container.capDrop),
     ]
     return service + task + container + [
@@ -78,7 +78,7 @@ enum ServiceLimits {
     ]
   }
 
-  /// Fields that pass here because `StackReach` turns them into grants, which are checked separately.
+  /// Fields that these rules allow, because `StackReach` turns them into grants that are checked separately.
   private static var reachRules: [Rule] {
     let service: [Rule] = [
       .free(\.labels), .free(\.https), .free(\.http), .free(\.task.ports), .free(\.task.network),
@@ -102,7 +102,8 @@ enum ServiceLimits {
   private static var protectionRules: [Rule] {
     let constraints = Rule(\.task.placement.constraints) { old, new in
       var removed = Set(old.task.placement.constraints).subtracting(new.task.placement.constraints)
-      // A deploy adds such a constraint for a relative path on a node, so it may be removed along with that path.
+      // A deploy adds a node constraint for each relative path on a node. That constraint may be removed with the
+      // path's mount.
       if old.task.container.mounts.contains(where: { $0.kind == .bind && !new.task.container.mounts.contains($0) }) {
         removed = removed.filter { !$0.hasPrefix(RelativePaths.constraint) }
       }

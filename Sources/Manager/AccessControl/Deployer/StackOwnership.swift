@@ -3,7 +3,8 @@ import ClusterStore
 import ManagerCore
 import OCI
 
-/// Decides which objects a deployer may use freely: its stacks' objects. It may not change any other object.
+/// Decides which objects belong to a deployer's stacks. The deployer may use those objects freely, and may change no
+/// others.
 struct StackOwnership {
   let stacks: Set<String>
   let view: StoreView
@@ -29,7 +30,8 @@ struct StackOwnership {
     return RootSetting.find(in: task, view).map { "'\($0)' makes it root on its node" }
   }
 
-  /// Whether the volume is the deployer's own: not a path, a device, or a volume of a service that it may not change.
+  /// Whether the deployer owns the volume. Paths, devices, and volumes of services that the deployer may not change do
+  /// not count.
   /// - Parameter name: a name with placeholders stands for every volume that it could expand to.
   func owns(volume name: String) -> Bool {
     guard let open = name.firstIndex(of: "{"), let close = name.lastIndex(of: "}") else {
@@ -61,7 +63,8 @@ struct StackOwnership {
     return Set(all.map(\.normalisedPath))
   }
 
-  /// Whether the image is one of the stacks' own builds. Loading any other would replace it for every service.
+  /// Whether the image is built by one of the deployer's stacks. Loading any other image would replace it for every
+  /// service that uses it.
   func mayLoad(_ image: ImageReference) -> Bool {
     let users = users(of: image)
     let isInUse = !users.isEmpty && stacks.contains { image.name.hasPrefix(Self.buildPrefix(of: $0)) }
@@ -69,7 +72,8 @@ struct StackOwnership {
     return users.allSatisfy(mayChange)
   }
 
-  /// Whether the deployer may run the image. It may not run another stack's image that is loaded or needs a login.
+  /// Whether the deployer may run the image. Another stack's image is refused if it was loaded into the cluster or
+  /// needs a registry login.
   func mayRun(_ text: String) -> Bool {
     guard let image = try? ImageReference(text) else { return false }
     let users = users(of: image)

@@ -12,12 +12,13 @@ package struct FieldFilter {
   private static let publicLabels = ["com.docker.", "io.warren."]
 
   private let role: IssuedContext.Role
-  /// The levels of the message's fields; nil if all are open, as in a map entry or one of Google's types.
+  /// The access level of each field of the message. Nil if all fields are open, as in a map entry or a well-known
+  /// protobuf type.
   private var fields: (type: any (Message & _ProtoNameProviding).Type, levels: [String: FieldAccess.Level])?
   private var bytes: [UInt8] = []
   private var withheld: String?
 
-  /// The message without what the role may not see.
+  /// Returns a copy of the message without the content that the role may not see.
   package static func answer<Value>(_ value: Value, for role: IssuedContext.Role) throws -> Value {
     let message = try asMessage(value)
     guard let result = try type(of: message).init(serializedBytes: encode(message, for: role).bytes) as? Value else {

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// One thing outside its own stack that a service can reach, or publishes.
+/// One unit of access that a service has outside its own stack: a resource that it can reach, or one that it publishes.
 struct Grant {
   enum Resource: Hashable {
     /// A path on a node. `options` say how mounts below the path are treated.
@@ -24,7 +24,7 @@ struct Grant {
   enum Place: Hashable {
     case unspecified
     case node(NodeID)
-    /// On whichever node the scheduler chooses, also on one that joins later.
+    /// Any node that the scheduler may choose, including nodes that join later.
     case anyNode
   }
 
@@ -33,10 +33,12 @@ struct Grant {
   let key: String
   let resource: Resource
   var place = Place.unspecified
-  /// A grant includes the same one at a lower level, as a writable mount includes a read-only one.
+  /// The degree of access. A grant includes the same grant at any lower level, as a writable mount includes a read-only
+  /// mount.
   var level: UInt64 = 0
 
-  /// Whether clients depend on the grant. A deployer may not give up such a grant, since it could not get it back.
+  /// Whether clients depend on the grant. A deployer may not remove such a grant, because only an administrator could
+  /// add it again.
   var isPublished: Bool {
     switch resource {
     case .port, .site: true

@@ -14,7 +14,8 @@ struct ReachChange {
   private let held: [Grant.Resource: [Grant]]
   private let changeable: Set<String>
 
-  /// - Parameter ownership: with the objects that the transaction creates, and the services from before it.
+  /// - Parameter ownership: based on a view that has the transaction's new objects, but the services from before the
+  ///   transaction.
   init(from old: StoreView, to new: StoreView, _ ownership: StackOwnership) {
     self.ownership = ownership
     before = StackReach(in: old, ownership)
@@ -35,7 +36,8 @@ struct ReachChange {
   /// The grants that a changed service may gain later, through the scheduler or an automatic rollback.
   func eventualGains(of service: ClusterService) -> [Grant] {
     var gains = after.grants(of: service).filter(reachesForeignData)
-    // A failed rollout may restore a template that an administrator has replaced. A paused rollout keeps its old tasks.
+    // Check the earlier template too: a failed rollout may restore a template that an administrator has replaced, and a
+    // paused rollout keeps its old tasks.
     guard service.isRolling, let rollout = service.rollout, rollout.kind == .update,
       service.spec.update.failureAction == .rollback || rollout.state == .paused && !rollout.isPausedByFailure,
       let template = service.template(of: rollout.from)
@@ -79,8 +81,8 @@ struct ReachChange {
     }
   }
 
-  /// Whether the grant newly gives access to a path on a node where another stack has data in that path. A path without
-  /// data counts as granted on every node, so a deployer could otherwise steer a task to that node.
+  /// Whether the grant gives new access to a path on a node where another stack keeps data in that path. Without this
+  /// check a deployer could steer a task to that node, because a path without data counts as granted on every node.
   private func reachesForeignData(_ grant: Grant) -> Bool {
     guard case .path(let path, _) = grant.resource, case .node(let node) = grant.place else { return false }
     let view = before.view

@@ -5,10 +5,10 @@ import Ingress
 /// Finds the names that a deployer's services answer to in networks that other stacks use. Pure.
 ///
 /// The cluster's resolver prefers a service's alias or host name to a name outside the cluster, and answers with all
-/// services that have it. So any such name can take another stack's traffic.
+/// services that have it. So any such name can intercept another stack's traffic.
 struct SharedNames {
-  /// Stands for the networks that join the ingress's proxy to each published service. The proxy resolves names in all
-  /// of these networks, for example for another stack's `forwardAuth`.
+  /// A pseudo network name for all the networks that join the ingress's proxy to each published service. The proxy
+  /// resolves names in all of these networks, for example for another stack's `forwardAuth`.
   private static let ingress = "the ingress"
 
   private let view: StoreView
@@ -45,7 +45,8 @@ struct SharedNames {
       var grants = keys.map { key, name in
         Grant(service: spec.name, key: "\(key): \(name) in \(place)", resource: .name(name, network: network.name))
       }
-      // The ingress ignores the labels of services that share a network with another Traefik, so that needs a grant.
+      // The ingress ignores the labels of services that share a network with another Traefik, so running another
+      // Traefik there needs a grant.
       if spec.isOtherTraefik, network.name != Self.ingress {
         let key = "the settings of a Traefik in \(place)"
         grants.append(Grant(service: spec.name, key: key, resource: .setting(key)))
@@ -78,7 +79,7 @@ struct SharedNames {
   }
 
   /// Whether a name needs no grant. A service's name, its Compose key and other names with its stack's prefix are
-  /// allowed, unless they could be a domain name, or another stack uses or may claim them.
+  /// allowed, unless the name looks like a domain name, or another stack uses or may claim it.
   private func isHarmless(_ name: String, of spec: ServiceSpec, beside taken: Set<String>) -> Bool {
     let name = Self.withHyphens(name)
     let prefix = Self.withHyphens("\(spec.stack ?? "")_")

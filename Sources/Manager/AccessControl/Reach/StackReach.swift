@@ -20,7 +20,7 @@ struct StackReach {
   private let ownership: StackOwnership
   private let mounts: MountResolver
   private let names: SharedNames
-  /// The other stacks' services that publish a port on their own node only.
+  /// The other stacks' services that publish a port only on the node where their task runs.
   private let foreignPublishers: [ServiceSpec]
 
   init(in view: StoreView, _ ownership: StackOwnership) {
@@ -78,7 +78,8 @@ struct StackReach {
     return switches.filter(\.value).keys + lists.flatMap { key, values in values.map { "\(key): \($0)" } }
   }
 
-  /// The grants have the level of the hard limit, because a process can raise its soft limit to that.
+  /// Returns a grant for each ulimit. The grant's level is the hard limit, because a process can raise its soft limit
+  /// that far.
   private func ulimits(of spec: ServiceSpec) -> [Grant] {
     spec.task.container.ulimits.map {
       let key = "ulimits: \($0.name)"
@@ -210,7 +211,7 @@ struct StackReach {
 }
 
 extension Grant {
-  /// The grant itself, and one for each place.
+  /// Returns this grant, plus a copy of it for each of the places.
   fileprivate func at(_ places: Set<Place>) -> [Grant] {
     [self] + places.map { Grant(service: service, key: key, resource: resource, place: $0, level: level) }
   }

@@ -36,7 +36,7 @@ package actor AlertLoop {
   package func run() async {
     await withDiscardingTaskGroup { group in
       await LeaderLoop("send-alerts", in: loops, retryDelay: .seconds(2)).run {
-        // A pass reads every task, so a large cluster gets fewer passes.
+        // Each pass reads every task, so the interval between passes grows with the size of the cluster.
         let step = Duration.seconds(2 + 2 * min(store.view.tasks.count / 1000, 2))
         guard hasCaughtUp else {
           // Catch up first, so that the view includes every notice that earlier leaders recorded as sent.
@@ -71,7 +71,8 @@ package actor AlertLoop {
     defer { busy.remove(id) }
     await save(id)
     guard let outbox = outboxes[id], let due = outbox.due(at: store.now()) else { return }
-    // A leader that was cut off must send nothing, least of all a heartbeat.
+    // A leader that has lost its quorum must send nothing. In particular, a heartbeat would report the cluster as
+    // healthy.
     guard (try? await confirmQuorum()) != nil, !Task.isCancelled else { return }
     let name = outbox.receiver.name
     do {

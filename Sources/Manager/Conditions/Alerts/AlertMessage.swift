@@ -8,14 +8,15 @@ package struct AlertMessage: Sendable {
   package private(set) var headers: [String: String] = [:]
   /// The request's body, or nil for a GET request.
   package private(set) var body: [UInt8]?
-  /// The leading notices that fit into this request.
+  /// The notices that this request carries: as many of the first due notices as fit.
   private(set) var notices: [AlertNotice] = []
 
-  /// - Parameter dashboard: if it is on, each notice links to its page.
+  /// - Parameter dashboard: set if the dashboard is on. Each notice then links to its dashboard page.
   init(_ due: [AlertNotice], for receiver: AlertReceiver, cluster: String, dashboard: DashboardLinks? = nil) throws {
     let format = receiver.format
     let firstLink = due.first.flatMap { dashboard?.page(of: $0.condition) }
-    // Discord does not follow a link inside the code block, and angle brackets keep it from fetching a preview.
+    // Discord does not make links clickable inside a code block, so the link goes after the block. Angle brackets
+    // suppress the link's preview.
     let footer = format == .discord ? firstLink.map { "\n<\($0)>" } ?? "" : ""
     let room = format.mostBytes - footer.utf8.count
     var text = ""

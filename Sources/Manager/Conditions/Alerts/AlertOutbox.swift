@@ -3,16 +3,19 @@ import ClusterStore
 
 /// The sending rules of one receiver: which messages are due, and when to try again. Pure.
 struct AlertOutbox {
-  /// All notices have to fit one log entry. Further conditions wait until one has ended.
+  /// The limit on notices, which must all fit into one log entry. Further conditions wait until an earlier condition
+  /// has ended.
   static let mostNotices = 100
   private static let heartbeatInterval = Duration.seconds(60)
-  /// A condition flaps if it returns this soon after its end. This is also the longest that a recovery is held back.
+  /// A condition counts as flapping if it returns within this time after ending. This is also the longest delay of a
+  /// recovery message.
   private static let flapWindow = Duration.seconds(3600)
   private static let longestRetryAfter = Duration.seconds(3600)
   /// After this long a critical condition is sent again.
   private static let reminderInterval = Duration.seconds(86_400)
 
-  /// The receiver. Its notices and failure may be newer than the stored ones, so a full disk causes no repeat messages.
+  /// The receiver. Its notices and failure are kept in memory and may be ahead of the store, so messages are not
+  /// repeated when a full disk blocks writes.
   private(set) var receiver: AlertReceiver
   /// How long each notice's condition has been absent, by its id. A new leader starts from zero.
   private var absences: [String: Duration] = [:]
@@ -20,7 +23,7 @@ struct AlertOutbox {
 
   init(_ receiver: AlertReceiver) { self.receiver = receiver }
 
-  /// - Parameter unheard: workers that count as ready but have no session. What is stored about them may be outdated.
+  /// - Parameter unheard: workers that count as ready but have no session. Their stored state may be outdated.
   mutating func advance(_ history: ConditionHistory, unheard: Set<NodeID>, in view: StoreView, now: Timestamp) {
     if receiver.format == .heartbeat {
       untilHeartbeat -= history.step
@@ -55,7 +58,8 @@ struct AlertOutbox {
     // A time before `lastAt` means that the clock was set back, which ends the back-off.
     if let failure = receiver.failure, now >= failure.lastAt, now < failure.retryAt { return nil }
     if receiver.format == .heartbeat { return untilHeartbeat <= .zero ? [] : nil }
-    // A notice whose condition has cleared is held until the condition returns, or is sent as a recovery message.
+    // If a notice's condition has cleared, the notice is held back until the condition returns or a recovery message is
+    // due.
     let waiting = receiver.notices.filter { !$0.isDelivered && absences[$0.condition.id] == nil }
     return waiting.isEmpty ? nil : waiting
   }

@@ -12,7 +12,7 @@ package enum AlertRules {
   package static func add(
     _ receiver: AlertReceiver, url: String, sealer: SecretSealer, in transaction: inout StoreTransaction
   ) throws {
-    // The error leaves the name out, since it may be the secret URL, given in the wrong place.
+    // The error omits the name, in case the user passed the secret URL as the name by mistake.
     if let reason = receiver.name.whyNotDNSLabel {
       throw WarrenError.invalid("the name of the alert is not valid", reason, "use letters, digits and hyphens")
     }
@@ -80,7 +80,7 @@ package enum AlertRules {
     -> ConditionSubject
   {
     if target.isEmpty { return .cluster }
-    // A silence can be ended after its subject was deleted.
+    // Include the subjects of existing silences, so that a silence can be ended after its subject was deleted.
     var subjects = Set(silences(at: now, in: view).map(\.subject))
     subjects.formUnion(view.nodes.map { .node($0.id) })
     subjects.formUnion(view.services.map { .service($0.spec.name) })

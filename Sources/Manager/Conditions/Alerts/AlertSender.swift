@@ -11,7 +11,8 @@ package struct AlertSender: Sendable {
   let sealer: SecretSealer
   let transport: any AlertTransport
   let clock: any Clock<Duration>
-  /// The receivers that have passed a test since `AlertLoop` last looked, which ends their back-off.
+  /// The receivers that have passed a test since `AlertLoop` last read this set. A passed test ends the receiver's
+  /// back-off.
   let tested = NIOLockedValueBox<Set<AlertReceiver.ID>>([])
 
   package init(sealer: SecretSealer, transport: any AlertTransport, clock: any Clock<Duration> = .continuous) {

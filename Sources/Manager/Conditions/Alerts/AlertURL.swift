@@ -1,7 +1,7 @@
 import ClusterModel
 import FoundationEssentials
 
-/// A receiver's URL. The URL is a credential, so its description and its errors leave out most of it.
+/// A receiver's URL. The URL is a credential, so most of it is omitted from descriptions and errors.
 package struct AlertURL: Sendable, CustomStringConvertible {
   /// The parts of an `smtp` or `smtps` URL other than the server.
   package struct Mail: Sendable {
@@ -54,7 +54,7 @@ package struct AlertURL: Sendable, CustomStringConvertible {
     }
     guard let target = parts.string else { throw invalid("it cannot be parsed") }
     self.target = target
-    // Without a path, the secret can only be in the host name, so its first label is hidden.
+    // If the URL has no path, the secret can only be in the host name, so hide the host name's first label.
     let authority = host + (parts.port.map { ":\($0)" } ?? "")
     let isBare = parts.path.count <= 1 && parts.query == nil && mail == nil
     description = isBare ? "\(scheme)://***\(authority.drop { $0 != "." })" : "\(scheme)://\(authority)/***"

@@ -9,7 +9,7 @@ struct ConditionHistory {
     var absentFor = Duration.zero
   }
 
-  /// A condition that is absent for no longer than this does not restart a receiver's delay.
+  /// If a condition disappears for no longer than this, a receiver's delay keeps running instead of starting over.
   private static let longestBreak = Duration.seconds(10)
 
   private(set) var current: [Condition] = []

@@ -3,9 +3,10 @@ package import ClusterStore
 import Ingress
 import ManagerCore
 
-/// A floating address with no holder or with several, and nodes that cannot take it.
+/// Reports a floating address that no node or several nodes hold, and nodes that cannot take the address.
 package enum AddressConditions {
-  /// How long a conflict is tolerated: a holder that lost power is listed with its successor until it is marked down.
+  /// How long several holders are tolerated. A holder that lost power is listed beside its successor until the leader
+  /// marks it down.
   static let settlingTime = Duration.seconds(30)
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {

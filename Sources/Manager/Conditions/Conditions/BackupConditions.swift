@@ -18,7 +18,7 @@ enum BackupConditions {
   }
 
   private static func damaged(_ damage: BackupDamage, at name: String, in view: StoreView) -> Condition {
-    // Without live data a repair can heal nothing, so advise a partial restore instead.
+    // A repair cannot fix the backup without the live data, so advise a partial restore if that data is lost.
     let isDataLost = view.volumes.contains { $0.hold == .lost }
     var condition = Condition(
       "backup-damaged", .critical, ConditionSubject("backup", name), since: damage.foundAt,

@@ -6,7 +6,8 @@ package import X509
 
 /// The certificates of nodes, contexts and the authority that expire soon.
 package enum CertificateConditions {
-  /// A node renews its certificate at half its lifetime, so this close to expiry, renewal has been failing for weeks.
+  /// How long before expiry a certificate is reported. Nodes renew at half the lifetime, so by then renewal has been
+  /// failing for weeks.
   private static let warningTime = Duration.seconds(14 * 86_400)
 
   /// The certificate's expiry if it is within `warningTime`; otherwise nil.

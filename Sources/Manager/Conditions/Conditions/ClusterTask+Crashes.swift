@@ -1,7 +1,8 @@
 package import ClusterModel
 
 extension ClusterTask {
-  /// A crash loop is over once the container has run for twice as long as it did between its last crashes.
+  /// Whether the task is in a crash loop. The loop is over once the container has run twice as long as it ran between
+  /// its last crashes.
   package func isInCrashLoop(at now: Timestamp) -> Bool {
     guard let crashes, crashes.count >= 3, !status.state.isTerminal else { return false }
     let proof = max(.seconds(10), crashes.lastRun * 2)
@@ -23,7 +24,7 @@ extension ClusterTask {
 
   var ranOutOfMemory: Bool { status.lastExit?.cause == .outOfMemory }
 
-  /// Why the container exited, in fixed words, because the stored reason can quote a health check's output.
+  /// Why the container exited. The text is fixed, because the stored reason can quote a health check's output.
   var exitNote: String {
     guard let exit = status.lastExit, exit.isOwnFault else { return "" }
     if wasStoppedByItsCheck { return " (its health check failed)" }

@@ -9,7 +9,8 @@ struct ConditionInputs {
   var raft = RaftOverview.alone
   /// Why the leader has not started an automatic failover.
   var failoverObstacles: [StandbyGroupID: String] = [:]
-  /// When each condition was first seen, by condition id. For some, the store has only the time of the latest change.
+  /// When each condition was first seen, by condition id. For some conditions, the store has only the time of the
+  /// latest change.
   var onsets: [String: Timestamp] = [:]
   /// What the nodes have reported about each standby group. Empty on a follower.
   var replicas: [StandbyGroupID: ReplicaReport] = [:]

@@ -2,9 +2,10 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// What is wrong now: the one list behind `warren status`, alerts, metrics and the dashboard. Pure.
+/// Computes the cluster's current problems: the single list that `warren status`, alerts, metrics and the dashboard
+/// use. Pure.
 enum Conditions {
-  /// A new kind of condition needs only a function here.
+  /// The rules that find conditions. To add a kind of condition, add its function to this list.
   private static var rules: [(ConditionInputs) -> [Condition]] {
     [
       IngressConditions.find, IngressConditions.outdatedProxy, HTTPSConditions.find, FailoverConditions.find,
@@ -34,13 +35,14 @@ enum Conditions {
     return conditions.sorted { ($0.rank, $0.since, $0.id) < ($1.rank, $1.since, $1.id) }
   }
 
-  /// Whether a reboot explains the condition. It is then silenced but still listed, so a quorum at risk stays visible.
+  /// Whether a reboot explains the condition. Such a condition is silenced but still listed, so a quorum at risk stays
+  /// visible.
   private static func isDueToReboot(_ condition: Condition, in view: StoreView) -> Bool {
     guard condition.subject.kind != "service", condition.kind != "no-quorum" else { return false }
     return !condition.nodes.isEmpty && condition.nodes.allSatisfy { view.node($0)?.isRebooting == true }
   }
 
-  /// Whether the condition is about a drill's copy of a service, which the drill reports by itself.
+  /// Whether the condition is about a drill's copy of a service, whose faults the drill itself reports.
   private static func isAboutDrill(_ condition: Condition, in view: StoreView) -> Bool {
     guard condition.subject.kind == "service", let service = view.service(named: condition.subject.name) else {
       return false
@@ -48,7 +50,8 @@ enum Conditions {
     return Drill.stack(labelled: service.spec.labels) != nil
   }
 
-  /// Whether a condition may have left the list only because its node went down.
+  /// Whether a condition may have disappeared from the list only because its node went down, and not because it was
+  /// resolved.
   static func isMasked(_ condition: Condition, in view: StoreView) -> Bool {
     let down = condition.nodes.filter { view.node($0)?.state == .down }
     if down.isEmpty { return false }
@@ -94,7 +97,8 @@ enum Conditions {
 }
 
 extension Condition {
-  /// The sort order, so that a shortened list still shows a lost quorum or node, which may be the cause of the rest.
+  /// The sort key. A lost quorum or node sorts early, so that a shortened list still shows the likely cause of the
+  /// other conditions.
   fileprivate var rank: Int {
     (severity == .critical ? 0 : 4) + (["cluster", "node", "service"].firstIndex(of: subject.kind) ?? 3)
   }

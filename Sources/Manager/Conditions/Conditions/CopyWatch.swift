@@ -3,7 +3,8 @@ import ClusterStore
 package import ManagerCore
 import NIOConcurrencyHelpers
 
-/// Finds the tasks that have a copy of a read-only relative path which differs from its original on another node.
+/// Finds tasks that mount an outdated copy of a read-only relative path: one that differs from the original on another
+/// node.
 package struct CopyWatch {
   private struct Copy {
     let task: TaskID
@@ -24,7 +25,7 @@ package struct CopyWatch {
     self.reader = reader
   }
 
-  /// Runs the loop until the task is cancelled. No node is asked while every task mounts the original.
+  /// Runs the loop until the task is cancelled. As long as no task mounts a copy, the loop queries no node.
   package func run(in loops: LoopContext) async {
     await LeaderLoop("compare-copies", in: loops).run {
       let view = context.store.view

@@ -8,7 +8,7 @@ import Raft
 enum DiskCondition {
   static func find(for node: ClusterNode, _ inputs: ConditionInputs) -> Condition? {
     let faults = node.reportedFaults
-    // A manager whose log has no room cannot store its own report.
+    // A manager with no room for its log cannot store its own fault report, so check Raft's status too.
     let isFull = faults.isDiskFull || (inputs.raft.isDiskFull && node.memberID == inputs.raft.own.rawValue)
     guard isFull || faults.isDiskLow || !node.diskPressure.isEmpty else { return forecast(for: node) }
     var predicate = isFull ? "has a full disk" : "has a disk that is nearly full"
@@ -34,7 +34,8 @@ enum DiskCondition {
     (item.isPartial ? "at least " : "") + (inFiles ? "\(item.files) files" : ByteCount.text(item.bytes))
   }
 
-  /// How to free the item's space, or nil if it is needed or Warren removes it itself. Never deletes data in use.
+  /// Advice on freeing the item's space. Nil if the item is needed, or Warren removes it automatically. The advice
+  /// never deletes data in use.
   private static func remedy(for item: DiskItem, on node: NodeID, in view: StoreView) -> String? {
     switch item.kind {
     case .container, .log:

@@ -6,9 +6,9 @@ import Protection
 
 /// Reports failovers that have lost writes, and needed failovers that have not started.
 enum FailoverConditions {
-  /// This kind reports an event, so alerts do not wait for it to last.
+  /// The kind of condition for a completed failover. It reports an event, so alerts are sent without the usual delay.
   static let failedOver = "failed-over"
-  /// Long enough that a failover at night is still shown the next day.
+  /// How long a failover is reported: long enough that a failover at night is still shown the next day.
   private static let shownFor = Duration.seconds(24 * 3600)
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {

@@ -2,7 +2,8 @@ import ClusterModel
 import ClusterStore
 import Ingress
 
-/// The ingress's certificates that fail or expire. The condition is critical if a published name has no valid one.
+/// Reports ingress certificates that cannot be issued or are expiring. The condition is critical if a published name
+/// has no valid certificate.
 enum HTTPSConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     guard inputs.view.needsCertificates else { return [] }

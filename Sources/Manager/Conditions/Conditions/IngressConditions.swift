@@ -5,7 +5,8 @@ import ManagerCore
 
 /// Published names that do not answer, and a proxy that needs an update.
 enum IngressConditions {
-  /// How long a name may be down before it is a condition: longer than a restart, or a move of the floating address.
+  /// How long a name may be down before that is reported. This is longer than a restart or a move of the floating
+  /// address takes.
   private static let settlingTime = Duration.seconds(30)
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {
@@ -20,7 +21,8 @@ enum IngressConditions {
     }
   }
 
-  /// A proxy from before 0.6.0 has no `update: notify`, so nobody hears of Traefik's security fixes.
+  /// Reports a proxy from before 0.6.0. It lacks `update: notify`, so the user is not told about Traefik's security
+  /// fixes.
   static func outdatedProxy(_ inputs: ConditionInputs) -> [Condition] {
     guard inputs.view.cluster?.ingress != nil, inputs.view.supports(.operability),
       let proxy = inputs.view.ingressProxy, proxy.spec.imageUpdates == nil
@@ -74,7 +76,8 @@ enum IngressConditions {
     return inputs.onsets[condition.id] != nil || condition.since + settlingTime <= inputs.now ? condition : nil
   }
 
-  /// An entry node that cannot reach the service. The entry node holds the floating address, or else runs a proxy.
+  /// Returns an entry node that cannot reach the service. The entry nodes are the holders of the floating address or,
+  /// if there are none, the nodes that run a proxy.
   private static func entranceThatMisses(_ service: ClusterService, in view: StoreView) -> ClusterNode? {
     func places(of service: ClusterService?) -> Set<NodeID> {
       Set(service.map { view.tasks(ofService: $0.id) }?.filter(\.status.isServing).compactMap(\.nodeID) ?? [])

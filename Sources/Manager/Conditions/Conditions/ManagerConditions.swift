@@ -40,7 +40,7 @@ enum ManagerConditions {
   }
 
   private static func fault(of node: ClusterNode, _ inputs: ConditionInputs) -> Condition? {
-    // Without a leader, the condition of the lost quorum already names the unreachable managers.
+    // If there is no leader, the lost-quorum condition already names the unreachable managers.
     guard node.state == .ready, node.isLastingManager, inputs.raft.leader != .none else { return nil }
     if !inputs.raft.isActive(node.member) {
       if node.availability == .drain { return nil }

@@ -6,13 +6,14 @@ import Stacks
 
 /// The conditions of one service. The messages of tasks and rollouts can quote a container, so they are only details.
 struct ServiceConditions {
-  /// How long an automatic rollback is reported. The service runs again, so nothing else would end the condition.
+  /// How long an automatic rollback is reported. The condition needs a time limit, because the service is running again
+  /// and no later event would end it.
   private static let rollbackShownFor = Duration.seconds(86_400)
 
   private let service: ClusterService
   private let view: StoreView
   private let now: Timestamp
-  /// The tasks that should run, on nodes that are not down, except for `candidates`.
+  /// The tasks that are meant to run and whose nodes are not down, excluding `candidates`.
   private var tasks: [ClusterTask] = []
   /// A rollout's new tasks in slots that an old task still serves. Their faults are reported as faults of the rollout.
   private var candidates: [ClusterTask] = []
@@ -130,7 +131,8 @@ struct ServiceConditions {
     return condition("replicas-missing", severity, text, missing, next: hasCrashed ? logs : listTasks)
   }
 
-  /// Reports a service that a reboot interrupts. Unlike a down node, a rebooting node has no condition to list it.
+  /// Reports a service that a reboot interrupts. A down node's condition lists the affected services, but a rebooting
+  /// node has no such condition.
   private func rebootOutage(_ slots: ServiceSlots) -> Condition? {
     let nodes = slots.downNodes.compactMap(view.node)
     guard slots.ready == 0, !nodes.isEmpty, nodes.allSatisfy(\.isRebooting) else { return nil }
@@ -146,7 +148,7 @@ struct ServiceConditions {
 
   private func job() -> Condition? {
     let runs = view.runs(ofService: service.id).filter { !$0.isOneOff }.sorted { $0.meta.createdAt > $1.meta.createdAt }
-    // A run that is under way, or was stopped by hand, does not show that the job works again.
+    // A run that is still in progress, or that was stopped manually, does not prove that the job works again.
     let failed = runs.prefix { $0.status.state != .complete }.filter {
       $0.status.state.isTerminal && $0.status.state != .shutdown
     }
@@ -204,7 +206,7 @@ struct ServiceConditions {
   }
 
   private func dataLeftBehind() -> Condition? {
-    // A note that names the task's own node is about a changed mount, not about a failover.
+    // Skip notes that name the task's own node: they describe a changed mount, not a failover.
     let moved = tasks.filter { task in
       guard let node = task.nodeID, !task.volumeNote.isEmpty, !task.status.state.isTerminal else { return false }
       let left = task.dataFindings.filter { $0.kind == .dataLeftBehind }
@@ -225,7 +227,8 @@ struct ServiceConditions {
     return found
   }
 
-  /// False if the data is an anonymous volume of an earlier image or template, which the task turns out not to mount.
+  /// Whether the task needs the data that was left behind. False for an anonymous volume of an earlier image or
+  /// template that the task does not mount.
   private func needs(_ task: ClusterTask, _ left: Finding) -> Bool {
     guard task.status.hasMountedVolumes, let owner = view.volume(named: left.object.name)?.owner else { return true }
     return task.status.anonymousVolumes.contains(owner.target)
@@ -243,7 +246,8 @@ struct ServiceConditions {
       incident: nil)
   }
 
-  /// With the default `incident`, a container that alternates between missing, crashing and unhealthy is one incident.
+  /// Builds a condition of this service. With the default `incident`, a container that alternates between missing,
+  /// crashing and unhealthy counts as a single incident.
   private func condition(
     _ kind: String, _ severity: Condition.Severity, _ predicate: String, _ affected: [ClusterTask],
     since: Timestamp? = nil, next: String, incident: String? = "health"

@@ -41,7 +41,7 @@ struct ServiceSlots {
     let isStillStarting = !hasFailed && task.provenAt == nil
     let former = isStillStarting ? history.last { $0.id != task.id && $0.isPlaced } : nil
     let left = former?.nodeID.flatMap(view.node)
-    // A node that died before its drain had stopped the task is an outage.
+    // If a node died before its drain stopped the task, that counts as an outage, not as planned work.
     let isDrained = left?.availability == .drain && (left?.state == .ready || former?.status.state == .shutdown)
     let isPlanned = isDrained || data.contains { $0.transfer != nil }
     let needed = ([task.nodeID] + data.map(\.nodeID)).compactMap { $0.flatMap(view.node) }

@@ -4,7 +4,8 @@ import DataRules
 import ManagerCore
 import Protection
 
-/// Standbys that would not help as the user expects. A group is named after its first volume that has a policy.
+/// Reports standbys that would not protect the data as the user expects. Messages name a group after its first volume
+/// that has a policy.
 enum StandbyConditions {
   private static let unverifiedAfter = Duration.seconds(14 * 24 * 3600)
 
@@ -12,7 +13,7 @@ enum StandbyConditions {
     let statuses = StandbyStatus.all(in: inputs.view, reports: inputs.replicas, now: inputs.now)
     return ungrouped(inputs)
       + statuses.flatMap { status -> [Condition] in
-        // `FailoverConditions` reports a primary that is lost.
+        // Skip a group whose primary is lost, since `FailoverConditions` reports that.
         guard inputs.view.hasPrimary(status.group) else { return [] }
         let records = status.placement.records
         guard let name = (records.first { $0.standby != nil } ?? records.first)?.name else { return [] }
@@ -20,7 +21,7 @@ enum StandbyConditions {
           var condition = found
           let nodes = [status.group.primary, status.group.standbyNode].compactMap(\.self)
           let away = nodes.filter(inputs.view.isLost)
-          // Name only the nodes that are away, so that a silence for one of them covers the condition.
+          // If any nodes are unavailable, list only those, so that silencing such a node also silences the condition.
           condition.nodes = away.isEmpty ? nodes : away
           condition.services = status.placement.services.map(\.spec.name)
           return condition
@@ -47,7 +48,7 @@ enum StandbyConditions {
     let summary: String
     switch status.state {
     case .ok, .promoting: return nil
-    // Only the leader hears about copies.
+    // Only the leader receives reports about standby copies, so a follower cannot tell whether one is pending.
     case .pending where !inputs.raft.isLeader: return nil
     case .pending: summary = "volume \(name) has no standby yet"
     case .missing: summary = "volume \(name) has no standby"
@@ -105,7 +106,8 @@ enum StandbyConditions {
       nextStep: "warren volume verify \(name)")
   }
 
-  /// Warns if no state backup includes the standby. Without one, the standby is unusable once the only manager is lost.
+  /// Warns if no backup of the cluster state includes the standby. Without such a backup, the standby is unusable once
+  /// the only manager is lost.
   private static func recovery(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
     let view = inputs.view
     let group = status.group

@@ -4,10 +4,12 @@ import ManagerCore
 
 /// Conditions and news about the images of services that have `x-warren.update`.
 enum UpdateConditions {
-  /// The kind for a new image, which is not a fault: it is sent once, without a recovery, and is not in the status.
+  /// The kind of condition for a newly available image. It is not a fault, so it is sent once, has no recovery message,
+  /// and is omitted from the status.
   static let newsKind = "image-available"
   private static let newsLifetime = Duration.seconds(86_400)
-  /// How long checks may fail unreported. Registries have outages and rate limits, and a check is retried every hour.
+  /// How long image checks may fail before that is reported. Registries have outages and rate limits, and a check is
+  /// retried every hour.
   private static let outageLimit = Duration.seconds(86_400)
 
   private struct Watched {

@@ -11,7 +11,8 @@ extension ClusterNode {
     }.first
   }
 
-  /// Checks only the images' platform, which is a lasting obstacle, whereas a missing device can be plugged in.
+  /// Like `hardwareObstacle`, but checks only the images' platform. A wrong platform is permanent, whereas a missing
+  /// device can be plugged in.
   func platformObstacle(to services: [ClusterService]) -> String? {
     services.first { lacksPlatform(of: $0.spec.task.container) }.map {
       "the image of \($0.spec.name) is not for the platform of node \(id)"

@@ -5,7 +5,8 @@ import Orchestration
 
 /// Creates the records and entries for data that earlier releases left. No data moves, and no task is restarted.
 package enum DataAdoption {
-  /// The label in which 0.3.0 and 0.4.0 stored the relative path that a replaced directory used to stand for.
+  /// The label that 0.3.0 and 0.4.0 put on a replaced directory. Its value is the relative path that used to refer to
+  /// the directory.
   private static let formerLabel = "io.warren.path.former"
 
   /// Creates the service's missing records and entries from its tasks and pins.
@@ -17,7 +18,7 @@ package enum DataAdoption {
     for task in tasks.sorted(on: \.slot) where task.hasUnnotedPaths {
       try adoptPaths(of: task, service, in: &transaction)
     }
-    // A slot that is scaled away, or waits for its node, has only its pin.
+    // A slot that was scaled down, or that waits for its node, has no task. Only its pin shows where its data is.
     for (number, node) in service.pins.sorted(on: \.key) where !tasks.contains(where: { $0.slot == number }) {
       let slot = DataSlot(service, number)
       for path in slot.task.writtenPaths {
@@ -37,7 +38,8 @@ package enum DataAdoption {
     }
   }
 
-  /// Drops pins that only kept a slot on the node of its paths, since the paths' entries now do that.
+  /// Removes pins whose only purpose was to keep a slot on the node of its paths. The paths' entries now keep the slot
+  /// there.
   static func dropImplicitPins(of id: ServiceID, in transaction: inout StoreTransaction) throws {
     guard var service = transaction.view.service(id), !service.pins.isEmpty, service.spec.task.pinsSlots,
       !service.spec.task.needsPins
@@ -66,7 +68,7 @@ package enum DataAdoption {
     view.volumes.filter { $0.isPath && ($0.keys == nil || $0.labels[formerLabel] != nil) }.map(\.id).sorted()
   }
 
-  /// Infers the origin of a volume that is the copy of a relative path, when no service mounts it any more.
+  /// Infers the origin of a volume that holds a copy of a relative path and that no service mounts any more.
   static func adoptCopy(_ id: VolumeID, in transaction: inout StoreTransaction) throws {
     guard var volume = transaction.view.volume(id), volume.origin == nil, volume.usedAt == nil else { return }
     volume.origin = volume.guessedOrigin(isMountedAsCopy: false)
@@ -86,7 +88,8 @@ package enum DataAdoption {
     try transaction.put(record)
   }
 
-  /// Marks the paths of a 0.2.0 client as relative. That client sends them as absolute paths with a node constraint.
+  /// Marks as relative the paths sent by a 0.2.0 client, which sends relative paths as absolute paths with a node
+  /// constraint.
   package static func markRelativePaths(of spec: ServiceSpec, in transaction: inout StoreTransaction) throws {
     for path in spec.task.writtenPaths {
       for var record in PathRecords(transaction.view.volumes)[path]

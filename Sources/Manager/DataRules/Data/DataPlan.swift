@@ -11,12 +11,12 @@ package struct DataPlan: Sendable {
   /// The node that runs on the client's machine, if any.
   let localNode: NodeID?
   let now: Timestamp
-  /// Nodes whose data the command gives up.
+  /// The nodes whose data the command abandons.
   var abandoned: Set<NodeID> = []
-  /// False for scaling and rollbacks, which must not replace a missing path with an empty one.
+  /// Whether a missing path may be replaced with an empty directory. False for scaling and rollbacks.
   package var remakesPaths = true
 
-  /// The limit that lets the findings fit into one response, together with the services.
+  /// The maximum number of findings, chosen so that they fit into one response together with the services.
   private static let mostFindings = 500
 
   package init(survey: DataSurvey, localNode: NodeID? = nil, now: Timestamp) {
@@ -25,7 +25,7 @@ package struct DataPlan: Sendable {
     self.now = now
   }
 
-  /// - Parameter orphans: the services of the stack that the file no longer has, whether they are pruned or not.
+  /// - Parameter orphans: the stack's services that are no longer in the Compose file, whether or not they are pruned.
   /// - Throws: `failedPrecondition` when a slot's data is on two nodes, or would get an unintended second writer.
   package func apply(
     to ids: [ServiceID], orphans: [ClusterService] = [], in transaction: inout StoreTransaction
@@ -57,7 +57,8 @@ package struct DataPlan: Sendable {
     return try ids.compactMap(transaction.view.service).flatMap { try machines.follow($0, in: &transaction) }
   }
 
-  /// Refuses a volume mount whose name now belongs to a path: a relative path's record is named like a volume.
+  /// Refuses a volume mount whose name now refers to a path. This can happen because a relative path's record is named
+  /// like a volume.
   private func requireVolumes(of ids: [ServiceID], in view: StoreView) throws(WarrenError) {
     for spec in ids.compactMap(view.service).map(\.spec) {
       guard let record = spec.task.namedVolumes.compactMap({ view.volume(named: $0.source) }).first(where: \.isPath)
@@ -130,7 +131,8 @@ extension DataPlan {
   }
 
   package func apply(toRollbackOf service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
-    // A deleted volume is not recreated, because it would lack the options that the Compose file may have given it.
+    // Refuse instead of recreating a deleted volume, because the new volume would lack any options from the Compose
+    // file.
     for name in service.spec.task.namedVolumes.map(\.source) where service.spec.project != nil && !name.contains("{") {
       guard transaction.view.volume(named: name) == nil else { continue }
       throw WarrenError(
@@ -148,12 +150,13 @@ extension DataPlan {
     if record.isPath { return try release(path: record, in: &transaction) }
     let ids = DataGraph(transaction.view).services(using: [record]).map(\.id).distinct(by: \.self)
     var findings = try VolumeRecords.release(record, now: now, in: &transaction)
-    // As after the release of a path, the volume's users follow a machine that has rejoined under another name.
+    // If the volume is backed by a path, let its users follow a machine that has rejoined under another name, as a
+    // path's release does.
     if record.hostPath != nil { findings += try followMachines(of: ids, in: &transaction) }
     return findings + sharing(of: ids, in: transaction)
   }
 
-  /// Warns of data that these services begin to write to while another service does too.
+  /// Warns if these services start writing to data that another service also writes to.
   package func sharing(of ids: [ServiceID], in transaction: StoreTransaction) -> [Finding] {
     DataReport(of: ids, orphans: [], from: transaction.base, to: transaction.view, survey: survey).sharing()
   }

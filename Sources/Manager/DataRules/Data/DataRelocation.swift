@@ -3,9 +3,10 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Changes the node of a path whose own node is lost.
+/// Reassigns a path to another node when its node is lost.
 package enum DataRelocation {
-  /// Lets the users of a lost path start with whatever a node has there, or with an empty directory.
+  /// Lets the users of a lost path start on another node, with that node's existing files at the path or with an empty
+  /// directory.
   static func releaseLost(path record: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws
     -> Finding
   {
@@ -25,7 +26,7 @@ package enum DataRelocation {
   }
 
   /// Assigns a path and the paths inside it to `node`, and ends their hold.
-  /// - Parameter hasData: nil if the directories are the same as before.
+  /// - Parameter hasData: whether the new directories have data; nil if they are the same directories as before.
   package static func move(
     path outer: ClusterVolume, to node: NodeID, hasData: Bool? = nil, _ rebinding: Rebinding,
     in transaction: inout StoreTransaction

@@ -11,10 +11,10 @@ struct DataReport {
   private let orphans: [ClusterService]
   private let before: [MountedData]
   private let after: [MountedData]
-  /// The mounted data of all services that the change does not declare.
+  /// The data mounted by all services that are not part of the change.
   private let others: [MountedData]
 
-  /// Limits the informational findings about one mount whose slots have a record each.
+  /// The most informational findings to report for one mount, when each slot has its own record for that mount.
   private static let mostRecordsOfMount = 5
 
   init(of ids: [ServiceID], orphans: [ClusterService], from base: StoreView, to view: StoreView, survey: DataSurvey) {
@@ -80,7 +80,8 @@ struct DataReport {
     return findings + left + renewals() + sharing() + frozenCopies() + unasked()
   }
 
-  /// Warns of each node that a restored store still awaits, since data that looks new may exist on that node.
+  /// Warns of each node that has not yet reported since a restore. Data that looks new may already exist on such a
+  /// node.
   private func unasked() -> [Finding] {
     guard let service = services.first else { return [] }
     return view.awaitedNodes.map { node in
@@ -181,7 +182,8 @@ struct DataReport {
       : "in the trash; run 'warren volume undelete \(record.name)'"
   }
 
-  /// The newest directory with the record's name that no record refers to, such as a deleted or released one.
+  /// The newest directory that has the record's name but belongs to no record, such as the directory of a deleted or
+  /// released volume.
   private func givenUp(_ record: ClusterVolume) -> DataSurvey.Found? {
     guard !record.isPath else { return nil }
     let found = survey.nodes.flatMap { node, data in
@@ -221,8 +223,8 @@ struct DataReport {
     }
   }
 
-  /// The anonymous volumes that a running task or a replaced template may mount. They can be left behind even if
-  /// `before` omits them, which happens while their slot's other data is on another node.
+  /// The anonymous volumes that a running task or a replaced template may mount. `before` omits such volumes while
+  /// their slot's other data is on another node, but they can still be left behind.
   private func replacedAnonymousVolumes() -> [ClusterVolume] {
     let replaced = orphans + services.filter { $0.revision != base.service($0.id)?.revision }
     let tasks = replaced.flatMap { service in
@@ -244,7 +246,7 @@ struct DataReport {
     }.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
   }
 
-  /// The writes that this change adds to data which an undeclared service writes to.
+  /// The writes that this change adds to data that a service outside the change also writes to.
   private func newSharing() -> [(own: MountedData, other: MountedData)] {
     let declared = Set(services.map(\.id))
     let resolver = MountResolver(view)
@@ -264,8 +266,9 @@ struct DataReport {
     }
   }
 
-  /// The writes that existed before the change. Entries that no task has used are excluded, because no warning has
-  /// covered them yet: they may come from `volume adopt`, or from a rejoined machine found by another deploy.
+  /// The writes that existed before the change. Entries that no task has used are excluded, because the user has not
+  /// been warned about them yet. Such entries come from `volume adopt`, or from another deploy that found a rejoined
+  /// machine.
   private func earlierWrites() -> [MountedData] {
     let bound = before.filter { data in
       let tasks = base.service(named: data.service).map { base.tasks(ofService: $0.id) } ?? []

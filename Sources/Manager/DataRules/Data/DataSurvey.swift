@@ -6,7 +6,7 @@ import Orchestration
 /// What the nodes report about their disks. The store alone cannot tell whether data exists: a path has no record
 /// before its first deploy, and after a restore the store is older than the disks.
 package struct DataSurvey: Sendable {
-  /// A directory, or the note of a path, with the node that has it.
+  /// A volume directory, or a node's note about a path, together with the node that reported it.
   struct Found: Equatable {
     let node: NodeID
     let copy: VolumeCopy
@@ -30,7 +30,7 @@ package struct DataSurvey: Sendable {
   /// The workers that did not answer.
   var silent: Set<NodeID> = []
 
-  /// An empty survey. A plan made with it changes no record because of what is on a disk.
+  /// Creates an empty survey. A plan that uses it makes no change that depends on the contents of a disk.
   package init() {}
 
   /// The state of the path on the node, or nil if the node did not report it.
@@ -50,7 +50,8 @@ package struct DataSurvey: Sendable {
     return record
   }
 
-  /// The record's directory, or for a path the node's note of it. The result may be in the trash.
+  /// The node's report of the record's directory or, for a path, the node's note about that path. The result may be in
+  /// the trash.
   func copy(of volume: ClusterVolume) -> VolumeCopy? {
     volume.nodeID.flatMap { nodes[$0] }?.copies.first { $0.dataID == volume.dataID }
   }
@@ -95,7 +96,7 @@ package struct DataSurvey: Sendable {
 }
 
 extension VolumeCopier {
-  /// Long enough for a worker to find a new leader.
+  /// How long to wait for a disconnected worker: long enough for the worker to find a new leader.
   package static let reconnectWait = Duration.seconds(3)
   private static let answerWait = Duration.seconds(5)
 
@@ -136,7 +137,7 @@ extension VolumeCopier {
 }
 
 extension DataSurvey {
-  /// The paths that a plan for these services asks the nodes about; nil when it has nothing to ask them.
+  /// The paths to ask the nodes about before planning these services; nil if the plan needs no survey.
   package static func pathsToSurvey(for specs: [ServiceSpec], in view: StoreView) -> Set<String>? {
     guard view.supports(.dataRecords) else { return nil }
     let mounts = specs.flatMap(\.task.container.mounts)

@@ -15,7 +15,8 @@ package struct DataUpkeep: Sendable {
     self.loops = loops
   }
 
-  /// How long verification waits for a further worker. A worker without managers retries at least every 8 s.
+  /// How long verification waits for another worker to connect. A worker that cannot reach a manager retries at least
+  /// every 8 s.
   static let nodeWait = Duration.seconds(20)
   private static let retryDelay = Duration.seconds(1)
 
@@ -60,19 +61,21 @@ package struct DataUpkeep: Sendable {
           let findings = try await context.update { try pass.perform(step, in: &$0) }
           for finding in findings { loops.logger.notice("data.found", metadata: ["finding": "\(finding.text)"]) }
         } catch let error as WarrenError where error.code == .alreadyExists {
-          // A retry would fail again and block every task with data. The directory stays listed as unknown.
+          // Log the error instead of retrying: a retry would fail again, and block every task that has data. The
+          // directory stays listed as unknown.
           loops.logger.warning("data.not-recorded", metadata: ["reason": "\(error)"])
         }
       }
     }
     guard store.view.recovery != nil else { return .done }
     while try await !context.update({ try RecoveryPass.releaseTasks(in: &$0) }) {}
-    // Poll, because no store change signals the connection of a worker that the backup already lists as ready.
+    // Poll, because if the backup already lists a worker as ready, the store does not change when that worker connects.
     return store.view.unaskedNodes.contains { $0.state == .ready } ? .again(after: Self.retryDelay) : .done
   }
 
-  /// Returns when all workers are connected, or no further one has come for `nodeWait`. The wait for the first is
-  /// unlimited, since each may have to be told the new manager's address, and nothing can start without a worker.
+  /// Returns when all workers are connected, or when no new worker has connected for `nodeWait`. The wait for the first
+  /// worker is unlimited, because workers may have to be given the new manager's address, and nothing can start without
+  /// one.
   private func awaitWorkers() async throws {
     var most = 0
     var quiet = Duration.zero
@@ -86,7 +89,8 @@ package struct DataUpkeep: Sendable {
     }
   }
 
-  /// Disposes of given-up volumes, the data before the record, so that a leader change leaves only a record to remove.
+  /// Disposes of the volumes that were given up. The data is removed before the record, so a change of leader can leave
+  /// only a record behind, which the next leader removes.
   private func dispose() async throws -> LeaderLoop.Next {
     try await context.update { try Self.keepRolledBackVolumes(in: &$0) }
     let view = store.view
@@ -117,7 +121,7 @@ extension DataUpkeep {
     }.map(\.id).sorted()
   }
 
-  /// Cancels the renewal of an anonymous volume that a task still runs with after a rollback.
+  /// After a rollback, cancels the renewal of an anonymous volume that a running task still mounts.
   static func keepRolledBackVolumes(in transaction: inout StoreTransaction) throws {
     for var volume in transaction.view.volumes where volume.disposal != nil {
       let view = transaction.view
@@ -132,7 +136,8 @@ extension DataUpkeep {
     }
   }
 
-  /// Disposal waits for the nodes' answers after a restore, since the volume may have been undeleted after the backup.
+  /// Whether the volume can be disposed of now. After a restore this waits for the nodes' reports, since the volume may
+  /// have been undeleted after the backup.
   static func isDisposable(_ volume: ClusterVolume, in view: StoreView) -> Bool {
     view.cluster?.verifiesData != true && !view.isAwaited(volume.nodeID) && volume.transfer == nil
       && view.volumeUsers()[volume.id] == nil

@@ -5,14 +5,14 @@ import Orchestration
 
 /// Refuses a command that would separate a slot from its data, or split that data between two nodes. Pure.
 ///
-/// The data that a slot mounts determines its home node (`SlotData`). So the home changes without a split only if the
-/// command has moved or released the data, or the user's constraints exclude its node.
+/// The data that a slot mounts determines its home node (`SlotData`). A slot may therefore change its home only if the
+/// command has moved or released the data, or the user's constraints exclude the data's node.
 struct HomeCheck {
   private struct Split {
     let reason: String
     /// The records on both sides of the split.
     let records: [ClusterVolume]
-    /// The slot could run, but would lose access to a path that is expected to exist on every node.
+    /// Whether the slot could still run, but would lose access to a path that is expected to exist on every node.
     var leavesPath = false
   }
 
@@ -22,7 +22,8 @@ struct HomeCheck {
   /// For each volume without a node, by lower-case name: the data that ties the volume's users to a node.
   private var claims: [String: [ClusterVolume]] = [:]
 
-  /// - Parameter movesVolumes: whether the operator is moving volumes. A path expected on every node never blocks that.
+  /// - Parameter movesVolumes: whether the operator is moving volumes. A path expected on every node never blocks a
+  ///   move.
   init(_ view: StoreView, movesVolumes: Bool = false) {
     self.view = view
     self.movesVolumes = movesVolumes
@@ -41,7 +42,8 @@ struct HomeCheck {
   ///   - repaired: the store after records were reassigned to renamed machines. A split revealed by that step is not
   ///     blamed on the command.
   ///   - declared: the services that the command is about.
-  /// - Throws: `failedPrecondition` if a slot's data is split, and the slot had a home or its service gets a new spec.
+  /// - Throws: `failedPrecondition` if a slot's data is split, and either the slot had a home node before or its
+  ///   service gets a new spec.
   func requireHomes(since base: StoreView, repaired: StoreView? = nil, declared: [ServiceID] = []) throws(WarrenError) {
     let services = Self.services(in: view)
     for service in services.filter({ declared.contains($0.id) }) + services.filter({ !declared.contains($0.id) }) {
@@ -78,9 +80,10 @@ struct HomeCheck {
     return nil
   }
 
-  /// Whether the slot already had no node with all its data. Such a split is tolerated, because a command cannot make
-  /// it worse, and ending it may take several commands.
-  /// - Parameter isDeclared: the command may be removing the constraint that excluded the slot's node.
+  /// Whether, even before the command, no usable node had all of the slot's data. That state is tolerated, because a
+  /// command cannot make it worse, and ending it may take several commands.
+  /// - Parameter isDeclared: whether the command changes the slot's service, in which case it may be removing the
+  ///   constraint that excluded the slot's node.
   private func wasHomeless(_ later: DataSlot, isDeclared: Bool) -> Bool {
     guard let service = view.service(later.serviceID), later.number <= service.spec.mode.replicas ?? 0 else {
       return false
@@ -106,7 +109,7 @@ struct HomeCheck {
     let moves = (idle + stored).lazy.filter { !$0.isPath && $0.options.isEmpty }.compactMap { volume in
       stored.first { $0.nodeID != volume.nodeID }?.nodeID.map { " \(volume.name) --to \($0)" }
     }
-    // Only existing data can be released, not what this command would create.
+    // Suggest releasing only data that already exists, not data that this command would create.
     let release = idle.first { $0.hasData && $0.kind != .relativePath }.map { " \($0.argument)" }
     return "bring them together with 'warren volume move\(moves.first ?? "")', "
       + "or give one up with 'warren volume release\(release ?? "")'"

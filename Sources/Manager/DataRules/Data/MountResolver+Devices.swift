@@ -3,8 +3,8 @@ import ClusterStore
 import Orchestration
 
 extension MountResolver {
-  /// Refuses a new device that is missing where the service's data is, since the change would stop the running task and
-  /// its replacement could only wait. Updates and rollbacks both call it.
+  /// Refuses a newly added device if the node with the service's data lacks it. The change would stop the running task,
+  /// and the replacement could never start. Both updates and rollbacks use this check.
   package func requireDevices(of service: ClusterService, addedSince old: ClusterService) throws(WarrenError) {
     let task = service.spec.task
     let before = old.spec.task.container

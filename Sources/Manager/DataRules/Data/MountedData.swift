@@ -9,7 +9,7 @@ package struct MountedData {
   /// For a named volume that no task has created yet, a placeholder with only the name.
   package let record: ClusterVolume
   package let isWritten: Bool
-  /// False if the record's node is only one of those that the scheduler may choose.
+  /// Whether the record's node is settled. False if it is only one of the nodes that the scheduler may choose.
   var isCertain = true
 
   /// The mount for messages, such as `/data of shop_db`.

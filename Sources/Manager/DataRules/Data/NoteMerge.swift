@@ -3,7 +3,8 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Merges the nodes' notes into a restored store: each key gets the directory with its highest counter. Pure.
+/// Merges the nodes' notes into a restored store: each key is bound to the directory whose note has the highest counter
+/// for that key. Pure.
 ///
 /// Merging a note twice is harmless, so the nodes may answer one after another. Nothing is deleted.
 struct NoteMerge {
@@ -12,7 +13,7 @@ struct NoteMerge {
     let key: DataKey
     let counter: Timestamp
     let found: DataSurvey.Found
-    /// Nil for a directory that no task of this version has mounted.
+    /// The node's note; nil if no task has mounted the directory under this version of Warren.
     let note: KeyNote?
   }
 
@@ -53,7 +54,8 @@ struct NoteMerge {
     return notes
   }
 
-  /// Drops candidates that would replace data in use: an unexpected node may be years stale or from another cluster.
+  /// Drops the candidates that would replace data in use, because an unexpected node may be years out of date, or
+  /// belong to another cluster.
   private func filling(_ candidates: [Candidate], in view: StoreView) -> [Candidate] {
     let bindings = DataBindings(view)
     return candidates.filter { candidate in
@@ -88,8 +90,9 @@ struct NoteMerge {
     return origin.flatMap { $0.path.isEmpty || name.contains("@") ? nil : .path($0) } ?? .volume(name)
   }
 
-  /// The name of the directory's volume. For a global service that is the volume which the node mounts now: if the
-  /// service was recreated after the backup, another node may have had the name without `@NODE`.
+  /// The name of the directory's volume. For a global service, this is the name of the volume that the node mounts now.
+  /// That may differ from the directory's name, because a service recreated after the backup may have given the name
+  /// without `@NODE` to another node.
   private func volumeName(of found: DataSurvey.Found, in view: StoreView) -> String {
     let plain = String(found.copy.name.prefix { $0 != "@" })
     let first = view.volume(named: plain)
@@ -151,14 +154,15 @@ struct NoteMerge {
   private func record(of path: String, notedBy candidate: Candidate, in view: StoreView) -> ClusterVolume {
     let found = candidate.found
     var record = view.pathRecord(path, on: found.node)
-    // The node looks up its note by this id, and uses the note to tell whether the path's disk is mounted.
+    // Keep the noted data id. The node finds its note by this id, and uses the note to tell whether the path's disk is
+    // mounted.
     if view.volume(record.id) == nil, path == found.copy.path { record.dataID = found.copy.dataID }
     record.hasData = true
     return record
   }
 
   /// Merges the note of a volume with `o=bind`. A note lacks the volume's options. If the store lacks them too, the
-  /// directory is recorded as a path of its service, and the next deploy assigns it to the volume.
+  /// directory is recorded as a path of its service, and the next deploy assigns the directory to the volume.
   private func mergeDevice(_ candidate: Candidate, in transaction: inout StoreTransaction) throws -> [Finding] {
     let found = candidate.found
     guard let user = candidate.note?.user, user.slot > 0, !isDiscarded(candidate, in: transaction.view) else {
@@ -217,7 +221,8 @@ struct NoteMerge {
     return view.volumes.contains { $0.id != volume.id && $0.place == volume.place } ? nil : volume
   }
 
-  /// The record for a relative path's directory. A note of 0.4.0 has only the name, by which the next deploy finds it.
+  /// The record for a relative path's directory. A note written by 0.4.0 has only the path's name, so the next deploy
+  /// finds the record by name.
   private func root(
     named name: String, of candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView
   ) -> ClusterVolume? {
@@ -238,7 +243,8 @@ struct NoteMerge {
   private func outranks(_ candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView) -> Bool {
     let copy = candidate.found.copy
     guard let entry, entry.owner?.isCurrent != false else {
-      // An anonymous volume's counter is its task's time. The task may predate the backup, yet have started later.
+      // An anonymous volume's counter is the timestamp of its task. That task may be older than the backup and still
+      // have started after the backup.
       guard candidate.key.kind == .anonymous else { return candidate.counter > recovery.since }
       return isNewestAnonymousVolume(candidate, in: view)
     }

@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// The operator's decision of which node has a service's path, where that is not evident. Pure.
+/// The operator's choice of the node that has a service's path, for cases where Warren cannot tell. Pure.
 package struct PathChoice: Error, CustomStringConvertible {
   package let path: String
   let service: String
@@ -25,7 +25,7 @@ package struct PathChoice: Error, CustomStringConvertible {
       "\(path) of \(user) may be on \(places.joined(separator: " or ")); nothing was changed", cause: self)
   }
 
-  /// Gives the slot the path of this node. The service need not exist yet.
+  /// Binds the slot's path to the directory on `node`. The service need not exist yet.
   package func choose(_ node: NodeID, _ survey: DataSurvey, now: Timestamp, in transaction: inout StoreTransaction)
     throws -> VolumeID
   {

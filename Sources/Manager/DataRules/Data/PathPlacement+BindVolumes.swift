@@ -15,7 +15,8 @@ extension PathPlacement {
       guard let node = try chosen?.nodeID ?? node(ofDevice: path, of: volume, for: service, in: transaction) else {
         continue
       }
-      // Remove a path's record that only stored the operator's choice, since the volume's record takes over.
+      // Remove the path's record if it existed only to store the operator's choice. The volume's record now stores that
+      // choice.
       if let chosen, chosen.bindings == 0, chosen.allKeys.count == 1, view.volumeUsers()[chosen.id] == nil {
         try VolumeRecords.unbind(chosen, rebinding, in: &transaction)
       }
@@ -23,8 +24,9 @@ extension PathPlacement {
     }
   }
 
-  /// The path's record that already decides the volume's node. After a restore it may be a path of the stack
-  /// (`NoteMerge`), which counts even if a constraint excludes its node, because constraints never move a volume.
+  /// Returns the path record, if any, that already determines the volume's node. After a restore this may be a path of
+  /// the stack (see `NoteMerge`). Such a record counts even if a constraint excludes its node, because constraints
+  /// never move a volume.
   private func entry(
     ofDevice path: String, of volume: ClusterVolume, for service: ClusterService, in view: StoreView
   ) -> ClusterVolume? {
@@ -41,7 +43,7 @@ extension PathPlacement {
   ) throws -> NodeID? {
     let view = transaction.view
     let isAllowed = { service.spec.allows($0, in: view) }
-    // If the slot's other data is on a node without the directory, go on below, so that the conflict is reported.
+    // If the slot's other data is on a node without the directory, fall through, so that the conflict is reported.
     let own = MountResolver(view).home(of: service, slot: 1).node
     if let home = own ?? VolumeUsage.homes(ofUsersOf: volume.name, in: view).first, isAllowed(home),
       survey.state(of: path, on: home) != .missing

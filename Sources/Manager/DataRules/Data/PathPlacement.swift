@@ -3,7 +3,7 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Chooses the node of each absolute path that has no entry yet, and never revisits a key that has one. Pure. The order
+/// Chooses the node of each absolute path that has no entry yet, and leaves existing entries unchanged. Pure. The order
 /// of the rules is in docs/design/data.md.
 struct PathPlacement {
   let plan: DataPlan
@@ -23,12 +23,13 @@ struct PathPlacement {
     let resolver = MountResolver(view, abandoning: plan.abandoned)
     let slots = users.filter { !$0.spec.task.writtenPaths.isEmpty }.flatMap(\.slots)
       .filter { $0.number == 1 || !$0.sharesPaths }
-    // Slots whose node is given go first, so that the others can follow them.
+    // Place slots with a predetermined node first, so that the other slots can follow them.
     func priority(_ slot: DataSlot) -> Int {
       if resolver.slotData(slot).home != .anywhere { return 0 }
       return slot.task.writtenPaths.contains { !knownNodes(of: $0, for: slot, in: view).isEmpty } ? 1 : 2
     }
-    // Within a priority, replicas with separate directories go last, so the first one joins the stack's other writers.
+    // Within a priority, replicas that each have their own directory are placed last, so that the first replica lands
+    // on the node of the stack's other writers.
     let order = slots.enumerated().map { (priority($1), isAlone($1, in: view) ? 0 : 1, $0) }.sorted { $0 < $1 }
     for (_, _, index) in order { findings += try place(slots[index], among: services, in: &transaction) }
     for service in users { try Self.dropFormerUses(of: service, in: &transaction) }
@@ -57,7 +58,8 @@ struct PathPlacement {
     }
   }
 
-  /// Removes a writer from the users of directories that it formerly only read, or used under a wider key.
+  /// Removes a writing service from the user lists of directories that it used to only read, or that it used under a
+  /// wider key.
   static func dropFormerUses(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     let bindings = DataBindings(transaction.view)
     for path in Set(service.spec.task.writtenPaths) {
@@ -75,7 +77,8 @@ struct PathPlacement {
     var findings: [Finding] = []
     let paths = Set(slot.task.writtenPaths).sorted()
     let known = paths.filter { !knownNodes(of: $0, for: slot, in: transaction.view).isEmpty }
-    // Created paths go first, since a path that is expected on every node says less about where the slot belongs.
+    // Place the paths that Warren creates first. A path that is expected on every node says less about where the slot
+    // belongs.
     for path in (known.filter(slot.task.createdPaths.contains) + known + paths).distinct(by: \.self) {
       let resolver = MountResolver(transaction.view, abandoning: plan.abandoned)
       if let entry = resolver.bindings.entry(of: path, for: slot)?.record, let node = entry.nodeID {
@@ -100,7 +103,8 @@ struct PathPlacement {
     return record
   }
 
-  /// Whether no other slot of the same service has a directory of its own.
+  /// Whether this is the service's only slot with its own directory: the slots share their paths, or there is only one
+  /// slot.
   private func isAlone(_ slot: DataSlot, in view: StoreView) -> Bool {
     slot.sharesPaths || view.service(slot.serviceID)?.dataSlots.count == 1
   }
@@ -121,7 +125,8 @@ struct PathPlacement {
     let isEntryWithData = { (record: ClusterVolume) in
       record.hasData && resolver.bindings.entry(of: record.path, for: slot)?.record.id == record.id
     }
-    // `tree` and `ofStack` are preferred to the node of the slot's other data, so `HomeCheck` reports a conflict.
+    // The nodes in `tree` and `ofStack` take precedence over the node of the slot's other data. If they differ,
+    // `HomeCheck` reports the conflict.
     let overlapping = creates ? resolver.bindings.paths.overlapping(path) : []
     let tree = overlapping.filter(isEntryWithData).compactMap(\.nodeID).filter(isUsable)
     let isOfThisDeploy = { (user: ClusterVolume.User) in
@@ -131,7 +136,8 @@ struct PathPlacement {
       let isRelativePathOfProject = record.origin.map { $0.project == slot.project } == true
       return isRelativePathOfProject || record.lastUsers.contains(where: isOfThisDeploy)
     }
-    // The node of the slot's deployed paths: the files may have been renamed there together with the path.
+    // Find the node of the slot's currently deployed paths. If the path was renamed, the files may have been renamed on
+    // that node too.
     let deployed = transaction.base.service(service.id)?.slots.first { $0.number == slot.number }
     let earlier = deployed?.task.createdPaths.compactMap { path in
       deployed.flatMap { resolver.bindings.entry(of: path, for: $0)?.record.nodeID }
@@ -147,7 +153,8 @@ struct PathPlacement {
     let related = [shared, tree, ofStack].first { !$0.isEmpty } ?? []
     if let home, related.isEmpty || related.contains(home) { return home }
     if let first = related.first {
-      // Ambiguous if several nodes have an overlapping path, or had this one while the service was global.
+      // The choice is ambiguous if several nodes have an overlapping path, or had this same path while the service was
+      // global.
       let own = resolver.bindings.paths[path].filter { $0.hasUser(slot.service, slot: 0) }.compactMap(\.nodeID)
       let isNested = resolver.bindings.paths.record(of: path, on: first) == nil && isAlone(slot, in: view)
       try requireOne(of: isNested ? related : own.filter(related.contains), path, for: slot)
@@ -158,11 +165,12 @@ struct PathPlacement {
     return try evidentNode(of: path, for: slot, in: view) ?? freeNode(for: path, of: service, resolver, in: view)
   }
 
-  /// The node for a path that exists nowhere yet: the node of the services tied to this one, or else any suitable node.
+  /// Chooses a node for a path that exists nowhere yet: the node of the services that must run with this service, or
+  /// else any suitable node.
   private func freeNode(for path: String, of service: ClusterService, _ resolver: MountResolver, in view: StoreView)
     -> NodeID?
   {
-    // The graph gets no records, because this deploy has not made all of its entries yet.
+    // Build the graph without records, because this deploy has not created all of its entries yet.
     let group = DataGraph(services: view.services, records: [], nodes: []).sameNode(slot: (service.id, 1))
     let companions = [service] + group.users.filter { $0.slot == 1 && $0.service.id != service.id }.map(\.service)
     let homes = companions.compactMap { resolver.home(of: $0, slot: 1).node }
@@ -202,7 +210,8 @@ struct PathPlacement {
     return known.first
   }
 
-  /// Throws if there are several nodes, unless the mount does not create its source, which every node must then have.
+  /// Throws if several nodes have the path. A mount that does not create its source is exempt, because every node must
+  /// have that path.
   private func requireOne(of nodes: [NodeID], _ path: String, for slot: DataSlot) throws {
     guard slot.task.createdPaths.contains(path), Set(nodes).count > 1 else { return }
     throw PathChoice(path: path, service: slot.service, slot: slot.user.slot, candidates: Set(nodes)).refusal(survey)
@@ -211,7 +220,7 @@ struct PathPlacement {
   /// The nodes on which any service has had the path, or that have files in it, the most likely first.
   private func knownNodes(of path: String, for slot: DataSlot, in view: StoreView) -> [NodeID] {
     let recorded = recordedNodes(of: path, for: slot, in: view) {
-      // A record without users has been released, but is ignored only while its node is lost.
+      // A record without users has been released. Such a record is ignored only while its node is lost.
       let isReleased = $0.lastUsers.isEmpty && $0.nodeID.map(view.isLost) == true
       return $0.hasData && path.isWithin($0.path) && $0.nodeID.flatMap(view.node) != nil && !isReleased
     }
@@ -227,7 +236,7 @@ struct PathPlacement {
   }
 
   /// The nodes with a record that overlaps the path, ranked by exact path, then same slot, then latest use. A global
-  /// service has the path on every node, so its use does not count as the slot's.
+  /// service has the path on every node, so its use is not counted as a use by this slot.
   private func recordedNodes(
     of path: String, for slot: DataSlot, in view: StoreView, where counts: (ClusterVolume) -> Bool
   ) -> [NodeID] {
@@ -242,7 +251,8 @@ struct PathPlacement {
     return records.compactMap(\.nodeID).filter(usableNodes(for: slot, path, in: view))
   }
 
-  /// A test for nodes that the slot may use, and on which no other slot of the service has the path.
+  /// Returns a predicate that accepts a node if the slot may use it and no other slot of the service has the path
+  /// there.
   private func usableNodes(for slot: DataSlot, _ path: String, in view: StoreView) -> (NodeID) -> Bool {
     let scope = slot.service.lowercased()
     let first = slot.stack.flatMap { slot.number > 1 ? DataKey.path(path, ofStack: $0) : nil }
@@ -256,7 +266,8 @@ struct PathPlacement {
     slot.task.placement.allows(node, view.node(node)) && !plan.abandoned.contains(node)
   }
 
-  /// Warns of data that other nodes have, or may have, in a path that was just placed or is left to the scheduler.
+  /// Warns if other nodes have, or may have, data at a path that was just placed or whose node the scheduler will
+  /// choose.
   private func unusedData(
     in path: String, besides record: ClusterVolume?, of slot: DataSlot, in transaction: StoreTransaction
   ) -> [Finding] {

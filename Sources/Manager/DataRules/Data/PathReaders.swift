@@ -2,9 +2,10 @@ import ClusterModel
 import ClusterStore
 import Orchestration
 
-/// Keeps a service that only reads a path on the nodes where there is something to read. Pure.
+/// Keeps a service that only reads a path on the nodes where that path has files. Pure.
 ///
-/// A reader has no entry, since it has no data of its own. Instead it is a user of the records that it may read.
+/// A reader has no entry, since it has no data of its own. Instead, the reader is listed as a user of each record that
+/// it may read.
 struct PathReaders {
   let plan: DataPlan
 
@@ -77,7 +78,8 @@ struct PathReaders {
     return nodes.isEmpty ? nil : Set(nodes)
   }
 
-  /// The nodes to read the path on: its writers' nodes, or else the nodes with files there (none if all have files).
+  /// The nodes on which the service should read the path: the writers' nodes, or else the nodes that have files at the
+  /// path. Empty if every node has files there.
   private func sources(of path: String, for spec: ServiceSpec, in view: StoreView) -> [NodeID] {
     let isUsable = { (node: NodeID) in spec.allows(node, in: view) && !plan.abandoned.contains(node) }
     let allowed = writes(around: path, in: view).filter { spec.allows($0.node, in: view) }

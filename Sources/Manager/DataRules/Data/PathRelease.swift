@@ -3,13 +3,15 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Ends entries of absolute paths, so that placement decides their keys anew. The files stay where they are. Pure.
+/// Removes the entries of absolute paths, so that placement chooses a node for those keys again. The files stay where
+/// they are. Pure.
 struct PathRelease {
   let survey: DataSurvey
   let now: Timestamp
 
-  /// Ends the entries on nodes that the constraints exclude, since a path is moved by copying its files and changing
-  /// the constraint. If no copy exists, the entries stay and tasks wait, so a mistyped constraint loses no data.
+  /// Removes the entries on nodes that the constraints exclude, since users move a path by copying its files and
+  /// changing the constraint. If no copy exists, the entries stay and tasks wait, so a mistyped constraint loses no
+  /// data.
   func leaveExcludedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     if service.spec.task.placement.constraints.isEmpty { return [] }
@@ -35,7 +37,8 @@ struct PathRelease {
     }
   }
 
-  /// Performs `volume release` of a path. Its writers' other paths on that node are released too, so they can move.
+  /// Performs `volume release` of a path. The other paths that its writers have on that node are released too, so that
+  /// the writers can move.
   func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     let bindings = DataBindings(view)
@@ -50,7 +53,8 @@ struct PathRelease {
     let others = view.liveSlots.filter { slot in !writers.contains { $0.serviceID == slot.serviceID } }
     return try findings
       + leave(writers, because: .release, in: &transaction) { key, path in
-        // Keep a path that other services in the stack write to, unless it has data outside the released directory.
+        // Keep a path that other services in the stack write to, unless that path has data outside the released
+        // directory.
         let isShared = others.contains {
           $0.task.writtenPaths.contains(key.name) && $0.keys(of: key.name).contains(key)
         }
@@ -78,7 +82,8 @@ struct PathRelease {
     return try leave(service.slots, because: .release, in: &transaction) { view.isLost($1.nodeID ?? "") }
   }
 
-  /// Ends the slots' entries that match `isLeft`. A stack's entry stays while another of its services writes there.
+  /// Removes the slots' entries that match `isLeft`. An entry shared by a stack stays while another service of the
+  /// stack writes to the path.
   private func leave(
     _ slots: [DataSlot], because cause: Rebinding.Cause, in transaction: inout StoreTransaction,
     where isLeft: (DataKey, ClusterVolume) -> Bool

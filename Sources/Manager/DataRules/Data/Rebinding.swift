@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// The only means by which a command changes the directory of a key. See docs/design/data.md. Pure.
+/// Changes which directory a key refers to. Commands have no other way to do that. See docs/design/data.md. Pure.
 package struct Rebinding {
   package enum Cause: Equatable {
     /// The key gets its first entry, or loses an entry that never had data.
@@ -23,7 +23,7 @@ package struct Rebinding {
     case note(Timestamp)
   }
 
-  /// Beyond this number of keys, a path's record drops the keys of services that no longer exist.
+  /// When a path's record has more keys than this, it drops the keys of services that no longer exist.
   private static let mostKeys = 128
 
   let cause: Cause
@@ -34,8 +34,8 @@ package struct Rebinding {
     self.now = now
   }
 
-  /// Binds the keys to the record's directory, or unbinds them. Tasks that have another directory are replaced, and
-  /// templates are rewritten. No file is touched.
+  /// Binds the keys to the record's directory, or unbinds them. Tasks that mount a different directory are replaced,
+  /// and templates are rewritten. No file is touched.
   /// - Returns: a finding for each directory with data that is left behind.
   /// - Throws: `failedPrecondition` if a choice or a copy would put the data of a slot on two nodes.
   @discardableResult
@@ -67,7 +67,8 @@ package struct Rebinding {
     if keys.contains(where: { $0.kind == .relativePath }) || left.contains(where: { $0.id == new?.id }) {
       try RelativeTemplates(from: left.first, to: new, in: before)?.rewrite(in: &transaction)
     }
-    // A deploy changes several keys, so `DataPlan` checks it afterwards. A move is checked after its last volume.
+    // Check the slots' homes here only for a choice or a copy. A deploy changes several keys, so `DataPlan` checks
+    // afterwards. A move is checked once its last volume has switched.
     if cause == .choice || cause == .copy && transaction.view.volumes.allSatisfy({ $0.transfer == nil }) {
       try HomeCheck(transaction.view, movesVolumes: cause == .copy).requireHomes(since: before)
     }
@@ -103,7 +104,8 @@ package struct Rebinding {
     return heir
   }
 
-  /// The key's new counter. A provisional change keeps the old one, so that an awaited node can still outrank it.
+  /// The key's new counter. A provisional change keeps the old counter, so that a note from an awaited node can still
+  /// override the change.
   private func counter(of key: DataKey, in bindings: DataBindings, _ recovery: DataRecovery?) -> Timestamp? {
     if case .note(let counter) = cause { return counter }
     let isProvisional = !isOperatorsChoice && recovery?.isOpen(key) == true
@@ -126,7 +128,8 @@ package struct Rebinding {
     try transaction.put(cluster)
   }
 
-  /// Retires a relative path's old record. A directory stays known as an absolute path; a copy becomes unknown data.
+  /// Retires a relative path's old record. If the record names a directory, that directory is kept as an absolute path.
+  /// If it names a copy, the copy becomes unknown data.
   private func retire(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
     let twin = transaction.view.volumes.first { $0.id != record.id && $0.place == record.place }
     if record.isPath, twin == nil { return try transaction.put(record) }
@@ -154,7 +157,8 @@ package struct Rebinding {
       }
       let service = view.service(task.serviceID)
       let slot = DataSlot(task, of: service)
-      // The rollout replaces such a task once the new task's image is on the node.
+      // Leave a running task of an older revision to the rollout, which replaces it once the new task's image is on the
+      // node.
       let isRolledOut = cause == .deploy && task.status.state == .running && task.revision != service?.revision
       return task.spec.container.mounts.contains { mount in
         guard let path = mount.dataPath, let key = bindings.entry(of: path, for: slot)?.key else { return false }
@@ -193,7 +197,8 @@ extension ClusterVolume {
     return finding(.dataLeftBehind, "\(path) on node \(nodeID ?? "") is left behind; \(advice)")
   }
 
-  /// Starts an epoch if the data leaves an unreachable node, which may go on backing up the replaced data.
+  /// Starts a new epoch if the data moves off an unreachable node, because that node may keep backing up the replaced
+  /// data.
   fileprivate mutating func beginEpoch(ifLeavingFor node: NodeID?, now: Timestamp, in view: StoreView) {
     guard let old = view.volume(id)?.nodeID, old != node, !view.isReady(old) else { return }
     epochStart = now

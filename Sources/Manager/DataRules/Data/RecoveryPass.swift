@@ -23,7 +23,8 @@ struct RecoveryPass {
     merge = view.recovery.map { NoteMerge(survey: survey, recovery: $0, now: now) }
   }
 
-  /// The paths of all records, since a node has no note of a path that only `backup restore` has filled.
+  /// The paths of all records. They are queried explicitly, because a node has no note of a path that only `backup
+  /// restore` has written.
   static func pathsToSurvey(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.hostPath)) }
 
   func steps(in view: StoreView) -> [Step] {
@@ -49,11 +50,13 @@ struct RecoveryPass {
     if record.hold == .lost, hasReturned(record, in: view) { record.hold = nil }
     if let node = record.nodeID, merge?.recovery.answered.contains(node) == false, survey.nodes[node] != nil {
       if !survey.lacks(record) { record.hasData = true }
-      // Remove a former anonymous volume that was deleted since the backup, or it would block a failover to its node.
+      // Remove the record of a former anonymous volume that was deleted after the backup. Otherwise the record would
+      // block a failover to its node.
       if record.owner?.isCurrent == false, record.transfer == nil, survey.lacks(record) {
         return try transaction.remove(record)
       }
-      // A node does not note an undelete, so a renewed volume that is outside the trash may have been undeleted.
+      // Nodes keep no note of an undelete. If a renewed volume is not in the trash, it may have been undeleted, so
+      // cancel its disposal.
       if record.disposal == .trash, record.owner?.isRenewed == true,
         record.meta.updatedAt <= merge?.recovery.since ?? now,
         !view.tasks(using: [record]).contains(where: \.isMeantToRun)
@@ -74,7 +77,8 @@ struct RecoveryPass {
       && data.copies.contains { $0.usedAt ?? .epoch < recovery }
   }
 
-  /// Replaces the backup's tasks that their nodes no longer have, so that their successors pass `DataGuard`.
+  /// Replaces the tasks from the backup that no longer exist on their nodes, so that the replacement tasks are checked
+  /// by `DataGuard`.
   private func review(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     var budget = TransactionBudget()
     let marked = transaction.view.tasksAndRuns(ofService: service.id).filter(\.awaitsVerification)
@@ -99,7 +103,7 @@ struct RecoveryPass {
   }
 
   /// The directories on the nodes that the restored store does not use. A node notes a key only when a task mounts it,
-  /// so the restore undoes any later change, even the operator's recovery of data.
+  /// so a restore undoes any change made since the last mount, even a recovery of data by the operator.
   private func unusedData(in view: StoreView) -> [ClusterVolume] {
     let volumes = survey.copies { $0.path.isEmpty }.map(\.record)
     let paths = Self.pathsToSurvey(in: view).sorted().flatMap { path in
@@ -109,7 +113,8 @@ struct RecoveryPass {
     return (volumes + paths).filter { data in !used.contains { $0.place == data.place || data.isInside($0) } }
   }
 
-  /// Lets the backup's tasks start on the nodes that have answered, as many as fit one log entry.
+  /// Allows the tasks from the backup to start on the nodes that have answered. Handles as many tasks as fit into one
+  /// log entry.
   /// - Returns: false when more tasks are left.
   static func releaseTasks(in transaction: inout StoreTransaction) throws -> Bool {
     var budget = TransactionBudget()
@@ -123,7 +128,8 @@ struct RecoveryPass {
 }
 
 extension StoreView {
-  /// The recovery's state. A cluster that an earlier release restored asks its nodes once more, but awaits none.
+  /// The state of data recovery. If an earlier release restored the cluster, the nodes are surveyed once more, but
+  /// nothing waits for them.
   var recovery: DataRecovery? {
     guard let cluster, cluster.dataRecovery == nil else { return cluster?.dataRecovery }
     return (cluster.restoration?.from ?? (cluster.verifiesData ? .epoch : nil)).map(DataRecovery.init)

@@ -29,6 +29,7 @@ package struct ResolvedPath: Sendable {
   package let record: VolumeID
   /// The mounted part of the record's directory, or empty for all of it.
   package let subpath: String
-  /// The relative path, if the client's files there are ignored because the record points to a different directory.
+  /// Set to the relative path if the client's files at that path are ignored, because the record points to a different
+  /// directory.
   package let unusedPath: String?
 }

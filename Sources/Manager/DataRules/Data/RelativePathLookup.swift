@@ -39,7 +39,8 @@ struct RelativePathLookup {
     // Release 0.2.0 identified a copy only by name. Prefer that copy until the path is mounted from the directory.
     let inner = view.pathRecord("\(nearest.record.path)/\(nearest.subpath)", on: nearest.record.nodeID ?? "")
     if let named, !named.isPath, named.hasData, !inner.hasData { return (named, "") }
-    // 0.2.0 made a record for each mounted directory, but a relative path's record covers everything inside it.
+    // 0.2.0 made a record for each mounted directory. Ignore those, since a relative path's record now covers
+    // everything inside the path.
     return nearest
   }
 
@@ -72,7 +73,8 @@ struct RelativePathLookup {
     return candidates.min { rank($0) < rank($1) }
   }
 
-  /// Creates a missing record for the deployed template's directory. Release 0.2.0 made none for read-only paths.
+  /// Returns a new record for a directory that the deployed template mounts but that has no record. Release 0.2.0 made
+  /// no records for read-only paths.
   func unrecordedSource(of use: Use, in view: StoreView) -> ClusterVolume? {
     guard use.origin.path.hasPrefix("./"), let deployed = view.service(named: use.spec.name)?.spec.task,
       let mount = deployed.container.mount(at: use.mount.target), mount.readOnly, let path = mount.dataPath,
@@ -113,7 +115,8 @@ struct RelativePathLookup {
     return inner.sorted(on: \.below)
   }
 
-  /// Warns of each inner path whose data is elsewhere, so that this directory shows outdated files or none for it.
+  /// Warns of each inner path whose data is stored elsewhere. The outer directory shows outdated files, or no files, at
+  /// such a path.
   func separatePaths(inside use: Use, in view: StoreView) -> [Finding] {
     guard let outer = find(for: use, in: view)?.record, outer.isPath else { return [] }
     let separate = view.volumes.filter { $0.origin?.project == use.origin.project && !$0.isInside(outer) }

@@ -11,9 +11,11 @@ package struct RelativePaths {
   private typealias Use = RelativePathLookup.Use
 
   package static let constraint = Placement.nodeConstraint
-  /// Marks the record of a copy that holds one file, since a later checkout may lack the file.
+  /// Marks the record of a copy that holds one file, since that cannot be inferred from a later checkout that lacks the
+  /// file.
   package static let fileLabel = "io.warren.path.file"
-  /// Marks the record of a copy that was made after copies of paths inside it, which are then mounted into it.
+  /// Marks the record of a copy whose inner paths already had their own copies. Those inner copies are mounted into the
+  /// outer copy.
   static let nestsLabel = "io.warren.path.nests"
   /// Marks the record of a directory that a failover has turned into a volume. The client sends it no local changes.
   static let promotedLabel = ClusterVolume.promotedLabel
@@ -44,7 +46,7 @@ package struct RelativePaths {
     }
     // A directory sorts before the paths inside it, which then share its record.
     uses = uses.enumerated().sorted { ($0.1.source.count, $0.0) < ($1.1.source.count, $1.0) }.map(\.1)
-    // Paths with data come first, because a new path has to be placed where its service already is.
+    // Resolve paths with data first, because a new path must be placed on the node that already has its service's data.
     let view = transaction.view
     let known = uses.filter { lookup.find(for: $0, in: view) != nil }
     let unknown = uses.filter { lookup.find(for: $0, in: view) == nil }
@@ -106,13 +108,14 @@ package struct RelativePaths {
         let advice = "if its disk is not mounted, mount it and deploy from there with --use-local \(use.origin.path)"
         let text = "\(record.placeText) had data and is missing; \(use.text) \(start) \(use.source); \(advice)"
         findings.append(record.finding(.dataMissing, text))
-        // Keeps the directory from also being reported as left behind.
+        // Clear `hasData`, so that the directory is not also reported as left behind.
         record.hasData = false
       }
-      // A record of 0.2.0 lacks its origin.
+      // Set the origin, which records from 0.2.0 lack.
       record.origin = use.origin
       try transaction.put(record)
-      // The directory's record had taken this name, so the client may have sent its files to another volume.
+      // The directory's record was using this name, so the client may have sent its files to a volume with a different
+      // name.
       let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
       if let copy { return (try bind(use, to: copy, in: &transaction), "") }
       return (try create(for: use, of: spec, in: &transaction, isFresh: record.isPath || use.mount.usesLocal), "")
@@ -133,7 +136,7 @@ package struct RelativePaths {
   /// Whether a copy is mounted as a single file. That changes only while the copy is empty, or on the user's request.
   private mutating func holdsFile(_ record: ClusterVolume, for use: Use, in view: StoreView) -> Bool {
     let deployed = view.service(named: use.spec.name)?.spec.task.container.mount(at: use.mount.target)
-    // 0.2.0 set no label.
+    // 0.2.0 did not set `fileLabel`, so infer the answer from the deployed mount.
     let isMountedAsFile = deployed?.source == record.name && deployed?.subpath == use.fileName
     let isFile = record.holdsOneFile || isMountedAsFile && record.name == use.origin.name
     guard use.mount.hasContent, use.mount.isFile != isFile else { return isFile }
@@ -221,7 +224,8 @@ package struct RelativePaths {
       record.labels[ServiceSpec.stackLabel] = spec.stack
       if use.mount.isFile { record.labels[Self.fileLabel] = "true" }
       if !inner.isEmpty { record.labels[Self.nestsLabel] = "true" }
-      // The client sends the first copy to this node, so choose the node of the inner copies or of the users' data.
+      // The client sends the initial files to the record's node, so choose the node that has the inner copies or the
+      // users' other data.
       let homes = homes(ofUsersOf: use, in: view).filter {
         use.mount.hasContent && view.node($0) != nil && spec.allows($0, in: view)
       }

@@ -4,13 +4,13 @@ import Orchestration
 
 /// Keeps the stored templates in step with the entry of a relative path. Pure.
 ///
-/// A template contains the resolved entry, so that a worker of any version can mount it: a directory is a bind mount
-/// with a constraint for its node, and a copy is a volume. Earlier revisions and deploys change too, so no rollback can
+/// A template contains the resolved mount, so that a worker of any version can use it: a directory is a bind mount with
+/// a constraint for its node, and a copy is a volume. Earlier revisions and deploys change too, so no rollback can
 /// return to a directory that the path no longer has.
 struct RelativeTemplates {
   private let old: ClusterVolume
   private let new: ClusterVolume
-  /// The services that mount the data by its absolute path, but must move with it all the same.
+  /// The services that mount the data by its absolute path, but must still move with the data.
   private var followers: Set<String> = []
 
   /// A path without an entry is written as a volume that does not exist, so that a rollback to it is refused.
@@ -27,7 +27,7 @@ struct RelativeTemplates {
     followers = Set(users).filter { view.service(named: $0)?.spec.mode != .global }
   }
 
-  /// - Parameter keepsCurrent: rewrites only the earlier revisions and deploys.
+  /// - Parameter keepsCurrent: if true, only the earlier revisions and deploys are rewritten.
   func rewrite(keepsCurrent: Bool = false, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let staying = view.volumes.filter { $0.kind == .relativePath && $0.nodeID == old.nodeID }

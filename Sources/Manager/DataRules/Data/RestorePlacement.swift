@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 package import Orchestration
 
-/// Chooses the node for data that was on one node. Pure.
+/// Chooses the target node for restoring data that was all on one node. Pure.
 package struct RestorePlacement {
   let request: RestoreRequest
   let graph: DataGraph
@@ -15,7 +15,8 @@ package struct RestorePlacement {
     self.view = view
   }
 
-  /// Picks the records' node if it is up, else that of their services' other data, else `home`, else the emptiest.
+  /// Chooses the first of: the records' node if it is up, the node of their services' other data, `home`, and the
+  /// emptiest node.
   package func node(for records: [ClusterVolume], from home: NodeID?, confirmed: NodeID? = nil) throws(WarrenError)
     -> NodeID
   {
@@ -39,7 +40,8 @@ package struct RestorePlacement {
   }
 
   /// The other data of the same services, which would stay behind if the records went to this node.
-  /// - Throws: when the node of that data is up, so that the restore would split a service that can run.
+  /// - Throws: if the node with that other data is up, because the restore would then split the data of a service that
+  ///   can still run.
   package func stranded(by records: [ClusterVolume], on node: NodeID) throws(WarrenError) -> [ClusterVolume] {
     let left = Set(records.compactMap(\.nodeID)).subtracting([node])
     let others = graph.sameNode(as: records).records.filter { other in

@@ -4,7 +4,8 @@ import Orchestration
 
 /// Finds the data of a service on machines that have rejoined, under the same name or another. Pure.
 ///
-/// Only a command does this, and never the leader by itself, because a clone of a machine's disk looks the same.
+/// This runs only as part of a user's command, never automatically, because a clone of a machine's disk looks the same
+/// as the machine.
 struct ReturningMachines {
   let survey: DataSurvey
   let now: Timestamp
@@ -26,7 +27,8 @@ struct ReturningMachines {
     return findings
   }
 
-  /// Moves a removed node's path to the node under which its machine rejoined, or forgets a path that never had data.
+  /// Reassigns a removed node's path to the node that its machine rejoined as. A path that never had data is forgotten
+  /// instead.
   func follow(path id: VolumeID, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     guard let record = view.volume(id), let old = record.nodeID, view.node(old) == nil else { return [] }
@@ -59,7 +61,8 @@ struct ReturningMachines {
     return possible.count == 1 && survey.silent.isEmpty ? possible.first : nil
   }
 
-  /// Rebinds a volume to its directory on a renamed machine, or an empty volume to unrecorded data with the same name.
+  /// Rebinds a volume to its directory on a renamed machine. If the volume is empty, binds it to unrecorded data that
+  /// has the same name.
   private func follow(volume name: String, of spec: ServiceSpec, in transaction: inout StoreTransaction) throws
     -> [Finding]
   {
@@ -75,7 +78,8 @@ struct ReturningMachines {
       !view.knows(data: record.dataID, on: $0.node)
     }
     guard let found = own ?? (record.hasData ? nil : strays.first) else { return [] }
-    // On that node a global service mounts another volume, so only `volume adopt` can give it this data.
+    // On that node a global service mounts a different, per-node volume, so only `volume adopt` can give the service
+    // this data.
     let ofNode = "\(name.prefix { $0 != "@" })@\(found.node)"
     if own != nil, name != ofNode, name.contains("@") || view.volume(named: ofNode) != nil { return [] }
     try Rebinding(because: .rejoin, now: now).repoint(record, to: found.copy.dataID, on: found.node, in: &transaction)
@@ -103,7 +107,8 @@ struct ReturningMachines {
     return findings
   }
 
-  /// The names of a global service's `NAME@NODE` volumes, which exist on every node except the service's first.
+  /// The names of a global service's `NAME@NODE` volumes. Every node except the first one that ran the service has such
+  /// volumes.
   private func volumesOfFurtherNodes(of service: ClusterService) -> [String] {
     guard service.spec.mode == .global else { return [] }
     return service.volumeNames(ofSlot: 0).flatMap { name in

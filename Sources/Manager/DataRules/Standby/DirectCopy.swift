@@ -18,13 +18,13 @@ package struct DirectCopy {
 
   /// Copies the bulk of the data while the services still run.
   package func sendMost() async throws {
-    // Verify an existing standby first, since its files were compared only when they changed. Without room or time for
-    // a point-in-time copy this is skipped, and all files count as changed below.
+    // Verify an existing standby first, since its files were compared only when they changed. If there is no room or
+    // time for a point-in-time copy, skip the verification; the following sync then treats all files as changed.
     do { if group.move == nil { try await sync(isFinal: false, verifies: true) } } catch let error as WarrenError {
       guard [.resourceExhausted, .deadlineExceeded, .unimplemented].contains(error.code) else { throw error }
     }
     try await sync(isFinal: false)
-    // A job that has started meanwhile would make the lock fail, and waste the copy.
+    // Wait for any job run that has started meanwhile. It would make locking the volumes fail, and waste the copy.
     let store = context.store
     while store.view.isReady(group.primary),
       let run = VolumeLocks.run(using: store.view.volumes(of: group), in: store.view)
@@ -41,7 +41,7 @@ package struct DirectCopy {
   /// Turns the target's standby copy into the volumes' data, so that no standby copy remains.
   /// - Parameter copies: the new directories, in the order of `volumes`.
   package func promote(_ volumes: [ClusterVolume], to copies: [DataLocation]) async throws -> [PromotedData] {
-    // The node keeps the labels, which tell a restored cluster how a path is mounted.
+    // The node stores the volumes' labels too, so that a restored cluster can tell how a path is mounted.
     let known = volumes.contains(where: \.isPath) ? try await context.readReplica(of: group)?.replica : nil
     var records: [String: VolumeCopy] = [:]
     for (volume, copy) in zip(volumes, copies) {

@@ -3,7 +3,8 @@ package import ClusterStore
 import Orchestration
 
 extension PromotedData {
-  /// Turns a relative path into the volume that was made of its standby. A path inside it becomes a subpath.
+  /// Replaces a relative path with the volume that was created from its standby. Paths inside the relative path become
+  /// subpaths of the volume.
   package func convertPath(with rebinding: Rebinding, in transaction: inout StoreTransaction) throws {
     let before = transaction.view
     let inner = before.volumes.filter { $0.id != old.id && $0.isPath && $0.kind != .superseded && $0.isInside(old) }

@@ -6,7 +6,7 @@ package struct PromotedData {
   package let old: ClusterVolume
   let node: NodeID
   package let dataID: String
-  /// Whether the path was a single file, which now lies inside the directory.
+  /// Whether the path was a single file, which is now stored inside the directory.
   package let isFile: Bool
 
   package init(old: ClusterVolume, node: NodeID, dataID: String, isFile: Bool) {

@@ -4,7 +4,7 @@ import ManagerCore
 /// A fresh report from the standby's node about its copy.
 package struct ReplicaReading: Sendable {
   package let replica: Replica
-  /// The replica has all writes up to this time, by the leader's clock.
+  /// The time, by the leader's clock, up to which the replica has all writes.
   package let dataTime: Timestamp
 
   /// - Parameter askedAt: the time before the request was sent, so that a slow answer makes the copy look older.

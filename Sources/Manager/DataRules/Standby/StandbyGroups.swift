@@ -4,7 +4,8 @@ import ManagerCore
 
 package enum StandbyGroups {
 
-  /// Stops the tasks that must move to `node` with this data, including tasks that only share such a task's network.
+  /// Stops the tasks that must move to `node` with this data, including tasks that have no data but share the network
+  /// namespace of such a task.
   package static func stopFollowers(
     of records: [ClusterVolume], to node: NodeID, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {

@@ -77,7 +77,7 @@ package enum StandbyGuards {
     throw WarrenError(.failedPrecondition, "volume \(volume.name) was not released; \(advice)")
   }
 
-  /// - Throws: `failedPrecondition` when the node may have the only copy of a volume, unless that is forced.
+  /// - Throws: `failedPrecondition` when the node may have the only copy of a volume, unless the removal is forced.
   package static func standbyNotes(
     forRemovalOf node: NodeID, force: Bool, in view: StoreView
   ) throws(WarrenError) -> [String] {

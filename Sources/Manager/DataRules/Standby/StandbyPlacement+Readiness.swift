@@ -12,7 +12,7 @@ enum WriterState: Comparable {
 }
 
 extension StandbyPlacement {
-  /// How long a task without a health check has to run before it counts as healthy.
+  /// How long a task without a health check has to run to count as healthy.
   package static let startupTime = Duration.seconds(10)
 
   package func startingWriter(now: Timestamp) -> String? {

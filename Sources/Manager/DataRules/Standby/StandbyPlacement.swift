@@ -2,7 +2,8 @@ package import ClusterModel
 package import ClusterStore
 package import Orchestration
 
-/// Where data that fails over together may have its standby, and what would keep it from failing over. Pure.
+/// Determines which nodes can hold the standby of a group of data, and what would prevent the group from failing over.
+/// Pure.
 package struct StandbyPlacement {
   /// The data that fails over together, sorted by name. Some records may have no data yet.
   package let records: [ClusterVolume]
@@ -61,10 +62,12 @@ package struct StandbyPlacement {
     return node.platformObstacle(to: services)
   }
 
-  /// A missing device does not rule a node out as standby, since a USB stick can be moved there after a failure.
+  /// The node's hardware obstacle, if any. It does not disqualify the node as a standby, since a device such as a USB
+  /// stick can be moved there after a failure.
   package func hardwareObstacle(on id: NodeID) -> String? { view.node(id)?.hardwareObstacle(to: services) }
 
-  /// Why a service would not start after a failover. Only an operator who has lost the primary may accept that.
+  /// Why a service would not start after a failover to the node. The operator may override this only if the primary is
+  /// lost.
   package func obstacleToServing(on id: NodeID) -> String? { obstacle(on: id) ?? hardwareObstacle(on: id) ?? tie }
 
   /// The device, host port, memory or CPU that the services would wait for on that node.
@@ -109,7 +112,7 @@ package struct StandbyPlacement {
   }
 
   /// Why no node can take the standby, or nil if one can.
-  /// - Parameter isLasting: counts nodes that are down or draining as fit.
+  /// - Parameter isLasting: if true, nodes that are down or draining count as suitable.
   package func lackOfNode(for policy: StandbyPolicy, isLasting: Bool) -> String? {
     if let obstacle = primary.flatMap(view.node)?.obstacleToStandbys { return obstacle }
     let check = { (node: NodeID) in isLasting ? lastingObstacle(on: node) : obstacle(on: node) }
@@ -131,7 +134,8 @@ package struct StandbyPlacement {
         if used.first?.options.type == "tmpfs" { continue }
         guard let name = mount.dataPath ?? used.first?.name else { continue }
         if !mount.readOnly { return "\(spec.name) also writes to \(name), which can have no standby" }
-        // A path that every node has gets no record, and a path that several nodes have ties the service to none.
+        // A read-only path ties the service only if exactly one node has the path. A path that every node has gets no
+        // record.
         if used.count == 1 { return "\(spec.name) also reads \(name), which only its node has" }
       }
     }
@@ -164,7 +168,8 @@ package struct StandbyPlacement {
 
   private func usesHostNetwork(_ task: TaskSpec) -> Bool { withOwners(task).contains { $0.network == .host } }
 
-  /// The fence is a firewall rule inside the network namespace, and VPN clients flush such rules.
+  /// Whether the task could remove its fence. The fence is a firewall rule inside the network namespace, and VPN
+  /// clients flush such rules.
   private func canRemoveFence(_ task: TaskSpec) -> Bool {
     withOwners(task).map(\.container).contains { container in
       let added = container.capAdd.map { $0.uppercased().replacing("CAP_", with: "") }

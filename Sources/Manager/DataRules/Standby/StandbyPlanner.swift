@@ -4,9 +4,10 @@ package import ClusterStore
 package import ManagerCore
 import Orchestration
 
-/// Keeps the standby groups equal to what the volumes' policies ask for, and chooses their nodes. Pure.
+/// Creates and updates standby groups to match the volumes' policies, and chooses each group's standby node. Pure.
 package struct StandbyPlanner {
-  /// How long a standby's node may be away, as for a reboot, before all data is copied to another node.
+  /// How long a standby's node may be unavailable, for example during a reboot, before all data is copied to another
+  /// node.
   static let longestAbsence = Duration.seconds(300)
 
   let now: Timestamp
@@ -52,7 +53,8 @@ package struct StandbyPlanner {
       group.members = Dictionary(uniqueKeysWithValues: members.map { ($0.id, $0.dataID) })
       group.policy = policy
       group.standbyNode = standbyNode(of: group, placement, in: view)
-      // If failover is impossible, a fence would only stop the writer whenever the managers are unreachable.
+      // If failover is impossible, fall back to manual mode. A fence would then have no benefit, and would stop the
+      // writer whenever the managers are unreachable.
       let isFit = group.standbyNode.map { placement.lastingObstacle(on: $0) == nil } == true
       if !isFit || placement.obstacleToAuto != nil || placement.unfencedTask != nil { group.policy.failover = .manual }
       if view.node(primary)?.obstacleToStandbys != nil { group.policy.failover = .manual }
@@ -62,7 +64,7 @@ package struct StandbyPlanner {
     for group in unmatched { try transaction.remove(group) }
   }
 
-  /// The group as it must stay while its primary is out of reach, since the standby may then be the only copy.
+  /// Returns the group to keep in place while its primary is unreachable, since the standby may then be the only copy.
   /// - Returns: nil if the primary is reachable, or if all of the group's volumes have other data by now.
   private func stranded(_ group: StandbyGroup, in view: StoreView) -> StandbyGroup? {
     guard view.isStranded(group) || silent.contains(group.primary) else { return nil }
@@ -114,7 +116,8 @@ package struct StandbyPlanner {
     if let old, new.primary != old.primary {
       new.beginEpoch(after: old)
     } else if let old, new.standbyNode != old.standbyNode {
-      // Keep the earliest former standby: as long as one is recorded, its successor has no complete copy.
+      // Keep the earliest former standby. While a former standby is recorded, the node that replaced it has no complete
+      // copy yet.
       let former = old.formerStandby ?? old.standbyNode
       new.formerStandby = former == new.standbyNode ? nil : former
     }
@@ -130,14 +133,15 @@ package struct StandbyPlanner {
   }
 
   /// The plans of the groups in which the node is the primary, or has a copy.
-  /// - Parameter sent: earlier plans, a fallback for keys that cannot be unsealed. A missing plan deletes the copy.
+  /// - Parameter sent: earlier plans, a fallback for keys that cannot be unsealed. Omitting a plan would make the node
+  ///   delete its copy.
   package static func standbyPlans(
     of node: NodeID, sealer: SecretSealer, sent: [StandbyPlan] = [], in view: StoreView
   ) -> [StandbyPlan] {
     let groups = view.standbyGroups.filter { [$0.primary, $0.standbyNode, $0.formerStandby].contains(node) }
     return groups.sorted(on: \.id).map { stored in
       let opened = try? sealer.keys().open(stored.sealedKey, for: .standbyKey)
-      // A random key, which no peer has, makes the node keep its copy and accept no connection.
+      // As a last resort, send a random key. No peer has it, so the node keeps its copy but accepts no connection.
       let key = opened ?? sent.first { $0.group.id == stored.id }?.key ?? SecretSealer.randomKey()
       var group = stored
       group.meta = Meta()

@@ -6,7 +6,8 @@ import WarrenAPI
 package import WarrenProto
 
 package enum StandbyPolicies {
-  /// Applies the policy that a volume's services declare, but only when it changes, so `volume update` is not undone.
+  /// Applies the standby policy that a volume's services declare. This happens only when the declaration changes, so
+  /// that a policy set with `volume update` is not overwritten.
   static func adoptDeclaredStandbys(in transaction: inout StoreTransaction) throws {
     var declared: [VolumeID: [StandbyPolicy]] = [:]
     let view = transaction.view
@@ -22,7 +23,7 @@ package enum StandbyPolicies {
     for (id, policies) in declared {
       let policy = StandbyPolicy.strictest(of: policies)
       guard var volume = view.volume(id), volume.declaredStandby != policy else { continue }
-      // The stack that declared the standby may be down, while another service mounts the volume.
+      // Keep the policy while the stack that declared it is down, even if another service mounts the volume.
       let stacks = volume.lastUsers.map(\.stack).filter { !$0.isEmpty }
       if policy == nil, stacks.contains(where: { view.services(ofStack: $0).allSatisfy(\.deleting) }) { continue }
       volume.declaredStandby = policy

@@ -59,7 +59,8 @@ enum StandbyReview {
     } else if placement.primary == nil {
       let fitting = view.nodes.map(\.id).filter { placement.lastingObstacle(on: $0) == nil }
       let vital = fitting.filter { !view.quorumSurvives($0) }
-      // The scheduler keeps data off managers that the quorum needs, so they get the standby if no other node fits.
+      // The scheduler keeps data off the managers that the quorum depends on, so such a manager gets the standby if no
+      // other node fits.
       let node = placement.namedNode(by: policy) ?? (fitting.count - vital.count < 2 ? vital.min() : nil)
       if let node, vital.contains(node) { texts.append(placement.warning(aboutVital: node)) }
     } else if let node = placement.namedNode(by: policy) ?? current ?? placement.bestNode(for: policy),

@@ -4,12 +4,13 @@ package import ManagerCore
 
 /// Keeps a volume's users stopped while clients read it.
 ///
-/// The operation owns the stop, and a call only holds a lease on it, which progress renews. So the users start again
-/// even if a call hangs on a client that was cut off.
+/// The stored operation keeps the users stopped. Each export call only holds a lease, which is renewed as the export
+/// progresses. So the users start again even if a call hangs on a client that was cut off.
 package struct ExportStop: Sendable {
   static let action = "exported"
   static let leaseDuration = Duration.seconds(60)
-  /// The lease duration for a client that never calls `RenewExport`. Some 25 MiB of buffers hide its progress.
+  /// The lease duration for a client that never calls `RenewExport`. It is long because about 25 MiB of buffers hide
+  /// that client's progress.
   static let unrenewedLeaseDuration = Duration.seconds(600)
 
   let context: OperationContext
@@ -20,7 +21,7 @@ package struct ExportStop: Sendable {
   /// Runs `send` in the client's call while the volume's users are stopped. Concurrent exports share one stop.
   /// - Parameters:
   ///   - leaseID: chosen by a client that renews the lease; otherwise empty.
-  ///   - send: must report each piece that the client has taken.
+  ///   - send: must report progress for each chunk that the client has received.
   /// - Throws: if `send` fails, or the users may have started before it was done.
   func read(
     _ volume: ClusterVolume, leaseID: String,
@@ -47,11 +48,11 @@ package struct ExportStop: Sendable {
     _ = try await stopped(volume, by: id)
     activity.recordExport(id, as: .succeeded)
     activity.releaseLease(lease)
-    // The next command must find the volume unlocked.
+    // Wait for the operation to end, so that the user's next command finds the volume unlocked.
     if !activity.hasLeases(on: volume.name) { await context.wait(for: id) }
   }
 
-  /// The volume, if a quorum confirms that the operation still has it locked.
+  /// Returns the volume once a quorum has confirmed that the operation still holds its lock; otherwise throws.
   private func stopped(_ volume: ClusterVolume, by id: OperationID) async throws -> ClusterVolume {
     try await store.update { transaction in
       let view = transaction.view

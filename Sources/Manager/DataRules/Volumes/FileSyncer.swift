@@ -94,7 +94,8 @@ package struct FileSyncer: Sendable {
 }
 
 extension VolumeOperations {
-  /// Copies the base of the last sync. Errors, as from 0.2.0, are ignored: without a base, differences are conflicts.
+  /// Copies the base of the last file sync to the target. Errors, such as those from a 0.2.0 node, are ignored: without
+  /// a base, the next sync treats differences as conflicts.
   func copySyncBase(of data: String, to target: any VolumeOperations, as copy: String) async {
     if let base = try? await syncBase(of: data) { try? await target.setSyncBase(base, of: copy) }
   }

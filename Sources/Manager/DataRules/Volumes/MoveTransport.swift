@@ -2,7 +2,8 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// Takes the data of one attempt of a move to its target: from node to node where that works, else through the leader.
+/// Transfers the data to the target for one attempt of a move: directly between the nodes if possible, and otherwise
+/// through the leader.
 struct MoveTransport {
   private let context: OperationContext
   private let id: OperationID
@@ -30,7 +31,7 @@ struct MoveTransport {
     return volumes.compactMap { $0.standbyLocation(on: plan.target, now: context.store.now()) }
   }
 
-  /// Copies what is left once the volumes are locked, and returns the ids of those that had data.
+  /// Copies the remaining changes once the volumes are locked, and returns the ids of the volumes that had data.
   mutating func sendRest(of volumes: [ClusterVolume]) async throws -> Set<VolumeID> {
     let sent = volumes.filter { direct?.group.members[$0.id] == $0.dataID }
     guard sent.count == direct?.group.members.count ?? 0 else {

@@ -38,7 +38,8 @@ package struct VolumeDeletion: Sendable {
     operation = try Operations.start(stored, in: &transaction)
   }
 
-  /// Waits for the disposal. Without an operation the node is asked once, and data that stays is listed as unknown.
+  /// Waits for the disposal. If no operation was stored, the node is asked only once, and any remaining data is listed
+  /// as unknown.
   package func finish(_ context: OperationContext) async throws -> Outcome {
     guard let location else { return Outcome() }
     let findings: [Finding]
@@ -54,7 +55,8 @@ package struct VolumeDeletion: Sendable {
     return outcome
   }
 
-  /// Deletes an unknown volume or, unless `toTrash`, a trashed one. Nothing is stored, so this works on a full disk.
+  /// Deletes an unknown volume. If `toTrash` is false, a volume in the trash can be deleted too. Nothing is written to
+  /// the store, so this works on a full disk.
   package static func deleteUnrecorded(
     _ id: String, toTrash: Bool, _ context: OperationContext, in currentView: () async throws -> StoreView
   ) async throws -> Outcome {

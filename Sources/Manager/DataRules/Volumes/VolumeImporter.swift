@@ -2,7 +2,7 @@ package import ClusterModel
 import ClusterStore
 package import ManagerCore
 
-/// Writes a client's archive to a new directory, and then switches the volume to that.
+/// Writes a client's archive to a new directory, and then switches the volume to that directory.
 package struct VolumeImporter: Sendable {
   /// The target node. If empty, the volume's own node, or else the one with the fewest tasks.
   package var requestedNode = ""
@@ -77,7 +77,7 @@ package struct VolumeImporter: Sendable {
     let locked = try await context.lockVolumes(for: id, action: "imported") {
       planned.meta.version == 0 ? [] : [try $0.findVolume(planned.id.rawValue)]
     }.first
-    // The volume's first task may have started meanwhile.
+    // Check again, because the volume's first task may have started and written data meanwhile.
     if let locked, !replaces { try DataSurvey().requireNoData(of: locked, in: context.store.view) }
     var volume = planned
     volume.dataID = locked?.transfer?.dataID ?? planned.dataID

@@ -20,7 +20,7 @@ package struct VolumeMovePlan: Sendable {
     if volume.isPath { try volume.requireOwnData(toBe: "moved") }
     try RestoreWait.refuse("move volume \(volume.name)", in: view)
     let group = DataGraph(view).sameNode(as: [volume])
-    // A related volume on another node was never used together with this one, so it stays there.
+    // A related volume on another node was never used together with the volume being moved, so it does not move.
     let users = view.volumeUsers()
     let tied = group.records.filter {
       $0.nodeID == volume.nodeID && !$0.isPath && ($0.kind != .mount || $0.id == volume.id || users[$0.id] != nil)

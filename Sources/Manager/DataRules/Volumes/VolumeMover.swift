@@ -4,8 +4,8 @@ package import ManagerCore
 
 /// Carries out a stored move or drain.
 ///
-/// One transaction switches the volumes to their verified copies. Until then the old directories stay in force, so an
-/// interrupted move is undone by unlocking, and can start over.
+/// One transaction switches the volumes to their verified copies. Until then the old directories remain the volumes'
+/// data, so an interrupted move is undone by unlocking, and can start over.
 package struct VolumeMover {
   let context: OperationContext
   let id: OperationID
@@ -47,7 +47,7 @@ package struct VolumeMover {
     } catch let error as WarrenError where [.failedPrecondition, .notFound].contains(error.code) {
       let operation = try store.view.findOperation(id.rawValue)
       let nodes = [NodeID(operation.subject), operation.targetNode].compactMap(\.self)
-      // Losing a node in the middle of a copy fails the drain, instead of leaving the volume behind.
+      // If a node is lost during a copy, fail the drain instead of leaving the volume behind.
       if operation.attempts > 0, !nodes.allSatisfy(context.nodes.isConnected) { throw error }
       try await context.update { transaction in
         try Operations.abandonAttempt(of: id, in: &transaction)
@@ -60,7 +60,8 @@ package struct VolumeMover {
     try await context.collectGarbage(of: id)
   }
 
-  /// Plans anew while nodes may still come back, so that a move whose target was lost can choose another.
+  /// Plans the move, and retries while nodes may still come back. Each retry plans from scratch, so a move whose target
+  /// was lost can choose another target.
   private func plan(moving name: String) async throws -> VolumeMovePlan {
     var waited = Duration.zero
     while true {
@@ -134,7 +135,8 @@ package struct VolumeMover {
     }
   }
 
-  /// During a long copy the target may have been drained, or a user updated.
+  /// Checks that the move is still valid. During a long copy, the target may have been drained, or a service that uses
+  /// the volume may have been updated.
   /// - Throws: `conflict` when the move has to be planned again.
   private func checkMove(
     of name: String, with copied: [ClusterVolume], to target: NodeID, in transaction: inout StoreTransaction

@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 package import ManagerCore
 
-/// Starts moves and drains. If the same one is already under way, its id is returned.
+/// Starts moves and drains. If the same operation is already in progress, that operation's id is returned.
 package enum VolumeMoves {
   /// - Parameter node: nil lets the leader choose.
   /// - Throws: `failedPrecondition` when the move cannot succeed. Nothing has been stopped then.

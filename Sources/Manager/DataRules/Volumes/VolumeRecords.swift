@@ -13,7 +13,8 @@ package enum VolumeRecords {
     try transaction.put(volume)
   }
 
-  /// Checks that an anonymous volume that is created ahead of its service does not compete with one that the slot has.
+  /// Checks an anonymous volume that is created before its service: the slot must not already have a volume at the same
+  /// target.
   package static func requireFreeMount(for volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
     guard let owner = volume.owner else { return }
     guard let node = volume.nodeID, owner.target.hasPrefix("/"), owner.target.utf8.count <= 4096,
@@ -55,7 +56,8 @@ package enum VolumeRecords {
 
   package static func discard(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
     try transaction.remove(volume)
-    // Volumes of one-off commands are not noted: they would crowd out names that matter, and no service adopts them.
+    // Do not record the discard for volumes of one-off commands. Their names would crowd out important ones, and no
+    // service adopts such volumes.
     if volume.disposal != nil, volume.owner?.isRenewed == false { return }
     // This record had no data, so deleting it must not discard a directory that is missing from a restored store.
     if volume.nodeID == nil, volume.kind == .relativeCopy || transaction.view.isOpen(volume) { return }
@@ -83,7 +85,7 @@ package enum VolumeRecords {
     return findings
   }
 
-  /// Makes an unknown directory the data of the volume with this name.
+  /// Adopts an unknown directory as the data of the named volume.
   package static func adopt(
     _ copy: VolumeCopy, on node: NodeID, as name: String, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> VolumeID {
@@ -121,7 +123,7 @@ package enum VolumeRecords {
     try transaction.put(cluster)
   }
 
-  /// Makes a directory the volume's data. If the volume is anonymous, it becomes the one that its slot mounts.
+  /// Makes a directory the volume's data. If the volume is anonymous, it also becomes the volume that its slot mounts.
   package static func makeCurrent(
     _ volume: ClusterVolume, data: String, on node: NodeID, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {

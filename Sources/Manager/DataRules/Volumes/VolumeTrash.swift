@@ -50,7 +50,8 @@ extension VolumeCopier {
 }
 
 extension ClusterVolume {
-  /// The location to pass to `VolumeCopier.dispose`. A path or a mount has only a note there, which needs no trash.
+  /// The location to pass to `VolumeCopier.dispose`. For a path or a mount, the node keeps only a note, which is never
+  /// moved to the trash.
   package func location(toTrash: Bool, now: Timestamp) -> DataLocation? {
     var location = location
     if toTrash, !isPath, options.isEmpty { location?.trashed = VolumeCopy(self, deletedAt: now) }

@@ -10,7 +10,7 @@ package enum VolumeUndeleter {
     _ text: String, newName: String, replaces: Bool, in view: StoreView, _ copier: VolumeCopier
   ) async throws -> UndeleteRequest {
     let trash = await VolumeInventory.trash(in: view, copier)
-    // Prefer a directory with files: an empty one is probably what an earlier undelete replaced.
+    // Prefer a directory with files: an empty directory was probably put in the trash by an earlier undelete.
     let found = trash.find(text)
     guard let (node, copy) = found.first(where: { !$0.copy.isEmpty }) ?? found.first else {
       let silent = trash.notes.map { "; \($0)" }.joined()
@@ -42,7 +42,7 @@ package enum VolumeUndeleter {
   }
 
   /// Waits for the operation's end.
-  /// - Parameter id: the operation's id, or the volume's in a request that 0.3.0 recorded.
+  /// - Parameter id: the operation's id, or the volume's id if the request was recorded by 0.3.0.
   package static func result(
     of id: String, _ context: OperationContext
   ) async throws -> (volume: VolumeID, notes: [String]) {

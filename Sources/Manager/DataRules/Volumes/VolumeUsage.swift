@@ -69,7 +69,7 @@ extension StoreView {
     PathRecords(volumes).record(of: path, on: node) ?? ClusterVolume(id: .random(), path: path, on: node)
   }
 
-  /// Whether an awaited node may still change which directory the record's keys have.
+  /// Whether the report of an awaited node may still rebind the record's keys to another directory.
   package func isOpen(_ record: ClusterVolume) -> Bool {
     guard let recovery = cluster?.dataRecovery, !recovery.awaited.isEmpty else { return false }
     return (DataBindings(self).record(record.id) ?? record).allKeys.contains(where: recovery.isOpen)
@@ -85,14 +85,15 @@ extension StoreView {
         + "\(record.name); nothing was changed; connect or remove it, or \(way)")
   }
 
-  /// The name of a volume that all slots use, which keeps them on one node even before it is placed.
+  /// The name of a volume that all of the service's slots use. Such a volume keeps the slots on one node, even before
+  /// it is placed.
   func commonVolume(of service: ClusterService) -> String? {
     service.volumeNames(ofSlot: 1).filter(service.volumeNames(ofSlot: 2).contains).first {
       volume(named: $0)?.options.isShared != true
     }
   }
 
-  /// Whether a directory belongs to a volume or a task, or an operation is about to make it a volume's.
+  /// Whether a directory belongs to a volume or a task, or an operation is about to assign the directory to a volume.
   package func knows(data: String, on node: NodeID, countsStoppingTasks: Bool = true) -> Bool {
     let isRecorded = volumes.contains { $0.dataID == data && $0.nodeID == node || $0.transfer?.dataID == data }
     if isRecorded { return true }
@@ -114,7 +115,7 @@ package enum VolumeUsage {
       var names = templated.filter { service in
         slots.contains { service.volumeNames(ofSlot: $0).contains(volume.name.lowercased()) }
       }.map(\.spec.name)
-      // Keep a global service's volume of a removed node, since `volume adopt` may still need it.
+      // Keep the volume that a global service had on a removed node, since `volume adopt` may still need it.
       let plain = volume.name.lowercased().prefix { $0 != "@" }
       names += globals.filter { $0.volumeNames(ofSlot: 0).contains(String(plain)) }.map(\.spec.name)
       // A restore cancels the disposal of a renewed volume that may have been undeleted since the backup.
@@ -175,7 +176,8 @@ package enum VolumeUsage {
       ? [] : ["these volumes stay on the disk of \(node.id): \(list); their tasks wait until 'warren volume release'"]
   }
 
-  /// The volumes that a worker's report changes: those that have data now, and anonymous ones that its node has made.
+  /// Returns the volume records that a worker's report changes: volumes that now have data, and anonymous volumes that
+  /// the node has created.
   package static func volumes(after report: TaskStatus, of task: ClusterTask, in view: StoreView) -> [ClusterVolume] {
     volumesMounted(report, of: task, in: view) + pathsMounted(report, of: task, in: view)
   }

@@ -38,8 +38,8 @@ package enum CatalogProjection {
     return Changes(updated: latest.values.compactMap(\.self), removed: latest.filter { $0.value == nil }.map(\.key))
   }
 
-  /// Whether a task that is to stop should keep serving for a moment: a proxy may still route to it, and has another
-  /// task to switch to.
+  /// Whether a task should keep serving briefly before it stops. That is the case if a proxy may still route to the
+  /// task, and has another task to switch to.
   ///
   /// Proxies select services by label, so a service with only Warren's own labels counts only if the ingress publishes
   /// it.

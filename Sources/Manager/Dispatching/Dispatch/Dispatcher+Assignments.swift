@@ -55,7 +55,7 @@ extension Dispatcher {
               WarrenError(.unavailable, "Node \(new.id) was marked down just as it returned. Open another session."))
           }
         case .node(let old?, let new?) where old.isManager != new.isManager:
-          // When the worker reconnects, it learns that its certificate names the former role.
+          // End the session. When the worker reconnects, it learns that its certificate still names the former role.
           if isNews(event, to: new.id) {
             sessions[new.id]?.end(
               WarrenError(

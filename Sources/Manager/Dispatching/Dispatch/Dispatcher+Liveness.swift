@@ -14,8 +14,8 @@ extension Dispatcher {
   /// the workers the manager's new address.
   private static let refoundedGrace = Duration.seconds(600)
 
-  /// The part of that grace period that is left. `Cluster.founder` is the time of the recovery in milliseconds, by the
-  /// clock of the manager that performed it.
+  /// The remaining part of the grace period after a recovery or restore. `Cluster.founder` is the time of the recovery
+  /// in milliseconds, by the clock of the manager that performed the recovery.
   static func refoundedGrace(of view: StoreView, now: Timestamp) -> Duration {
     guard let founder = view.cluster?.founder, founder > 0 else { return .zero }
     let age = now - Timestamp(seconds: Int64(clamping: founder / 1000))
@@ -33,16 +33,16 @@ extension Dispatcher {
       let turn = await decisions.enter()
       defer { turn.leave() }
       guard !Task.isCancelled, absences[node]?.number == absence.number else { return .done }
-      // If no worker has a session, this manager may be the one that is cut off. Mark all absent nodes down together,
-      // so that none is given another's tasks.
+      // If no worker has a session, this manager itself may be cut off. Mark all absent nodes down together, so that no
+      // absent node is given the tasks of another absent node.
       var missing = [node: absence]
       for (other, its) in absences where sessions.isEmpty && its.grace <= max(absence.grace, usualGrace) {
         if !isRestarting(other) { missing[other] = its }
       }
       try await markDown(missing.keys.sorted())
       for (node, absence) in missing where absences[node]?.number == absence.number { absences[node] = nil }
-      // The first worker to return may already have made the others ready again. Those that are still absent need a new
-      // grace period.
+      // If one worker has already returned, the other nodes may have been marked ready again. Nodes that are still
+      // absent need a new grace period.
       expectAll(store.view)
       return .done
     }
@@ -85,8 +85,8 @@ extension Dispatcher {
     }
   }
 
-  /// Extends short grace periods when the first session opens after a time without any. This manager was probably the
-  /// one cut off, and the other workers are about to reconnect.
+  /// Extends short grace periods when the first session opens after a period with no sessions. This manager itself was
+  /// probably cut off, and the other workers are about to reconnect.
   func expectOthers() {
     for (node, absence) in absences where absence.grace < usualGrace { noteAbsence(of: node, grace: usualGrace) }
   }

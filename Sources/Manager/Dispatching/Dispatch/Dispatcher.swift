@@ -122,7 +122,7 @@ package actor Dispatcher {
     }
     try checkRunning()
     // The role may have changed since the certificate was checked. A node learns of a new role by losing its session,
-    // and this session would begin too late for that.
+    // but this session would start after the change, and so would never be ended for it.
     if let isManager, store.view.node(node.id)?.isManager == !isManager {
       throw WarrenError(
         .unavailable, "Node \(node.id) has another role now. Renew its certificate, and open a session with that.")

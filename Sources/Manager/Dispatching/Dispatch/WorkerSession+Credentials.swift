@@ -4,8 +4,8 @@ import ManagerCore
 
 extension WorkerSession {
   /// Returns the tasks in a form that this node's worker understands. A 0.2.0 worker expects a volume's credentials in
-  /// clear text in the binding, not as a secret. A worker before 0.6.0 would ask the registry for a loaded image that
-  /// is pinned.
+  /// clear text in the binding, not as a secret. A worker before 0.6.0 would try to pull a loaded image from the
+  /// registry if the image is pinned to a digest.
   func readable(_ tasks: [ClusterTask], by node: NodeID, in view: StoreView) -> [ClusterTask] {
     let level = view.node(node)?.description.featureLevel ?? .base
     guard level < .operability else { return tasks }

@@ -29,8 +29,8 @@ struct WorkerSession {
 
   /// The networks whose records the worker has been sent; nil if its feature level predates networks.
   var networks: Set<String>?
-  /// Networks that the node has left, each with the log index at which that was seen. That view may be ahead of the
-  /// watch's events, so removals of these networks' records are still sent until the events catch up.
+  /// Networks that the node has left, each with the log index of the view that showed the departure. That view may be
+  /// ahead of the watch's events, so removals of these networks' records are still sent until the events catch up.
   var leftNetworks: [String: LogIndex] = [:]
   var hasCatalog = false
   var age: Stopwatch?
@@ -135,7 +135,8 @@ struct WorkerSession {
     return false
   }
 
-  /// Adds the records of the networks that the node has joined, and removes those of the ones that it has left.
+  /// Adds the records of the networks that the node has joined, and removes the records of the networks that the node
+  /// has left.
   private mutating func join(_ new: Set<String>, _ view: StoreView, adding changes: inout Changes<NetworkRecord>) {
     guard let old = networks, old != new else { return }
     networks = new
@@ -148,7 +149,7 @@ struct WorkerSession {
     changes.removed += differing.filter { !$0.isVisible(in: new) }.map(\.id)
   }
 
-  /// Records `wanted` as the worker's secrets, and returns the changes from those that it had.
+  /// Records `wanted` as the worker's secrets, and returns how they differ from the secrets sent earlier.
   private mutating func grant(_ wanted: [SecretValue.ID: NodeState.SecretGrant], _ view: StoreView) -> Changes<
     NodeSecret
   > {

@@ -67,7 +67,8 @@ struct HostedSession: Sendable {
         $0.opened.founder = dispatcher.store.view.cluster?.founder ?? 0
       })
     let (requests, queue) = AsyncStream<(SessionGate.Request, UInt64)>.makeStream()
-    // Only the first two of these end by themselves: the worker's messages and the dispatcher's assignments.
+    // Only the first two of these tasks end by themselves: one reads the worker's messages, and one forwards the
+    // dispatcher's assignments.
     try await firstToEnd(
       {
         while let message = try await messages.next() {

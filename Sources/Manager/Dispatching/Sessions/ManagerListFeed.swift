@@ -30,7 +30,7 @@ package final class ManagerListFeed: Service {
       return state.lastReader
     }
     // Unregistering in `onTermination` could deadlock: cancellation calls it with the task's lock held, and `tell`
-    // takes that lock while it holds ours.
+    // takes the task's lock while holding the `state` lock.
     defer { state.withLockedValue { $0.readers[reader] = nil } }
     for await list in stream { try await send(list) }
   }
@@ -50,7 +50,8 @@ package final class ManagerListFeed: Service {
 }
 
 extension StoreView {
-  /// The managers that a worker can dial. One that is known to be down has weight 0, so it is dialled last.
+  /// The managers that a worker can dial. A manager that is known to be down gets weight 0, so that workers dial it
+  /// last.
   package var managerAddresses: [ManagerAddress] {
     nodes.filter { $0.isLastingManager && !$0.apiAddress.isEmpty }.sorted { $0.id < $1.id }.map {
       ManagerAddress(node: $0.id, address: $0.apiAddress, weight: $0.state == .down ? 0 : 1)

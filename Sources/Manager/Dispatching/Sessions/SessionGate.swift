@@ -22,7 +22,7 @@ struct SessionGate {
   }
 
   /// The most unanswered requests that a worker may have. Warren's worker has one status report in flight at a time,
-  /// and sometimes a node update beside it. Two more are allowed for its leases and its backups.
+  /// and sometimes a node update as well. Two more requests are allowed for leases and backups.
   static let mostRequests = 6
   /// The most heartbeats that a worker may send within one manager interval. This is generous even for a worker whose
   /// interval is as short as the manager's.
@@ -34,7 +34,7 @@ struct SessionGate {
   private var isOpen = false
   private var requests = 0
   private var heartbeats = 0
-  /// Ticks since the worker was last heard.
+  /// The number of ticks since the last message from the worker.
   private var missed = 0
   private var receivedBytes = 0
   /// The number of ticks since the last heartbeat in which data arrived. Heartbeats may be queued behind that data.
@@ -74,7 +74,7 @@ struct SessionGate {
   /// Records that a request was answered, which makes room for another.
   mutating func answered() { requests -= 1 }
 
-  /// Counts one `managerInterval`. Bytes of an incomplete message also count as a sign of life.
+  /// Records that one `managerInterval` has passed. Bytes of an incomplete message also count as a sign of life.
   /// - Parameter total: the bytes that the connection has received so far.
   /// - Throws: when the worker has been silent for too long.
   mutating func tick(receivedBytes total: Int = 0) throws(WarrenError) {

@@ -13,8 +13,8 @@ package struct SessionTiming: Sendable, Equatable {
 
   /// - Parameters:
   ///   - downAfter: how long a worker may be away before its node counts as down. The worker's interval is at most a
-  ///     quarter of it, so that silence is noticed earlier.
-  ///   - savesTraffic: halves the manager's heartbeats, so a worker leaves a silent manager after 3 s.
+  ///     quarter of this time, so that silence is noticed before the node counts as down.
+  ///   - savesTraffic: halves the rate of the manager's heartbeats, so a worker leaves a silent manager after 3 s.
   package init(downAfter: Duration, savesTraffic: Bool = false) {
     workerInterval = min(workerInterval, downAfter / 4)
     if savesTraffic { managerInterval = max(managerInterval, workerInterval / 2) }

@@ -67,7 +67,8 @@ struct CertificateBundle {
     for case .dnsName(let text) in (try? leaf.extensions.subjectAlternativeNames) ?? SubjectAlternativeNames() {
       if let name = try? HostName.normalized(text), !issued.names.contains(name) { issued.names.append(name) }
     }
-    // Names with a dot go first: the first name identifies the certificate, and many also list `localhost`.
+    // Sort names with a dot first, because the first name identifies the certificate, and many certificates also list
+    // `localhost`.
     issued.names = issued.names.filter { $0.contains(".") } + issued.names.filter { !$0.contains(".") }
     if issued.names.isEmpty {
       throw .invalid(

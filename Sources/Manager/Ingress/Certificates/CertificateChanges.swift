@@ -44,7 +44,7 @@ package enum CertificateChanges {
       throw WarrenError(.failedPrecondition, "\(refusal); \(IngressHost.offProblem)")
     }
     var certificate = try certificate(for: names, in: transaction.view)
-    // Order now to test the new settings, instead of at a renewal months later.
+    // Place an order now, so that a mistake in the new settings shows up at once, not at a renewal months later.
     if certificate.source == .imported || certificate.dns != dns || certificate.failure != nil
       || Set(certificate.names) != Set(names)
     {
@@ -57,7 +57,7 @@ package enum CertificateChanges {
     return certificate.id
   }
 
-  /// Stores the user's own certificate, in place of any with the same first name.
+  /// Stores the user's own certificate, replacing any certificate with the same first name.
   package static func importCertificate(
     chain: [UInt8], key: [UInt8], sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> (id: IngressCertificate.ID, warnings: [String]) {

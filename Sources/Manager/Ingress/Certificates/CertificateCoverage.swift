@@ -15,7 +15,8 @@ package struct CertificateCoverage {
   /// Returns the certificate that is sent to the proxies for this host.
   func preferred(for host: String) -> IngressCertificate? { Self.best(in: issued, for: host) }
 
-  /// Returns the certificate that the proxies present. Of several, Traefik 3.7 takes the one whose names sort last.
+  /// Returns the certificate that the proxies present. If several certificates match, Traefik 3.7 picks the one whose
+  /// names sort last.
   package func served(for host: String) -> IngressCertificate? {
     let key = { (certificate: IngressCertificate) in certificate.issued?.names.sorted().joined(separator: ",") ?? "" }
     return Self.patterns(of: host).flatMap { issued[$0] ?? [] }.filter(isServed).max { key($0) < key($1) }
@@ -30,14 +31,15 @@ package struct CertificateCoverage {
       + "replace or delete that one"
   }
 
-  /// Returns the served certificate if its next order still covers the host, or else the best declared one.
+  /// Returns the certificate responsible for the host: the served certificate if its next order still covers the host,
+  /// or else the best declared certificate.
   func responsible(for host: String) -> IngressCertificate? {
     if let served = served(for: host), Self.patterns(of: host).contains(where: served.names.contains) { return served }
     return Self.best(in: declared, for: host)
   }
 
-  /// False if other certificates are preferred for all its names. The proxies must not get such a certificate, because
-  /// Traefik would choose its exact name even after it has expired.
+  /// Whether the certificate is the preferred one for at least one of its names. The proxies must not get any other
+  /// certificate, because Traefik would choose it for an exact name match even after it has expired.
   func isServed(_ certificate: IngressCertificate) -> Bool {
     certificate.issued?.names.contains { preferred(for: $0)?.id == certificate.id } ?? false
   }

@@ -51,7 +51,8 @@ package actor CertificateLoop {
     }
     let nodes = await connected()
     gate.observe(store.view, connected: nodes, after: Self.step)
-    // Start nothing while `running` still has a finished order, which would be mistaken for the certificate's next one.
+    // Start no order while `running` still lists a finished one, because that entry would be mistaken for the
+    // certificate's next order.
     if running.contains(where: { store.view.certificates[$0]?.isOrdering != true }) { return [] }
     let hasLego = client.isInstalled
     return try await store.update(in: loops.term) {
@@ -94,7 +95,7 @@ package actor CertificateLoop {
     loops.logger.warning("certificate.not-issued", metadata: fields)
   }
 
-  /// Returns when the certificate is deleted, or its settings change.
+  /// Waits until the order is obsolete: its certificate has been deleted, or the certificate's settings have changed.
   private nonisolated func obsolete(_ order: StartedOrder) async -> any Error {
     _ = await store.until([.certificate, .cluster, .acmeAccount, .secret]) { view in
       view.certificates[order.certificate.id].map(view.orderInputs) != order.inputs

@@ -57,7 +57,8 @@ enum CertificateOrders {
     }
   }
 
-  /// Each order counts as a failure until its result is stored, so a crash cannot get around the limits.
+  /// Records the start of the due orders. Each order counts as failed until its result is stored, so that crashes
+  /// cannot bypass the rate limits.
   static func startOrders(
     proxiesAnswer: Bool, hasLego: Bool, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [StartedOrder] {
@@ -126,7 +127,8 @@ enum CertificateOrders {
     try transaction.put(account)
   }
 
-  /// Resets times that lie in the future. A time from a clock that was ahead would delay orders until it is reached.
+  /// Resets times that lie in the future. A time stored by a clock that was ahead would otherwise delay orders until
+  /// that time.
   private static func clampOrderTimes(to now: Timestamp, in transaction: inout StoreTransaction) throws {
     let latest = now + .seconds(60)
     for var certificate in transaction.view.certificates where (certificate.failure?.lastAt ?? now) > latest {

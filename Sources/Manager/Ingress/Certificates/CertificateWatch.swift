@@ -4,11 +4,13 @@ import Lego
 import ManagerCore
 import X509
 
-/// Looks for reasons to order a certificate sooner: its name's DNS has changed, or the ACME server asks for a renewal.
+/// Looks for reasons to order a certificate sooner: the DNS records of its names have changed, or the ACME server asks
+/// for a renewal.
 struct CertificateWatch {
   private static let lookupInterval = Duration.seconds(20)
   private static let renewalInterval = Duration.seconds(6 * 3600)
-  /// After this many failures, a DNS change starts no order, so a name with ever-changing addresses stops ordering.
+  /// After this many failures, a DNS change no longer triggers an order. Otherwise a name whose addresses keep changing
+  /// would trigger orders forever.
   private static let mostFailures = 40
 
   let loops: LoopContext

@@ -10,8 +10,9 @@ struct ChallengeGate {
   private var thumbprint: String?
   private var age = Duration.zero
 
-  /// Whether HTTP orders may start. If all proxies are ready, the wait is 6 s, for the thumbprint and the floating
-  /// address. If only some are ready, it is 60 s, because one broken proxy must not stop renewals.
+  /// Whether HTTP orders may start. If all proxies are ready, orders wait 6 s for the thumbprint and the floating
+  /// address to take effect. If only some are ready, orders start after 60 s anyway, because one broken proxy must not
+  /// stop renewals.
   var isOpen: Bool {
     thumbprint != nil && proxies != .noneReady && age >= .seconds(proxies == .allReady ? 6 : 60)
   }

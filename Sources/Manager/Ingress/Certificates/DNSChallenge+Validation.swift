@@ -30,7 +30,7 @@ extension DNSChallenge {
 extension SecretSealer {
   /// Returns the DNS provider's variables from the current version of its secret.
   func variables(of dns: DNSChallenge, in view: StoreView) throws -> [String: String] {
-    // The error omits the secret's name, which may be a credential that was given in the wrong place.
+    // The error omits the secret's name, in case the user passed a credential as the name by mistake.
     guard let secret = try? view.findSecret(.secret, dns.secret) else {
       throw WarrenError(.notFound, "the secret of the DNS provider does not exist; see: warren secret list")
     }

@@ -38,7 +38,8 @@ package enum DashboardCertificate {
     return "\(host) has no certificate, so browsers warn; \(next)"
   }
 
-  /// The SHA-256 fingerprint that a browser shows for a certificate of the private authority. Nil for any other.
+  /// The SHA-256 fingerprint that a browser shows for a certificate of the private authority. Nil for any other
+  /// certificate.
   package static func fingerprint(of certificate: IssuedCertificate) -> String? {
     guard certificate.server == PrivateAuthority.server,
       let leaf = try? CertificateBundle.documents(in: Array(certificate.chain.utf8), what: "").first

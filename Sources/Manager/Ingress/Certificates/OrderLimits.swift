@@ -26,16 +26,19 @@ enum OrderLimits {
     now < order.startedAt + max(accountWindow, duplicateWindow(order))
   }
 
-  /// The window of the duplicate limit: a week, or the certificate's lifetime if shorter, as from a private server.
+  /// The time window of the duplicate-certificate limit: one week, or the certificate's lifetime if that is shorter, as
+  /// it may be with a private server.
   private static func duplicateWindow(_ order: ACMEAccount.Order) -> Duration {
     min(hour * 168, max(order.lifetime ?? .zero, .seconds(30)))
   }
 
-  /// Returns the delay before the next attempt. The first hour has four attempts, which leaves one for a manual retry.
+  /// Returns the delay before the next attempt. There are four attempts in the first hour, so the rate limit still
+  /// allows one manual retry.
   /// - Parameter lifetime: the lifetime of the certificate that is being renewed, if any.
   static func backoff(after failure: OrderFailure, lifetime: Duration?) -> Duration {
     let steps: [Duration] = [.seconds(30), .seconds(300), .seconds(1200), hour, hour * 2, hour * 4]
-    // Let's Encrypt suspends a name that keeps failing more than once a day.
+    // After many failures, retry only daily, because Let's Encrypt suspends a name that keeps failing more than once a
+    // day.
     var delay = failure.count > 40 ? hour * 24 : steps[min(max(failure.count, 1), steps.count) - 1]
     if let lifetime { delay = min(delay, max(lifetime / 24, steps[0])) }
     switch failure.knownCause {

@@ -38,7 +38,8 @@ package struct OrderPlanner {
     return Array(names.sorted().prefix(max(0, Self.mostCertificates - view.certificates.count)))
   }
 
-  /// The unused automatic certificates that have expired. Until then they are kept, because their names may come back.
+  /// The unused automatic certificates that have expired. Unused certificates are kept until they expire, because their
+  /// names may be published again.
   var obsolete: [IngressCertificate] {
     guard view.cluster?.ingress != nil else { return [] }
     return view.certificates.filter {
@@ -98,9 +99,10 @@ package struct OrderPlanner {
       return failure.lastAt + OrderLimits.backoff(after: failure, lifetime: certificate.issued?.lifetime)
     }
     guard let issued = certificate.issued, Set(issued.names).isSuperset(of: certificate.names) else { return now }
-    // Trying a staging server must not replace certificates that browsers trust.
+    // Switching to a staging server must not replace certificates that browsers trust, so only other server changes
+    // trigger an order.
     if issued.server != server, !server.contains("staging") { return now }
-    // With a clock that is far ahead, every new certificate would be due at once.
+    // If the clock is far ahead, every new certificate would be due at once, so count from the time when it was stored.
     if issued.arrivedDue(by: now) { return issued.storedAt + issued.lifetime / 3 }
     // Renew no later than 3/4 into the lifetime, which leaves time for retries and avoids the expiry warning.
     return min(issued.renewAt ?? issued.renewalTime, issued.notBefore + issued.lifetime / 4 * 3)
@@ -132,7 +134,8 @@ extension StoreView {
   var acmeAccount: ACMEAccount? { acmeAccounts.first }
   package var needsCertificates: Bool { cluster?.ingress != nil || cluster?.dashboard != nil }
 
-  /// Returns a hash of an order's inputs. When it changes, a failed order is retried and a running one is cancelled.
+  /// Returns a hash of an order's inputs. When the hash changes, a failed order is retried and a running one is
+  /// cancelled.
   func orderInputs(of certificate: IngressCertificate) -> String {
     guard let settings = cluster?.ingress, certificate.source != .imported else { return "" }
     var parts = certificate.names + [settings.acmeServer, settings.acmeCA, acmeAccount?.thumbprint ?? ""]

@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 import ManagerCore
 
-/// Accepts or refuses a floating address, from what the nodes found on their LANs.
+/// Accepts or refuses a floating address, based on the nodes' probes of their LANs.
 package struct AddressChoice: Sendable {
   package let address: FloatingAddress
   package let warnings: [String]

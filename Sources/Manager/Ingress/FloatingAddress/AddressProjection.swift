@@ -6,7 +6,7 @@ package enum AddressProjection {
   /// Returns the floating address's plan for a node that runs a proxy.
   ///
   /// Every worker on the LAN is a peer, even one that is down or has no proxy. A node whose keepalived starts later
-  /// therefore hears the holder at once, even if no manager is reachable.
+  /// therefore receives the holder's advertisements at once, even if no manager is reachable.
   static func addressRecords(of id: NodeID, in view: StoreView) -> [IngressRecord] {
     guard let address = view.cluster?.ingress?.address else { return [] }
     let others = view.nodes.filter { $0.id != id && $0.isWorker }

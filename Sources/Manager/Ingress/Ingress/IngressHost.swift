@@ -10,7 +10,8 @@ package struct IngressHost: Hashable, Sendable {
   /// The container port that serves the host; 0 if it is not known.
   package var port: UInt16
   package var isFromLabels = false
-  /// False if the proxy has no route for this host, or passes its TLS through.
+  /// Whether the host needs a certificate. False if the proxy has no route for the host, or passes the host's TLS
+  /// traffic through.
   package var needsCertificate = true
   /// What is wrong with the host's route, and what to do; empty if nothing is wrong.
   package var problem = ""
@@ -39,7 +40,7 @@ package struct IngressHost: Hashable, Sendable {
     return hosts.values.sorted(on: \.id)
   }
 
-  /// Several routers of a service may have one host name.
+  /// Merges another entry for the same host, since several routers of a service may use one host name.
   private mutating func merge(_ other: IngressHost) {
     if problem.isEmpty { problem = other.problem }
     if other.needsCertificate { needsCertificate = true }

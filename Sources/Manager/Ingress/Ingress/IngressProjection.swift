@@ -13,7 +13,8 @@ package struct IngressProjection {
     guard view.cluster?.ingress != nil, let proxy = view.ingressProxy else { return }
     let published = view.publishedServices
     reach = IngressReach(published, proxy: proxy.id)
-    // Nodes without a proxy task get the records too: one that was down may still run a proxy that needs certificates.
+    // Nodes without a proxy task get the records too: a node that was down may still run a proxy that needs
+    // certificates.
     let eligible = view.workers(matching: proxy.spec.task.placement.constraints).filter {
       $0.availability == .active && $0.description.featureLevel >= .availability
     }
@@ -36,11 +37,13 @@ package struct IngressProjection {
 }
 
 extension StoreChange {
-  /// Whether the change can alter the ingress's projection. False for most task changes, by far the most frequent kind.
+  /// Whether the change can alter the ingress's projection. This filters out most task changes, which are by far the
+  /// most frequent changes.
   package func affectsIngress(in view: StoreView) -> Bool {
     guard case .task(let old, let new) = self, let task = new ?? old else { return true }
     if task.isIngressProxy { return true }
-    // A task matters only if its readiness or its image's ports have changed, which may decide the route's port.
+    // A task change matters only if it changes the task's readiness or its image's ports, since those can determine the
+    // route's port.
     if old?.status.exposedPorts == new?.status.exposedPorts, old?.status.isServing == new?.status.isServing {
       return false
     }

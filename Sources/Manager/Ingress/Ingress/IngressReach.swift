@@ -13,7 +13,8 @@ package struct IngressReach: Equatable {
     if !backends.isEmpty { self.proxy = proxy }
   }
 
-  /// The records of these networks, which are internal so that a service with only internal networks stays confined.
+  /// The records of the networks shared with the proxy. They are internal, so that a service with only internal
+  /// networks stays confined.
   package var records: [NetworkRecord] { backends.map { .internalNetwork(Self.network(of: $0)) } }
 
   package func contains(_ service: ServiceID) -> Bool { backends.contains(service) }
@@ -26,7 +27,8 @@ package struct IngressReach: Equatable {
   package func extend(_ record: NetworkRecord) -> NetworkRecord {
     switch record {
     case .service(var service) where contains(service.id):
-      // Keep the service's aliases: a middleware such as forwardAuth calls it by the name that its stack uses.
+      // Keep the service's aliases: a middleware such as forwardAuth calls the service by the name used within its
+      // stack.
       let aliases = Set(service.networks.flatMap(\.aliases)).sorted()
       service.networks.append(NetworkAttachment(name: Self.network(of: service.id), aliases: aliases))
       return .service(service)
@@ -37,6 +39,7 @@ package struct IngressReach: Equatable {
     }
   }
 
-  /// The slash avoids a clash, because no user's network has one in its name.
+  /// The name of the network that the service shares with the proxy. User networks cannot contain a slash, so the name
+  /// never clashes.
   private static func network(of service: ServiceID) -> String { "ingress/\(service)" }
 }

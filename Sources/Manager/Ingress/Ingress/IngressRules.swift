@@ -3,7 +3,8 @@ package import ClusterStore
 
 /// Keeps deploys and the ingress's settings consistent.
 package enum IngressRules {
-  /// Checks the host names of changed services. Call this after all are stored, so that a name can move between them.
+  /// Checks the host names of changed services. Call this after all the services are stored, so that a host name can
+  /// move from one service to another.
   /// - Returns: a warning for each of their host names that will not be served.
   /// - Throws: `alreadyExists` if a service newly claims another service's host name or Traefik definition.
   package static func claimHosts(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
@@ -28,7 +29,8 @@ package enum IngressRules {
     return lost + broken + hostsThatChangeTheRoot(hosts, in: transaction.view)
   }
 
-  /// Warns of names that need a new root certificate. Devices refuse such a name until they have that root.
+  /// Warns of names that need a new root certificate. Devices refuse such a name until the new root is installed on
+  /// them.
   private static func hostsThatChangeTheRoot(_ hosts: [IngressHost], in view: StoreView) -> [Finding] {
     guard let listed = view.cluster?.privateAuthority?.singleLabels else { return [] }
     let coverage = CertificateCoverage(view.certificates)
@@ -108,7 +110,8 @@ extension IngressHost {
 }
 
 extension PublishedService {
-  /// Refuses a host whose port is ambiguous in the spec. An image's ports are known only later, and raise a condition.
+  /// Refuses a host whose port is ambiguous in the spec. The image's ports are known only later, so an ambiguity there
+  /// raises a condition instead.
   fileprivate func requirePort() throws(WarrenError) {
     guard service.spec.task.declaredHTTPPorts != nil, let portProblem,
       let host = names.first(where: { $0.port == 0 })?.host

@@ -34,7 +34,7 @@ extension IngressSettings {
     }
   }
 
-  /// Encodes the certificates anew, because lego rejects forms that editors write, such as a byte order mark.
+  /// Re-encodes the CA certificates, because lego rejects artifacts that editors add, such as a byte order mark.
   package static func normalizedCA(_ text: String) throws(WarrenError) -> String {
     if text.isEmpty { return "" }
     let what = "the ACME server's CA is not valid"

@@ -29,7 +29,8 @@ package struct IngressStack {
     "--providers.swarm.defaultRule=ClientIP(`0.0.0.0`)",
   ]
 
-  /// With one connection for each request, the ports in TIME_WAIT would run out at about 470 requests a second.
+  /// Allows ports in TIME_WAIT to be reused. With one connection for each request, the ports would otherwise run out at
+  /// about 470 requests a second.
   private static let sysctl = "net.ipv4.tcp_tw_reuse=1"
 
   package private(set) var spec: ServiceSpec
@@ -46,7 +47,7 @@ package struct IngressStack {
     // Middlewares that buffer need a writable /tmp.
     container.mounts = [Mount(kind: .tmpfs, target: "/tmp")]
     container.options.sysctls = [Self.sysctl]
-    // Longer than the 10 s that Traefik gives open requests.
+    // Longer than the 10 s that Traefik waits for open requests when it stops.
     container.stopGrace = .seconds(15)
     var task = TaskSpec(container: container)
     task.networks = [NetworkAttachment(name: Self.network)]
@@ -97,14 +98,15 @@ package struct IngressStack {
     return given.flatMap { $0.value.split(separator: ",").map(String.init) }
   }
 
-  /// Sets an option. One that already has these values keeps its position, so repeating a command replaces no task.
+  /// Sets an option. If the option already has these values, the arguments are left unchanged, so that repeating a
+  /// command replaces no task.
   private static func setting(_ option: String, to values: [String], in arguments: [String]) -> [String] {
     if self.values(of: option, in: arguments) == values { return arguments }
     return arguments.filter { $0.keyAndValue.key.lowercased() != option.lowercased() }
       + (values.isEmpty ? [] : ["\(option)=\(values.joined(separator: ","))"])
   }
 
-  /// - Parameter deployed: nil for the file that `enable` would deploy.
+  /// - Parameter deployed: the running proxy's spec; nil to get the file that `enable` would deploy.
   package static func composeFile(of deployed: ServiceSpec?) throws -> String {
     let stack = IngressStack(following: deployed)
     let differences = try SpecFields.differences(stack.spec, deployed ?? stack.spec)

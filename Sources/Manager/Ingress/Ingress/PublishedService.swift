@@ -12,7 +12,7 @@ struct PublishedService {
     /// A middleware, which services may share if they define it with the same options.
     case middleware(String, options: String)
 
-    /// The key that is equal for all claims that may conflict with each other.
+    /// A grouping key: claims can conflict with each other only if they have the same subject.
     var subject: Claim { if case .middleware(let prefix, _) = self { .definition(prefix) } else { self } }
 
     func conflicts(with other: Claim) -> Bool {
@@ -29,7 +29,7 @@ struct PublishedService {
 
   let service: ClusterService
   let labels: TraefikLabels?
-  /// The service whose virtual IP the route uses: this one, or the one whose network namespace it shares.
+  /// The service whose virtual IP the route uses: this service, or the service whose network namespace it shares.
   let backend: ClusterService?
   /// The ports on which the service may serve HTTP; nil if it declares none and no task has reported its image's ports.
   let candidatePorts: [UInt16]?
@@ -46,7 +46,7 @@ struct PublishedService {
 
   var evidentPort: UInt16? { candidatePorts?.count == 1 ? candidatePorts?.first : nil }
 
-  /// The port to use for Traefik labels that name none.
+  /// The port to use when the service's Traefik labels specify no port.
   var labelPort: UInt16? { names.map(\.port).first { $0 > 0 } ?? evidentPort }
 
   var claims: Set<Claim> {
@@ -80,7 +80,8 @@ struct PublishedService {
     return ports.isEmpty ? "the service exposes no HTTP port" : "the service has the ports \(ports.abridgedList)"
   }
 
-  /// Returns the image's HTTP ports. Serving tasks take priority, so an image that never gets ready changes no route.
+  /// Returns the image's HTTP ports. Serving tasks take priority, so a new image whose task never becomes ready does
+  /// not change the route.
   private static func imagePorts(of service: ClusterService, in view: StoreView) -> [UInt16]? {
     let created = view.tasks(ofService: service.id).filter {
       $0.status.state == .running || !$0.status.exposedPorts.isEmpty

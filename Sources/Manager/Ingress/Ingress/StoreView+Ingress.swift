@@ -48,7 +48,8 @@ extension StoreView {
     }.sorted(on: \.name)
   }
 
-  /// Maps each labelled service's name to the user's own Traefik that reaches it. Empty while the ingress is off.
+  /// Maps the name of each service with Traefik labels to the user's own Traefik, if such a Traefik can reach the
+  /// service. Empty while the ingress is off.
   var servicesOfOtherTraefiks: [String: String] {
     let others = cluster?.ingress == nil ? [] : services.map(\.spec).filter(\.isOtherTraefik)
     if others.isEmpty { return [:] }
@@ -103,7 +104,7 @@ extension StoreView {
 
 extension ServiceSpec {
   /// Whether the service looks like a user's own Traefik. Only an administrator can put such a service in another
-  /// stack's network, because doing so extends a stack's reach.
+  /// stack's network, because that gives the service's stack new access.
   package var isOtherTraefik: Bool {
     if isIngressProxy { return false }
     let container = task.container

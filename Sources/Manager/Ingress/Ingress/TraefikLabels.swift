@@ -21,7 +21,8 @@ struct TraefikLabels {
     }
   }
 
-  /// Common names for the public entry points. Any other may be private, and its routers must not be published.
+  /// Common names for the public entry points. An entry point with any other name may be private, so its routers must
+  /// not be published.
   private static let entryPointAliases = [
     "http": "web", "https": "websecure", "web-secure": "websecure", "websecured": "websecure", "secure": "websecure",
   ]
@@ -33,8 +34,8 @@ struct TraefikLabels {
   private(set) var routers: [Router] = []
   private var labels: [String: String] = [:]
 
-  /// Fails unless the labels have `traefik.enable=true`, which `https` implies.
-  /// - Parameter https: the service's host names, which become the rule of any router without one.
+  /// Returns nil unless the labels have `traefik.enable=true`. Setting `https` implies that label.
+  /// - Parameter https: the service's host names, which become the rule of any router that has no rule.
   init?(_ all: [String: String], https: [HTTPSName] = [], entryPoints known: Set<String>) {
     for (key, value) in all.filter({ $0.key.lowercased().hasPrefix("traefik.") }).sorted(by: <) {
       labels[Self.normalized(key)] = value
@@ -64,7 +65,8 @@ struct TraefikLabels {
     routers.removeAll { $0.entryPoints == ["web"] }
   }
 
-  /// The label prefixes of the routers and services. Traefik drops or merges any that two services both define.
+  /// The label prefixes of the routers and services. If two Warren services define the same prefix, Traefik drops or
+  /// merges the definitions.
   var definitions: [String] { routers.filter(\.isServed).map(\.prefix) + prefixes(of: "services") }
 
   var middlewares: [String] { prefixes(of: "middlewares") }
@@ -116,7 +118,7 @@ struct TraefikLabels {
   }
 
   /// Returns the labels that the proxy gets.
-  /// - Parameter port: the port for Traefik services that name none.
+  /// - Parameter port: the port for Traefik services that specify no port.
   func adapted(for service: ServiceID, port: UInt16?) -> [String: String] {
     let served = routers.filter(\.isServed)
     // Drop the labels of unserved routers, and those for certificates and networks, which the cluster manages.

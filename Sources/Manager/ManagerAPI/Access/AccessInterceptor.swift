@@ -22,7 +22,7 @@ struct AccessInterceptor: ServerInterceptor {
   let audit: AuditInterceptor
   let uses: ContextUses
   let now: @Sendable () -> Timestamp
-  /// The monotonic clock for throttling failed callers. `now` will not do, because it can be set back.
+  /// The monotonic clock for throttling failed callers. `now` is unsuitable, because the wall clock can be set back.
   let uptime: @Sendable () -> ContinuousClock.Instant
   /// Brings the local store up to date with the cluster. It runs before a caller is refused because of the stored
   /// state, because the caller may have just joined through another manager.
@@ -50,7 +50,8 @@ struct AccessInterceptor: ServerInterceptor {
     guard case .network(let gate) = origin else { return try await serve(nil, at: nil) }
     let peer = await Self.peer(at: gate, context)
     if case .success(let known?) = peer { return try await serve(known, at: gate) }
-    // The dashboard's process sends all logins from one address, and their failures must not keep a node from joining.
+    // Throttle logins separately. The dashboard's process sends all logins from one address, and failed logins must not
+    // keep a node at that address from joining.
     let isLogin = context.descriptor.method == "AcceptInvitation"
     return try await throttled(isLogin ? "the dashboard at \(source)" : source) {
       let isOpen = try RPCPolicy.of(context.descriptor.method).access.allowsUnauthenticated
@@ -107,8 +108,9 @@ struct AccessInterceptor: ServerInterceptor {
       try await checkStanding(peer, mayChangeRole: policy.has(.allowsChangedRole) && forwarded.isEmpty)
       if !forwarded.isEmpty { certificate = try await forwardedCertificate(metadata, of: caller) }
     }
-    // During a rotation, users with a certificate from the old authority are refused. Otherwise anyone who stole its
-    // key could pose as an administrator and get a new certificate or a token. They may still watch the rotation.
+    // During a rotation, users with a certificate from the old authority are refused. Otherwise anyone who stole the
+    // old authority's key could pose as an administrator and get a new certificate or a token. Such users may still
+    // watch the rotation's progress.
     if let certificate, !certificate.identity.role.isNode, !policy.has(.allowsOldAuthority),
       trust.isOutdated(certificate)
     {
@@ -191,8 +193,8 @@ struct AccessInterceptor: ServerInterceptor {
     return response
   }
 
-  /// The peer's address, such as `ipv4:10.0.0.1:4711`, without the port. `IPAddressText.source` would group addresses,
-  /// and a node that is always refused would then get its neighbours throttled.
+  /// The peer's address, such as `ipv4:10.0.0.1:4711`, without the port. `IPAddressText.source` is not used, because it
+  /// groups addresses: a node that is always refused would then get its neighbours throttled.
   private static func source(_ context: ServerContext) -> String {
     let peer = context.remotePeer
     return peer.lastIndex(of: ":").map { String(peer[..<$0]) } ?? peer

@@ -7,7 +7,7 @@ package import GRPCSupport
 /// The caller of the current call and its access scope. `AccessInterceptor` sets this for later interceptors and
 /// handlers.
 package struct AuthorizedCall: Sendable {
-  /// The call that this task serves. It is set from the access check to the end of the response.
+  /// The call that this task serves. The value is set from the time of the access check until the response ends.
   @TaskLocal package static var current: AuthorizedCall?
 
   package let method: String
@@ -24,7 +24,8 @@ package struct AuthorizedCall: Sendable {
   var serial: String?
   /// The record of a viewer's or a deployer's context.
   var context: IssuedContext?
-  /// Computes `callerName` on demand: for a local caller that reads files, and most calls do not need the name.
+  /// Computes `callerName` on demand, because finding a local caller's name reads files, and most calls do not need the
+  /// name.
   var name: @Sendable () -> String = { "" }
 
   /// The caller's name, in the form of `AuditRecord.caller`.

@@ -3,8 +3,8 @@ import Consensus
 import GRPCCore
 import NodeMembership
 
-/// Refuses calls that depend on the time while this manager's clock is wrong. It comes before the access check, which
-/// would blame the caller's certificate.
+/// Refuses calls that depend on the time while this manager's clock is wrong. This interceptor runs before the access
+/// check, which would wrongly report the caller's certificate as invalid.
 struct ClockInterceptor: ServerInterceptor {
   let origin: AccessInterceptor.Origin
   let overview: @Sendable () -> RaftOverview

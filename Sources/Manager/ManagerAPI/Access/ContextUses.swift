@@ -17,7 +17,8 @@ struct ContextUses: Sendable {
   func note(_ peer: VerifiedCertificate) {
     let now = store.now()
     let view = store.view
-    // Only an administrator's context can lack a record: `AccessInterceptor` refuses any other that has none.
+    // Only an administrator's context can lack a record, because `AccessInterceptor` refuses contexts of other roles
+    // that have no record.
     let context = IssuedContext(
       serial: peer.serial, name: peer.identity.node.rawValue, role: .admin, expiresAt: peer.expiresAt)
     if let last = view.contexts[context.id]?.lastUsedAt, now - last < ContextRules.usePrecision { return }

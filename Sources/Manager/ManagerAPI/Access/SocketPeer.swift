@@ -11,7 +11,8 @@ struct SocketPeer: Sendable {
   private let pid: Int32
   private let uid: UInt32
 
-  /// Adds the peer to each stream as a header, replacing any that the client sent. Interceptors cannot see connections.
+  /// Adds the peer to each stream as a header, replacing any such header from the client. A header is needed because
+  /// interceptors cannot see connections.
   private final class HeaderWriter: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame.FramePayload
     typealias InboundOut = HTTP2Frame.FramePayload
@@ -44,14 +45,16 @@ struct SocketPeer: Sendable {
     self.uid = uid
   }
 
-  /// Reads the header of `HeaderWriter`. Use this only for calls over the socket: others could forge the header.
+  /// Reads the header that `HeaderWriter` adds. Use this only for calls over the unix socket, because network callers
+  /// could forge the header.
   init?(_ metadata: Metadata) {
     let parts = metadata[stringValues: Self.header].first { _ in true }?.split(separator: " ") ?? []
     guard parts.count == 2, let pid = Int32(parts[0]), let uid = UInt32(parts[1]) else { return nil }
     self.init(pid: pid, uid: uid)
   }
 
-  /// The peer's user name, or for root the user who ran sudo. Root can forge that name, like anything on this machine.
+  /// The peer's user name. For root, this is the user who ran sudo. Root can forge that name, as it can forge anything
+  /// on this machine.
   var user: String {
     if uid == 0, pid > 0, let environment = FileManager.default.contents(atPath: "/proc/\(pid)/environ") {
       let prefix = Array("SUDO_USER=".utf8)

@@ -9,7 +9,7 @@ package struct ImageCollector: Sendable {
 
   /// The least time between passes. A pass reads all services, so it does not run for each change.
   private static let interval = Duration.seconds(2)
-  /// The time between passes while the store is unchanged, when images can expire only by age.
+  /// The time between passes while the store is unchanged. Images can then expire only because of their age.
   private static let idleInterval = Duration.seconds(60)
 
   private let loops: LoopContext
@@ -58,7 +58,8 @@ package struct ImageCollector: Sendable {
     let gone = try await withDeadline(.seconds(300), clock: loops.clock) { () -> Set<String> in
       let removed = try await operations.pruneImages(only: names).references
       if removed.count == names.count { return Set(names) }
-      // Each remaining image is either in use on the node, or was already removed by another program.
+      // An image that is still listed is in use on the node. Any other was removed just now, or earlier by another
+      // program.
       return Set(names).subtracting(try await operations.listImages().map(\.reference))
     }
     try await store.update(in: loops.term) { try ImageRecords.forgetImages(gone, on: node, in: &$0) }

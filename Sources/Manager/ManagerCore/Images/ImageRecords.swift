@@ -3,7 +3,8 @@ package import ClusterStore
 
 /// Stores which nodes have a loaded image.
 package enum ImageRecords {
-  /// Records that an administrator has loaded this image on the node. Older content of that name is no longer shared.
+  /// Records that an administrator has loaded this image on the node. Older content under that name is no longer copied
+  /// between nodes.
   package static func record(_ loaded: ImageRecord, on node: NodeID, in transaction: inout StoreTransaction) throws {
     var record = transaction.view.images[loaded.id] ?? loaded
     if record.digests != loaded.digests || record.nodes.isEmpty {
@@ -20,7 +21,8 @@ package enum ImageRecords {
   }
 
   /// Records that the images of this name are copies from their registry, so that updates follow the tag.
-  /// - Parameter digest: if not empty, updates follow only once the registry is seen to have this digest.
+  /// - Parameter digest: if not empty, updates start following the tag only after a check has found this digest in the
+  ///   registry.
   package static func follow(_ image: String, ifRegistryHas digest: String, in transaction: inout StoreTransaction)
     throws
   {
@@ -39,7 +41,7 @@ package enum ImageRecords {
     }
   }
 
-  /// Marks the image as coming from its registry, after the registry was seen to have it.
+  /// Marks the image as coming from its registry, after a check has found the image there.
   package static func confirmOrigin(of asked: ImageRecord, in transaction: inout StoreTransaction) throws {
     guard transaction.view.supports(.operability), var record = transaction.view.images[asked.id],
       record.digests == asked.digests, record.origin == .unknown
@@ -48,7 +50,8 @@ package enum ImageRecords {
     try transaction.put(record)
   }
 
-  /// Updates the records after a tag has moved on the node, which keeps the earlier image under its digest.
+  /// Updates the records after a tag has moved to another image on the node. The node keeps the earlier image under its
+  /// digest.
   /// - Parameters:
   ///   - known: the records of that name from before the move.
   ///   - images: all images that the node has now.

@@ -5,15 +5,17 @@ import OCI
 /// Decides when to remove a built or loaded image that nothing refers to.
 ///
 /// No registry has such an image, so it is removed at once only if it has lost its tag or later versions have pushed it
-/// out of the history. Any other may be waiting for its first deploy, or for the `compose up` after a `compose down`.
+/// out of the history. Any other unused image may be waiting for its first deploy, or for the `compose up` after a
+/// `compose down`.
 struct ImageRetention {
   static let period = Duration.seconds(7 * 86_400)
-  /// How long a node that is short of space keeps a never-used image, which leaves time for a deploy's other builds.
+  /// How long a node that is short of space keeps a never-used image, so that the image survives while the deploy's
+  /// other images are built.
   static let periodBeforeFirstUse = Duration.seconds(600)
 
   let now: Timestamp
 
-  /// Stores for each image whether it is in use, and since when it has not been.
+  /// Stores for each image whether it is in use, and, if it is not, since when it has been unused.
   func noteUses(in transaction: inout StoreTransaction) throws {
     let uses = ImageUses(transaction.view)
     for old in transaction.view.images {
@@ -41,8 +43,8 @@ struct ImageRetention {
     return expired
   }
 
-  /// Whether later versions have pushed the image out of its last user's history. False if the history is not full: the
-  /// service was then deleted and recreated, perhaps with a mistyped tag.
+  /// Whether later versions have pushed the image out of its last user's history. False if the history is not full: in
+  /// that case the service was deleted and recreated, perhaps with a mistyped tag.
   private func isReplaced(_ record: ImageRecord, in view: StoreView) -> Bool {
     guard let service = view.service(named: record.lastUser), service.revision >= ClusterService.mostRevisions,
       let successor = try? ImageReference(service.spec.task.container.image)

@@ -6,7 +6,7 @@ import Orchestration
 /// Fills in `ClusterNode.imageSupport` while the workers have different architectures.
 ///
 /// A node rejects an image of another platform by itself, but by then the task's new volumes belong to that node. So a
-/// deploy checks first, and a loop checks the nodes and images that arrive in other ways.
+/// deploy checks first, and a loop checks nodes and images that are added other than by a deploy.
 package struct PlatformSurvey: Sendable {
   /// A short timeout, so that a site that cannot reach its registry is not held up.
   private static let timeout = Duration.seconds(5)
@@ -31,14 +31,15 @@ package struct PlatformSurvey: Sendable {
     }
   }
 
-  /// - Parameter repeatingRefusals: whether to ask again about an image that lacked a platform, in case it was pushed.
+  /// - Parameter repeatingRefusals: whether to ask again about an image that lacked a platform, in case a build for
+  ///   that platform has been pushed since.
   package func ask(about specs: [ServiceSpec], repeatingRefusals: Bool = true) async throws {
     guard isNeeded else { return }
     let view = context.store.view
     let workers = view.nodes.filter { context.nodes.isConnected($0.id) }.sorted(on: \.id)
     let answers = await withTaskGroup(of: (architecture: String, image: String, isSupported: Bool?).self) { group in
       for (architecture, nodes) in Dictionary(grouping: workers, by: \.description.architecture) {
-        // A node that may not run the service must not get its registry's login.
+        // A node that may not run the service must not get the login for the service's registry.
         let wanted = specs.filter { spec in nodes.contains { spec.task.placement.allows($0.id, $0) } }
         for spec in wanted.distinct(by: \.task.container.image) {
           let container = spec.task.container
@@ -61,7 +62,8 @@ package struct PlatformSurvey: Sendable {
     }.value
   }
 
-  /// Whether architectures are mixed, or an old refusal is stored that would otherwise block tasks forever.
+  /// Whether a survey is needed: the workers have different architectures, or a stored "unsupported" result would
+  /// otherwise block tasks forever.
   private var isNeeded: Bool {
     let workers = context.store.view.nodes.filter(\.isWorker)
     return Set(workers.map(\.description.architecture)).count > 1

@@ -8,8 +8,8 @@ extension StoreView {
     imageRecord(of: service.spec.task.container.image, pinnedTo: service.imageDigest ?? "")
   }
 
-  /// Returns the record with the pinned digest. If there is none, a local image of that name stands in: it may be the
-  /// build for another architecture, or an archive for a site that reaches no registry.
+  /// Returns the record with the pinned digest. If there is none, returns the record of a local image with that name.
+  /// That image may be the build for another architecture, or an archive for a site that reaches no registry.
   package func imageRecord(of image: String, pinnedTo digest: String = "") -> ImageRecord? {
     guard !images.isEmpty, let name = try? ImageReference(image).description else { return nil }
     let named = images[Identifier(name)]
@@ -23,7 +23,7 @@ extension StoreView {
     return images.filter { $0.name == name }.sorted(on: \.id)
   }
 
-  /// The last check of the service's image, unless the service has had another image since.
+  /// The last check of the service's image; nil if the service's image has changed since that check.
   package func imageCheck(of service: ClusterService) -> ImageCheck? {
     service.spec.stack.flatMap(stack)?.imageChecks.first {
       $0.service == service.spec.name && $0.image == service.spec.task.container.image
@@ -34,7 +34,8 @@ extension StoreView {
   /// Returns the nodes that may be asked for a copy of an image.
   ///
   /// Without a record, as for an image that 0.2.0 has loaded, only managers are trusted, because root on a manager is
-  /// an administrator. While an old manager prevents records, every node is a source, as it is when that manager leads.
+  /// an administrator. While a manager is too old for records to be stored, every node is a source, which matches that
+  /// manager's behavior as leader.
   package func imageSources(_ record: ImageRecord?, for destination: NodeID) -> [NodeID] {
     let keepsRecords = supports(.safeguards)
     return nodes.filter { node in

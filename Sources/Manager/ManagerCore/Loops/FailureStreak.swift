@@ -17,10 +17,12 @@ struct FailureStreak {
     stopwatch = Stopwatch(clock)
   }
 
-  /// Whether to raise a condition. Three failures are required, so two interruptions of a long copy raise none.
+  /// Whether to raise a condition. Three failures are required, so that two interruptions of a long copy do not raise a
+  /// condition.
   var isPersistent: Bool { lasted >= .seconds(300) && count >= 3 }
 
-  /// - Returns: whether to log the error. A new kind is logged at once, and a repeated kind at growing intervals.
+  /// - Returns: whether to log the error. A new kind of error is logged at once, and a repeated kind at growing
+  ///   intervals.
   mutating func add(_ error: any Error) -> Bool {
     count += 1
     reason = "\(error)"

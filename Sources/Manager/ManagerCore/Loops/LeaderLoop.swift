@@ -51,13 +51,14 @@ package struct LeaderLoop: Sendable {
       case .again(.zero): continue
       case .again(let delay): try? await context.clock.sleep(for: delay)
       case .tick(let interval): try? await context.clock.tick(every: interval)
-      // A watch throws when it has lost changes, which calls for a pass too.
+      // A watch throws when it has missed changes, so an error also triggers a pass.
       case .done: guard let changes, (try? await changes.nextBatch())?.isEmpty != true else { return }
       }
     }
   }
 
-  /// Records a failed pass. `run` calls this and `recordSuccess`; work with its own timers has to call both itself.
+  /// Records a failed pass. `run` calls this and `recordSuccess`; work that uses its own timers must call both methods
+  /// directly.
   package func recordFailure(_ error: any Error, metadata: Logger.Metadata = [:]) {
     if Task.isCancelled { return }
     counter.increment()

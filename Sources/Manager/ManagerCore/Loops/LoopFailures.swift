@@ -2,7 +2,8 @@ package import ClusterModel
 import ClusterStore
 import NIOConcurrencyHelpers
 
-/// The leader's loops that are failing now. Kept in memory, because the usual cause is that nothing can be stored.
+/// The leader's loops that are failing now. Kept in memory, because loops usually fail when the store cannot be
+/// written.
 package struct LoopFailures: Sendable {
   struct Key: Hashable {
     let loop: String
@@ -13,7 +14,7 @@ package struct LoopFailures: Sendable {
 
   package init() {}
 
-  /// - Returns: the number of failures in a row, if this one is to be logged.
+  /// - Returns: the number of failures in a row, if this failure should be logged; otherwise nil.
   func add(_ error: any Error, to key: Key, in context: LoopContext) -> Int? {
     let first = FailureStreak(since: context.store.now(), clock: context.clock)
     return streaks.withLockedValue { $0[key, default: first].add(error) ? $0[key]?.count : nil }

@@ -5,7 +5,7 @@ import Orchestration
 
 /// Stores what `AddressAllocator` decides.
 package enum AddressRules {
-  /// Turns the cluster network on if nothing is in the way, and gives nodes their blocks and lanes.
+  /// Turns the cluster network on if nothing prevents that, and gives nodes their blocks and lanes.
   package static func admitNodesToNetwork(in transaction: inout StoreTransaction) throws {
     if transaction.view.cluster?.range == nil {
       guard transaction.view.nodes.contains(where: { $0.description.underlay != nil }),
@@ -29,7 +29,7 @@ package enum AddressRules {
 
   /// Gives an address to every task that has just been placed. Services and tasks that predate the cluster network get
   /// addresses too, as many as fit in the transaction.
-  /// - Returns: whether some of them are left for another transaction.
+  /// - Returns: whether any services or tasks are left for another transaction.
   package static func assignAddresses(services: [ServiceID], in transaction: inout StoreTransaction) throws -> Bool {
     let view = transaction.view
     guard let range = view.cluster?.range else { return false }

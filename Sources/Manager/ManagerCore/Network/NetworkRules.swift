@@ -86,8 +86,9 @@ extension StoreView {
     return users.mapValues { $0.sorted() }
   }
 
-  /// Returns who already holds the port. A mesh port is open on every node, so it conflicts with every other use of its
-  /// number. Other ports conflict only on the same node, which the scheduler prevents.
+  /// Describes the current holder of the port, if any: another service, or Warren itself. A mesh port is open on every
+  /// node, so it conflicts with every other use of its number. Other ports conflict only on the same node, which the
+  /// scheduler prevents.
   fileprivate func holder(of port: PublishedPort, other id: ServiceID, published: PortIndex) -> String? {
     if let other = service(withMeshPort: port), other.id != id { return "service \(other.spec.name), on every node" }
     guard port.isMesh else { return nil }

@@ -16,11 +16,12 @@ package struct CopyProgress: Sendable, Equatable {
   }
 }
 
-/// The store before and after the dry run of a file's deploy. It is never stored, so a failed rehearsal leaves no trace
-/// of the file.
+/// Views of the store before and after a dry run of a Compose file's deploy. The plan is never stored, so a failed
+/// rehearsal leaves no trace of the file.
 package typealias FilePlan = (basis: StoreView, planned: StoreView)
 
-/// In-memory state that the leader's operations share with API calls, which changes too often for the Raft log.
+/// In-memory state that the leader's operations share with API calls. This state changes too often to go into the Raft
+/// log.
 package final class OperationActivity: Sendable {
   /// The work of an operation whose input, such as an archive, is available only in its client's call.
   package typealias Upload = @Sendable (OperationContext) async throws -> Void
@@ -37,7 +38,7 @@ package final class OperationActivity: Sendable {
     var uploads: [OperationID: Upload] = [:]
     var plans: [OperationID: FilePlan] = [:]
     var leases: [String: Lease] = [:]
-    /// The result of each export. One client's success overrides the others' failures.
+    /// The result of each export. If several clients share an export, it succeeds as soon as one of them succeeds.
     var exportResults: [OperationID: ClusterOperation.State] = [:]
   }
 
@@ -80,7 +81,7 @@ package final class OperationActivity: Sendable {
     state.withLockedValue { $0.leases.values.contains { $0.volume == volume } }
   }
 
-  /// Lets time pass for a volume's leases, and drops those that expire.
+  /// Adds `time` to the idle time of a volume's leases, and drops the leases that expire.
   package func ageLeases(on volume: String, by time: Duration) {
     state.withLockedValue { state in
       for (id, var lease) in state.leases where lease.volume == volume {

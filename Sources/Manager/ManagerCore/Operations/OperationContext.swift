@@ -37,7 +37,8 @@ package struct OperationContext: Sendable {
     try await update { try $0.advance(id, change) }
   }
 
-  /// Waits until the operation is finished or `isReady`. Also returns on cancellation, or when the store closes.
+  /// Waits until the operation is finished or `isReady` returns true. Also returns on cancellation, or when the store
+  /// closes.
   package func wait(for id: OperationID, untilFinishedOr isReady: (ClusterOperation) -> Bool = { _ in false }) async {
     _ = await store.until([.operation]) { view in
       view.operation(id).map { $0.isFinished || isReady($0) } ?? true
@@ -65,7 +66,8 @@ package struct OperationContext: Sendable {
 
   package func pause() async throws { try await clock.sleep(for: Self.pollInterval) }
 
-  /// Whether the node has no session but is not known to be down, as holds for every node after a change of leader.
+  /// Whether the node has no session but is not known to be down, which is true of every node just after a change of
+  /// leader.
   package func isReconnecting(_ node: NodeID) -> Bool {
     !nodes.isConnected(node) && store.view.node(node)?.state == .ready
   }

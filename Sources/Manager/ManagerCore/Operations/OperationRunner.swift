@@ -6,7 +6,7 @@ import Logging
 package protocol OperationPerformer: Sendable {
   /// Makes one attempt, which ends with the transaction that sets the step `cleaningUp`.
   func perform(_ operation: ClusterOperation) async throws
-  /// Removes the data that the operation has discarded from the nodes, whatever its result.
+  /// Removes from the nodes the data that the operation has discarded, whether or not the operation succeeded.
   func cleanUp(after id: OperationID) async throws
   /// Releases what the operation holds in the store, in the transaction that finishes it.
   func release(_ operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws
@@ -14,8 +14,8 @@ package protocol OperationPerformer: Sendable {
 
 /// Carries out the stored operations while this manager leads, each in a task of its own.
 ///
-/// When the leadership ends the tasks are only cancelled. The next leader undoes the step that was under way, and
-/// begins it again.
+/// When the leadership ends the tasks are cancelled without cleaning up. The next leader undoes the step that was under
+/// way, and begins it again.
 package struct OperationRunner: Sendable {
   let context: OperationContext
   let performer: any OperationPerformer
@@ -95,9 +95,10 @@ package struct OperationRunner: Sendable {
 extension ClusterOperation {
   fileprivate func isRetried(after code: WarrenError.Code) -> Bool {
     switch kind {
-    // An archive can be read only once.
+    // An import cannot be retried, because its archive can be read only once.
     case .importVolume: false
-    // A stack's steps only write to the store, where a full queue or disk is temporary.
+    // The steps of a stack operation only write to the store, where a full queue or disk is temporary, so retry those
+    // errors too.
     case .deleteStack, .pruneStack: [.unavailable, .conflict, .resourceExhausted].contains(code)
     default: [.unavailable, .conflict].contains(code)
     }

@@ -11,7 +11,7 @@ package enum Operations {
     _ operation: ClusterOperation, in transaction: inout StoreTransaction
   ) throws -> OperationID {
     // Awaited operations have their own quota, so that a prune of many volumes does not evict a failover's result.
-    // Updates have one too, because a failed update keeps its backup from being pruned.
+    // Updates also have their own quota, because a failed update's record protects its backup from pruning.
     let isOfUpdate = operation.kind == .updateStack
     let finished = transaction.view.operations.filter { $0.isFinished && $0.isAwaited == operation.isAwaited }
       .filter { ($0.kind == .updateStack) == isOfUpdate }.sorted { $0.meta.version > $1.meta.version }
@@ -22,7 +22,8 @@ package enum Operations {
     return operation.id
   }
 
-  /// Refuses if an operation is copying one of these volumes. A move or switchover locks them only late in the copy.
+  /// Refuses if an operation is copying one of these volumes. Checking the locks is not enough, because a move or
+  /// switchover locks the volumes only late in the copy.
   package static func requireNone(copying names: [String], in view: StoreView) throws(WarrenError) {
     if let other = view.operation(copying: names) { throw other.busyError }
   }
@@ -41,14 +42,16 @@ package enum Operations {
         "the \(operation.title) cannot be cancelled, because it has deployed; wait for it, "
           + "or run 'warren stack rollback \(operation.subject) --to \(update.previousDeploy)'")
     }
-    // A promotion may already have consumed the standby copy, so only finishing it leads to a running service.
+    // Ignore the cancellation of a promotion. It may already have consumed the standby copy, so the service can run
+    // again only if the promotion finishes.
     if operation.failoverStage == .promoting, transaction.view.isReady(operation.targetNode) { return }
     var operation = operation
     operation.state = .cancelling
     try transaction.put(operation)
   }
 
-  /// Undoes the copy that is under way, if any: unlocks its volumes, and marks what it has written as garbage.
+  /// Undoes the copy that is under way, if any: unlocks its volumes, and marks the directories that it has written as
+  /// garbage.
   package static func abandonAttempt(of id: OperationID, in transaction: inout StoreTransaction) throws {
     try transaction.unlockVolumes { $0.dataID.hasPrefix(id.rawValue) }
     try removeGroups(ofMove: id, in: &transaction)
@@ -128,7 +131,7 @@ extension StoreView {
     }
   }
 
-  /// The operation that `cluster restore --from` has started.
+  /// The restore operation that `cluster restore --from` started.
   package var firstRestoreOfLostData: ClusterOperation? {
     operations.first { $0.restore?.scope == .lost && $0.meta.createdAt == cluster?.restoration?.at }
   }

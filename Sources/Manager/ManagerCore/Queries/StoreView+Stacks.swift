@@ -58,7 +58,8 @@ extension StoreView {
     for network in networks { add(ObjectName(.network, network.name), network.labels) }
     for secret in secrets where secret.kind != .registry { add(ObjectName(secret.kind, secret.name), secret.labels) }
     for volume in volumes {
-      // A global service's NAME@NODE belongs to the owner of NAME, which may be external.
+      // A global service's per-node volume NAME@NODE has the same owner as the volume NAME, which may be an external
+      // volume.
       let original = self.volume(named: String(volume.name.prefix { $0 != "@" })) ?? volume
       if original.labels[ServiceSpec.stackLabel] == volume.labels[ServiceSpec.stackLabel] {
         add(ObjectName(.volume, volume.name), volume.labels)
@@ -100,7 +101,8 @@ extension TaskSpec {
 }
 
 extension StoreView {
-  /// - Parameter names: service names, with or without the stack's prefix. Empty means all of the stack's services.
+  /// - Parameter names: service names, with or without the stack's prefix. An empty list means all of the stack's
+  ///   services.
   package func findServices(_ names: [String], ofStack stack: String) throws -> [ClusterService] {
     let all = services(ofStack: stack).filter { !$0.deleting }
     if all.isEmpty { throw WarrenError(.notFound, "stack \(stack) has no services; deploy it first") }

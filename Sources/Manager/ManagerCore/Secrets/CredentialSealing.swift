@@ -22,7 +22,8 @@ package struct CredentialSealing {
     }
   }
 
-  /// Uses a transaction per object, because tasks may be large. Volumes go first, since nodes get the values from them.
+  /// Seals all credentials, with one transaction per object because tasks may be large. Volumes go first, since nodes
+  /// get the credentials from the volumes' records.
   func sealAll() async throws {
     guard store.view.supports(.dataRecords) else { return }
     for id in store.view.volumes.filter(\.options.hasClearCredentials).map(\.id) {

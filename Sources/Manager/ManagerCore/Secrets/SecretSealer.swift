@@ -40,7 +40,7 @@ package struct SecretSealer: Sendable {
 
 extension SealingKeyring {
   /// Returns a keyring that seals with the key of the authority's record, which every manager has. A promoted worker's
-  /// first key is local to it, so other managers could not open values sealed with that key.
+  /// first key exists only on that node, so other managers could not open values sealed with that key.
   package func shared(in view: StoreView) -> SealingKeyring {
     view.cluster?.authority.map { sealing(like: $0.sealedKey) } ?? self
   }

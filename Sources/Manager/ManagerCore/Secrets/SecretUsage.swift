@@ -34,7 +34,7 @@ package enum SecretUsage {
     return users.mapValues { $0.sorted() }
   }
 
-  /// The values that a task may still be started with, after a rollback of its service or its stack too.
+  /// The secret values that a task may still be started with, including after a rollback of its service or stack.
   package static func retainedValues(in view: StoreView) -> Set<SecretValue.ID> {
     let templates = view.services.filter { !$0.deleting }.flatMap {
       [$0.spec.task] + $0.revisions.map(\.task) + liveTemplates(of: $0, in: view)
@@ -59,7 +59,7 @@ package enum SecretUsage {
 }
 
 extension ClusterService {
-  /// The current template, and the one that an unfinished rollout may return to.
+  /// The current template, and the template that an unfinished rollout may return to.
   var templatesInUse: [TaskSpec] {
     guard isRolling, let rollout, let previous = template(of: rollout.from) else { return [spec.task] }
     return [spec.task, previous]

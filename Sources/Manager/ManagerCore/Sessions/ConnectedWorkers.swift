@@ -4,7 +4,8 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// The workers that hold a session to this manager, through which it starts operations on them.
+/// The workers that have a session with this manager. The manager uses these sessions to start operations on the
+/// workers.
 package final class ConnectedWorkers: Sendable {
   package typealias Messages = AsyncStream<Warren_V1_ManagerMessage>
 
@@ -32,14 +33,15 @@ package final class ConnectedWorkers: Sendable {
     return messages
   }
 
-  /// Ends a session. Never call this from the session's cancellation handler, such as `onTermination`: the handler
-  /// holds the task's lock, which the table takes under its own lock to yield a message, so the two could deadlock.
+  /// Ends a session. Never call this from the session's cancellation handler, such as `onTermination`: that could
+  /// deadlock. The handler holds the task's lock, and the table takes the task's lock while holding its own when it
+  /// yields a message.
   package func disconnect(_ node: NodeID, session: UInt64) {
     let failed = table.withLockedValue { $0.disconnect(node, session: session) }
     for continuation in failed { continuation.resume(throwing: Self.lost(node)) }
   }
 
-  /// Has the node start an operation, and returns its outputs as soon as it has started.
+  /// Asks the node to start an operation, and returns the operation's outputs as soon as it has started.
   /// - Parameter input: sends the operation's input, if it has any.
   func begin(
     _ request: Warren_V1_OperationStart.OneOf_Request, on node: NodeID, login: RegistryLogin? = nil,

@@ -11,7 +11,7 @@ package enum AuthorityRotation {
     /// The pin of the authority that signs new certificates.
     package var pin: String
     package var isUnderWay: Bool
-    /// The nodes that have not yet presented a certificate of the new authority in a renewal.
+    /// The nodes that have not yet presented a certificate from the new authority when renewing.
     package var waitingFor: [NodeID]
 
     /// - Throws: `failedPrecondition` when the cluster has no authority.

@@ -10,7 +10,7 @@ package enum ContextRules {
   private static let mostContexts = 2000
   private static let keptAfterExpiry = Duration.seconds(30 * 86_400)
 
-  /// Returns all contexts, including the known ones of earlier releases, which all have the administrator's role.
+  /// Returns all contexts, including the known contexts from earlier releases. Those all have the administrator's role.
   package static func all(in view: StoreView) -> [IssuedContext] {
     let earlier = (view.cluster?.contexts ?? []).filter { view.contexts[Identifier($0.serial)] == nil }
     return Array(view.contexts)
@@ -24,7 +24,8 @@ package enum ContextRules {
     try check(context, in: transaction.view)
     var context = context
     if let issuer, let cluster = transaction.base.cluster {
-      // Check the issuer in this transaction, so that a concurrent revocation of it cannot miss the new context.
+      // Check the issuer in this transaction, so that a concurrent revocation of the issuer cannot miss the new
+      // context.
       if cluster.revoked.contains(where: { $0.serial == issuer }) {
         throw WarrenError(.unauthenticated, "your context was revoked; ask an administrator for another")
       }
@@ -58,7 +59,8 @@ package enum ContextRules {
     }
   }
 
-  /// - Parameter context: the context as its certificate describes it, which is stored if it has no record yet.
+  /// - Parameter context: the context as its certificate describes it, which is stored if the context has no record
+  ///   yet.
   package static func noteUse(
     of context: IssuedContext, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -69,7 +71,7 @@ package enum ContextRules {
   }
 
   /// - Parameter name: a name, which selects all contexts with that name, or the serial of one context.
-  /// - Returns: the revoked contexts, and the contexts that they have issued and that remain valid.
+  /// - Returns: the revoked contexts, and any still valid contexts that were issued using a revoked context.
   package static func revoke(
     _ name: String, withIssued: Bool, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> (revoked: [IssuedContext], remaining: [IssuedContext]) {

@@ -5,7 +5,8 @@ package import ManagerCore
 
 /// Turns the managers' dashboard on and off.
 package enum DashboardRules {
-  /// The options of `warren dashboard enable`. Nil keeps a setting, and an empty text returns it to its default.
+  /// The options of `warren dashboard enable`. Nil keeps a setting, and an empty string resets the setting to its
+  /// default.
   package struct Options: Sendable {
     package var host: String?
     package var listen: String?
@@ -16,7 +17,7 @@ package enum DashboardRules {
 
   private static let refusal = "the dashboard was not changed"
 
-  /// Returns the last settings with these options. A dashboard that was off gets new keys.
+  /// Returns the most recent settings with these options applied. A dashboard that was off gets new keys.
   package static func settings(
     with options: Options, sealer: SecretSealer, in view: StoreView
   ) throws -> DashboardSettings {

@@ -11,8 +11,9 @@ package enum Invitations {
   package static let loginValidity = Duration.seconds(30 * 86_400)
   private static let mostOpen = 100
 
-  /// The code is sealed, so that the dashboard's process can refuse a made-up one without asking a manager.
-  /// - Returns: the link.
+  /// Stores an invitation. Its code is sealed, so that the dashboard's process can refuse a forged code without asking
+  /// a manager.
+  /// - Returns: the invitation link.
   package static func add(
     _ invitation: Invitation, sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> String {
@@ -40,7 +41,8 @@ package enum Invitations {
     return DashboardLinks(settings, nodes: transaction.view.nodes).login(code: code)
   }
 
-  /// Removes the invitation in the transaction that adds the context, so only one of two uses can commit.
+  /// Exchanges an invitation's code for a context. The same transaction removes the invitation, so that only one of two
+  /// concurrent uses can commit.
   package static func accept(
     code: String, request: CertificateRequest, sealer: SecretSealer, now: Timestamp,
     in transaction: inout StoreTransaction

@@ -104,8 +104,8 @@ package struct NodeAdmission: Sendable {
         peer, request: request, stored: view.node(peer.identity.node), standing: view.standing)
       if var node = view.node(grant.identity.node) {
         (node.keys, node.keysSince) = (grant.keys, view.cluster?.restoration?.at)
-        // Go by the presented certificate, not the new one: the answer may be lost, and the node would then be locked
-        // out when the old authority is dropped.
+        // Record the authority of the presented certificate, not of the new one. The response may be lost, and the node
+        // would then be locked out when the old authority is dropped.
         if authority.trust.hasSigned(peer.certificate) { node.authority = authority.pin.text }
         if asNewMember { node.memberID = try Self.newMemberID(of: node, &transaction) }
         try transaction.put(node)
@@ -157,7 +157,8 @@ package struct NodeAdmission: Sendable {
 
   /// Revokes a certificate by its serial number.
   package func revoke(serial: String, subject: String, expiresAt: Timestamp?) async throws {
-    // A serial has 20 random bytes, less any leading zeros. A partial serial is refused, as it would revoke nothing.
+    // A serial has 20 random bytes, printed without leading zeros. A partial serial is refused, as it would revoke
+    // nothing.
     let isSerial = (36...40).contains(serial.utf8.count) && serial.allSatisfy { "0123456789abcdef".contains($0) }
     guard isSerial else {
       throw WarrenError(

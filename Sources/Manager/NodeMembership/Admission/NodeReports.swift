@@ -31,7 +31,7 @@ package enum NodeReports {
     if node != transaction.view.node(id) { try transaction.put(node) }
   }
 
-  /// Records a context's expiry, in place of any context of the same name that expires earlier.
+  /// Records a context's expiry, replacing any context of the same name that expires earlier.
   package static func record(context name: String, _ certificate: Certificate, in transaction: inout StoreTransaction)
     throws
   {

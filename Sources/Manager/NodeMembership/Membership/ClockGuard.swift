@@ -5,8 +5,8 @@ package import Logging
 package import Raft
 import ServiceLifecycle
 
-/// Hands leadership over while this manager's clock is far from the majority's, because the leader checks every
-/// worker's certificate by its own clock.
+/// Gives up the leadership while this manager's clock differs greatly from the majority's clocks, because the leader
+/// uses its own clock to check every worker's certificate.
 package struct ClockGuard: Service {
   private let log: RaftMember
   private let now: @Sendable () -> Timestamp
@@ -35,8 +35,8 @@ package struct ClockGuard: Service {
 }
 
 extension RaftOverview {
-  /// Returns a message if a majority of the voters' clocks differ from the member's by more than certificates allow,
-  /// all in the same direction.
+  /// Returns a message if the member's clock is wrong: a majority of the voters' clocks differ from it in the same
+  /// direction, by more than certificates tolerate.
   /// - Parameter now: the time on this manager's clock.
   package func clockProblem(of member: MemberID, now: Timestamp) -> String? {
     let times = clocks.merging([own: now]) { $1 }

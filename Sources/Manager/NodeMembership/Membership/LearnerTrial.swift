@@ -2,7 +2,7 @@ import Consensus
 import Raft
 
 /// Decides which learners may become voters: those that were reachable and up to date at every check for long enough.
-/// An unstable or lagging voter would cost the others their quorum at the next failure. Pure; the leader checks at
+/// An unstable or lagging voter would make the cluster lose its quorum at the next failure. Pure; the leader checks at
 /// steady intervals.
 struct LearnerTrial {
   /// A learner that lags by at most this many entries counts as up to date.

@@ -16,7 +16,7 @@ struct MemberPlan {
 
   /// The member IDs of the store's managers.
   var wanted: MemberSet
-  /// The unwanted members that are removed even if that costs the quorum.
+  /// The members to remove even if the cluster then loses its quorum.
   var forced: MemberSet = []
   /// The learners that have passed their trial, and may become voters.
   var proven: MemberSet = []
@@ -24,7 +24,8 @@ struct MemberPlan {
   /// How long this manager has led. A member's silence before that time does not count.
   var leading = Duration.zero
 
-  /// A voter that is absent for longer becomes a learner, if the cluster then tolerates more failures.
+  /// A voter that is absent for longer than this is demoted to a learner, if the cluster can then tolerate more
+  /// failures.
   static let autopilotPatience = Duration.seconds(300)
 
   private var voters: MemberSet { overview.configuration.voters }

@@ -4,7 +4,8 @@ package import Consensus
 import Orchestration
 import Raft
 
-/// Decides whether a node may be removed or change its role now. Pure; called inside the transaction that does so.
+/// Decides whether a node may be removed or change its role now. Pure; called inside the transaction that makes the
+/// change.
 package struct MembershipRules {
   /// The default API and Raft ports, which a promoted node listens on unless it was given others.
   private static let ports: Set<UInt16> = [OwnPort.api.port, OwnPort.raft.port]
@@ -100,7 +101,7 @@ package struct MembershipRules {
     let consequence =
       "\(doing) \(node.id) leaves \(voters.count) managers that vote, of which \(needed) have to be there and \(there) \(there == 1 ? "is" : "are"): "
       + "nothing could be changed until \(missing.isEmpty ? "one joins" : "more of \(missing.joined(separator: ", ")) are back")"
-    // Even a forced change needs a remaining voter, which can lead afterwards.
+    // Even a forced change needs a remaining voter, so that some manager can lead afterwards.
     if force, !voters.isEmpty { return ["it was forced: \(consequence)"] }
     let remedy =
       missing.first.map {

@@ -30,7 +30,8 @@ package enum NodeRegistration {
     {
       node.orderedRestart = nil
     }
-    // Only a restarted daemon ends the reboot. The old daemon may also register again, if the leader changes.
+    // Only an announcement from a restarted daemon ends the reboot. The old daemon may also register again if the
+    // leader changes.
     if node.isRebooting, !announced.isRebooting { node.orderedRestart = nil }
     return node
   }
@@ -41,9 +42,9 @@ package enum NodeRegistration {
     announced.memberID == (stored.isManager ? stored.memberID : 0)
   }
 
-  /// Returns the workers to mark as ready when the first one returns after all were down, as after a partition or a
-  /// power cut. Workers whose tasks may still run then get the same grace as after a change of leader, before their
-  /// tasks move to the first one.
+  /// Returns the other workers to mark as ready when one worker returns after all were down, as after a partition or a
+  /// power cut. Workers whose tasks may still be running then get the same grace period as after a change of leader,
+  /// before their tasks move to the worker that returned.
   package static func expected(with arrived: ClusterNode?, in view: StoreView) -> [ClusterNode] {
     guard let arrived, arrived.state == .down else { return [] }
     let others = view.nodes.filter { $0.isWorker && $0.id != arrived.id }
@@ -64,8 +65,10 @@ package enum NodeRegistration {
     return node
   }
 
-  /// Ends the wait for a rebooting node when its time is up, after which it counts as lost like any node that is down.
-  /// - Parameter leading: how long this manager has led. If the whole site was off, the others are still booting.
+  /// Ends the wait for a rebooting node once its deadline has passed. The node then counts as lost, like any node that
+  /// is down.
+  /// - Parameter leading: how long this manager has led. If the whole site was off, the other nodes may still be
+  ///   booting.
   package static func awaitingReboot(_ stored: ClusterNode, now: Timestamp, leading: Duration) -> ClusterNode {
     guard stored.isRebooting, let deadline = stored.orderedRestart?.deadline else { return stored }
     var node = stored

@@ -28,8 +28,8 @@ package enum NodeRemoval {
     try transaction.put(cluster)
   }
 
-  /// Whether a scale-down has yet to remove a higher slot. The planner knows a slot only by its tasks, so without this
-  /// task it would keep the higher slot, and that slot's data, instead.
+  /// Whether a scale-down still has to remove a higher slot than this task's slot. The planner knows a slot only by its
+  /// tasks, so if this task were removed, the planner would keep the higher slot and its data instead.
   private static func isOutnumbered(_ task: ClusterTask, in view: StoreView) -> Bool {
     guard task.desiredState != .remove, task.run == nil,
       let replicas = view.service(task.serviceID)?.spec.mode.replicas,

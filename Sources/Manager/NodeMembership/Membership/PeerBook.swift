@@ -13,7 +13,8 @@ import ServiceLifecycle
 /// This manager's list of all managers and their addresses.
 ///
 /// The list comes from the store, and from what members announce when they connect, so a changed address is known
-/// before it can be stored. After a start it comes from a file, because the manager needs its peers to catch up.
+/// before it can be stored. At startup the list is read from a file, because the manager must reach its peers before
+/// its store can catch up.
 package final class PeerBook: Sendable {
   package struct Entry: Codable, Sendable, Hashable {
     package var node: String
@@ -43,7 +44,7 @@ package final class PeerBook: Sendable {
     package var nodeID: NodeID { NodeID(node) }
   }
 
-  /// An address that a member announced for itself, which applies until the store has a new address for it.
+  /// An address that a member announced for itself, which is used until the store has a new address for that member.
   private struct Announcement {
     var address: HostPort
     var instead: String
@@ -97,7 +98,7 @@ package final class PeerBook: Sendable {
     }
   }
 
-  /// Adopts another manager's list until the store has something new. Returns once the file is written.
+  /// Adopts another manager's list until the store has a newer list. Returns once the file is written.
   package func learn(_ entries: [Entry]) {
     state.withLockedValue { state in
       if entries == state.entries { return }
@@ -132,7 +133,8 @@ package final class PeerBook: Sendable {
   func update(from nodes: some Sequence<ClusterNode>, former: [Cluster.FormerManager] = []) {
     let stored = nodes.compactMap(Entry.init).sorted(on: \.member)
     if stored.isEmpty { return }
-    // Skip a former manager whose address a current manager uses, so that the latter is not told it was superseded.
+    // Skip a former manager whose address a current manager uses, so that the current manager is not told that it was
+    // superseded.
     let former = former.filter { gone in !stored.contains { $0.raftAddress == gone.raftAddress } }
     state.withLockedValue { state in
       let isNews = state.former != former
@@ -192,8 +194,8 @@ package struct PeerBookKeeper: Service {
 
   package func run() async throws {
     await cancelWhenGracefulShutdown {
-      // Wait until the store has caught up, because until then the book is more recent. A barrier itself waits for a
-      // leader; the pause is for a log that refuses at once.
+      // Wait until the store has caught up, because until then the book is more recent. The barrier waits for a leader
+      // by itself; the sleep only avoids a busy loop if the log fails at once.
       while !Task.isCancelled, (try? await log.readBarrier()) == nil { try? await Task.sleep(for: .seconds(1)) }
       await store.follow([.node]) { book.update(from: $0.nodes, former: $0.cluster?.formerManagers ?? []) }
     }

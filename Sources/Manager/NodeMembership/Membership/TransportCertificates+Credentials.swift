@@ -10,8 +10,8 @@ import X509
 extension TransportCertificates {
   /// - Parameters:
   ///   - book: maps nodes to Raft members. A node that is not listed is not a member.
-  ///   - store: supplies the keys of removed nodes. It may lack the other managers' current keys, because they renew
-  ///     them while this manager is away.
+  ///   - store: supplies the keys of removed nodes. It may lack the other managers' current keys, because keys may have
+  ///     been renewed while this manager was offline.
   package init(_ credentials: NodeCredentials, book: PeerBook, store: ClusterStore) throws {
     let trust = credentials.trust
     let cluster = credentials.identity.cluster

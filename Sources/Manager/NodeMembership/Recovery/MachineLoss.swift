@@ -5,7 +5,7 @@ import Protection
 
 /// Adapts a refounded state for `cluster restore --from`, where the machines are lost with their data. Pure.
 package struct MachineLoss: Sendable {
-  /// The node of the machine that is being restored to.
+  /// The node of the machine on which the cluster is being restored.
   let node: ClusterNode
   /// Whether the workers have survived, so that only the managers are lost.
   let keepsWorkers: Bool
@@ -17,11 +17,11 @@ package struct MachineLoss: Sendable {
     self.request = request
   }
 
-  /// Whether the machine is a worker of the cluster, which has kept its data.
+  /// Whether the machine being restored to is an existing worker of the cluster, and so still has its data.
   private func isSurvivor(in before: StoreView) -> Bool { keepsWorkers && before.node(node.id)?.isManager == false }
 
   /// Returns the node that the new machine replaces: the one with its name, or else the former manager with the most
-  /// data. A worker of another name is never replaced, since it may return.
+  /// data. A worker with a different name is never replaced, since it may return.
   package func predecessor(in before: StoreView) -> ClusterNode? {
     guard node.isWorker, !isSurvivor(in: before) else { return nil }
     let rank = { (old: ClusterNode) in (before.volumes.count { $0.nodeID == old.id }, old.id) }
@@ -47,7 +47,8 @@ package struct MachineLoss: Sendable {
       if task.isDone { view.rewrite(task) } else { view.remove(task) }
     }
     for record in view.volumes where record.nodeID.map(survivors.contains) == false {
-      // A volume whose standby is on this survivor is not lost: that copy is newer than any backup, and can fail over.
+      // A volume is not lost if its standby is on the surviving machine. That copy is newer than any backup, and the
+      // volume can fail over to it.
       let standby = refounded.standbyGroup(of: refounded.outermost(record).id)?.standbyNode
       if standby != node.id || !isSurvivor(in: before) { markLost(record, in: &view) }
     }
@@ -89,7 +90,8 @@ package struct MachineLoss: Sendable {
     view.rewrite(record)
   }
 
-  /// The new machine gets the old one's labels, records and pins, and the constraints that name it.
+  /// Makes the new machine the successor of the old node: transfers its labels, records and pins, and rewrites the
+  /// constraints that name it.
   private func succeed(_ old: ClusterNode, in view: inout StoreView) {
     var own = view.node(node.id) ?? node
     own.meta = old.meta
@@ -134,7 +136,7 @@ package struct MachineLoss: Sendable {
 }
 
 extension StoreView {
-  /// Changes an object directly, without a log entry. Only for a state that no manager is running on yet.
+  /// Changes an object directly, without a log entry. Use this only on a state that no manager is using yet.
   package mutating func rewrite(_ object: some StoreObject) {
     var object = object
     object.meta.version = index

@@ -17,8 +17,8 @@ package struct Refounding: Sendable, Equatable {
   /// When the backup was made; nil if the state comes from the manager's own log.
   package var backup: Timestamp?
 
-  /// How far the log index jumps, past any entries written after this state. Object versions are log indexes, and must
-  /// never be reused.
+  /// How far the log index jumps ahead, to skip any entries that were written after this state. Object versions are log
+  /// indexes, and must never be reused.
   private static let gap: LogIndex = 1_000_000
 
   package init(manager: NodeID, runsContainers: Bool, now: Timestamp, backup: Timestamp? = nil) {
@@ -29,8 +29,9 @@ package struct Refounding: Sendable, Equatable {
   }
 
   /// Returns the member ID of the new group's founder: the current time, because IDs may have been assigned after this
-  /// state was written. The ID exceeds every known one even if the clock is wrong. It counts milliseconds, so that of
-  /// two groups founded in the same second one fences the other. Earlier versions used seconds, which give lower IDs.
+  /// state was written. The ID exceeds every known one even if the clock is wrong. It is in milliseconds, so that if
+  /// two groups are founded in the same second, the later group still fences the earlier one. Earlier versions used
+  /// seconds, which give lower IDs.
   package func founder(of view: StoreView) -> UInt64 {
     let known = view.nodes.map(\.memberID).max() ?? 0
     let least = max(known, view.cluster?.lastMemberID ?? 0, view.cluster?.founder ?? 0) + 1000
@@ -57,7 +58,8 @@ package struct Refounding: Sendable, Equatable {
     }
     if var own = before.node(manager) {
       if backup != nil {
-        // The restored machine may not be the one that had this name, so the old one is fenced in case it returns.
+        // The restored machine may not be the machine that had this name before, so fence the old machine in case it
+        // returns.
         if own.memberID != 0 {
           cluster.formerManagers.append(
             Cluster.FormerManager(node: own.id, memberID: own.memberID, raftAddress: own.raftAddress))
@@ -87,15 +89,16 @@ package struct Refounding: Sendable, Equatable {
     view.rewrite(cluster)
     endOperations(in: &view)
     forgetDueRuns(in: &view)
-    // A task's volumes may have been moved or replaced since, so its node must not start it on the old directories.
+    // A task's volumes may have been moved or replaced since the backup, so its node must not start the task on the old
+    // directories.
     for var task in view.tasks where cluster.verifiesData && !task.status.state.isTerminal {
       let hasVolumes = !task.volumeIDs.isEmpty
       guard hasVolumes || task.isPlaced && mayHaveStartedSinceBackup(task) else { continue }
       task.awaitsVerification = true
       view.rewrite(task)
     }
-    // Drop pending tasks: one may have been placed since, and that node's reports would be refused if it were placed
-    // again elsewhere.
+    // Drop pending tasks. Such a task may have been placed on a node since the backup, and that node's reports would be
+    // refused if the task were now placed elsewhere.
     for task in view.tasks where task.status.state == .pending && task.nodeID == nil { view.remove(task) }
     // Remove the tasks of nodes that are gone, because no worker is left to report that they have stopped.
     for var task in view.tasks {
@@ -120,7 +123,8 @@ package struct Refounding: Sendable, Equatable {
 
   private func mayHaveStartedSinceBackup(_ task: ClusterTask) -> Bool { backup != nil && task.status.state < .starting }
 
-  /// Decides which workers to wait for. That is needed only after a backup: a manager's own state is nearly current.
+  /// Decides which workers to wait for. Waiting is needed only when restoring a backup, because a manager's own state
+  /// is nearly current.
   private func dataRecovery(of view: StoreView) -> DataRecovery {
     let workers = Set(view.dataNodes.map(\.id))
     let changes = view.tasks.map(\.meta) + view.services.map(\.meta) + view.volumes.map(\.meta) + view.nodes.map(\.meta)

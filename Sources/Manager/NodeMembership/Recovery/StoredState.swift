@@ -25,7 +25,7 @@ package enum StoredState {
     return try view(snapshot: snapshot, entries: entries.filter { $0.index <= storage.hardState.commit })
   }
 
-  /// Returns the snapshot that a new log starts with to have `view` as its state.
+  /// Encodes `view` as the initial snapshot of a new log.
   package static func snapshot(of view: StoreView) throws -> [UInt8] {
     try SessionStateMachine(ClusterStore(view: view)).snapshot()()
   }

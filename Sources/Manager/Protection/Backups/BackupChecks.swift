@@ -4,7 +4,7 @@ import ManagerCore
 import Orchestration
 import Restic
 
-/// When a destination is checked, and what is known about damage to it. Pure.
+/// Decides when a destination is checked, and tracks known damage to its data. Pure.
 enum BackupChecks {
   /// The part of the data that is due to be read: one part a day, or everything if the period is under two days.
   static func dueSubset(at destination: BackupDestination, now: Timestamp, in view: StoreView) -> Restic.Subset? {
@@ -47,7 +47,8 @@ enum BackupChecks {
     progress.partReadAt = start
     if subset.number == subset.parts {
       progress.allReadAt = start
-      // Keep damage that was found after this read began: a restore may have hit it in data that was already read.
+      // Keep damage that was found after this read began: a restore may have found the damage in data that this check
+      // had already read.
       if record.damage.map({ $0.foundAt <= start }) == true { record.damage = nil }
     }
     record.progress = progress

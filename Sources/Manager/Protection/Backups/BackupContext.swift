@@ -23,7 +23,7 @@ package struct BackupContext: Sendable {
   /// The destinations that are being checked, pruned or repaired.
   private let maintained = NIOLockedValueBox<Set<BackupDestination.ID>>([])
 
-  /// - Parameter state: produces what `cluster backup` would write now.
+  /// - Parameter state: produces a backup of the current cluster state, as `cluster backup` does.
   package init(
     store: ClusterStore, nodes: VolumeCopier, sealer: SecretSealer, node: NodeID, dataDirectory: String, logger: Logger,
     exportImage: @escaping ImageExport, state: @escaping @Sendable () async throws -> Backup

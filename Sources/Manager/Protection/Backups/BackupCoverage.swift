@@ -3,7 +3,8 @@ import ClusterStore
 import DataRules
 import Orchestration
 
-/// Which volumes and paths are backed up, how, and which of them together. A pure function of the store.
+/// Determines which volumes and paths are backed up, by which method, and which must be saved together. A pure function
+/// of the store.
 struct BackupCoverage {
   struct Entry {
     var item: BackupPlan.Item
@@ -72,7 +73,8 @@ struct BackupCoverage {
     return uses
   }
 
-  /// The use whose policy applies: mount before service, then the safest, so a sidecar cannot opt a database out.
+  /// The use whose policy applies. A mount's policy takes precedence over a service's policy, and then the safest
+  /// method wins, so that a sidecar cannot disable a database's backup.
   private static func deciding(_ uses: [Use]) -> Use? {
     let order: [BackupPolicy.Method?] = [.command, .copy, nil, .live, .off]
     let rank = { (use: Use) in

@@ -7,9 +7,9 @@ import WarrenAPI
 import WarrenProto
 
 package struct BackupCredentials: Sendable {
-  /// Opens both repositories, and never leaves the managers.
+  /// The credentials that open both repositories. They never leave the managers.
   package let owner: BackupAccess
-  /// Opens only the repository of volumes.
+  /// The credentials for nodes, which open only the repository of volumes.
   package private(set) var node: BackupAccess
 
   package init(owner: BackupAccess, nodePassword: String) {

@@ -8,7 +8,7 @@ package import WarrenProto
 extension BackupDestination {
   private static let most = 16
 
-  /// The destination as a request would leave it, without new credentials.
+  /// Creates the destination that results from applying the request. New credentials are not applied here.
   package init(_ request: Warren_V1_PutBackupDestinationRequest, in view: StoreView) throws(WarrenError) {
     if request.update {
       self = try view.findBackupDestination(request.name)

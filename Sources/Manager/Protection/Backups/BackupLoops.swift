@@ -64,7 +64,7 @@ package struct BackupLoops: Sendable {
   }
 
   private func collectRecords() async throws {
-    // Align here too, because the end of a task can change what is covered.
+    // Align the records here too, because the end of a task can change which data is backed up.
     try await store.update(in: loops.term) { try BackupRecords.alignBackups(in: &$0) }
     let before = store.view.backupRecords
     await withDiscardingTaskGroup { group in
@@ -77,7 +77,8 @@ package struct BackupLoops: Sendable {
     }
   }
 
-  /// - Parameter before: the records before the poll. One that has changed since may have a newer result, and is kept.
+  /// - Parameter before: the records before the poll. A record that has changed since then may have a newer result, and
+  ///   is not overwritten.
   private func collect(from node: NodeID, unchangedSince before: StoreTable<BackupRecord>) async throws {
     let records = try await withDeadline(Self.interval, clock: loops.clock) {
       try await context.operations(on: node).backupRecords()
@@ -101,7 +102,7 @@ package struct BackupLoops: Sendable {
     guard destination.isPrunedAutomatically, store.view.operationReadingBackups == nil,
       BackupPruning.isPruningDue(at: destination.id, now: store.now(), in: store.view)
     else { return }
-    // The damage is a condition already, and its repair is followed by a prune.
+    // Skip pruning a damaged repository. The damage is already reported as a condition, and a prune follows the repair.
     if store.view.damageResult(at: destination) != nil { return }
     try await BackupRepository(destination, context).prune()
   }
@@ -117,7 +118,8 @@ package struct BackupLoops: Sendable {
     try await store.update(in: loops.term) { try Drills.startDue(now: store.now(), in: &$0) }
   }
 
-  /// Removes leftover drill copies. This runs even without a backup destination, because a rehearsal needs none.
+  /// Removes leftover drill copies. This runs even without a backup destination, because rehearsals make such copies
+  /// and need no destination.
   private func removeAbandonedCopies() async {
     await LeaderLoop("remove-drill-copies", in: loops).run(wakingOn: [.operation]) {
       if Drills.copies(in: store.view).isEmpty { return .done }

@@ -74,7 +74,8 @@ extension ClusterVolume {
 }
 
 extension StoreChange {
-  /// Whether the change may alter what is backed up. Changes of tasks may too, but are left to polling.
+  /// Whether the change may alter what is backed up. Task changes can also have that effect, but are detected by
+  /// polling instead.
   package var affectsBackups: Bool {
     switch self {
     case .backupDestination, .volume: true

@@ -22,8 +22,9 @@ enum BackupPruning {
     return hasNews || BackupTiming.isRetryDue(pruning, now: now)
   }
 
-  /// The snapshots to remove. Only those of this cluster since its last restore expire by retention, and only for
-  /// volumes that it still backs up. A series is keyed by volume id, so reusing a name starts a new series.
+  /// The snapshots to remove. The retention policy applies only to snapshots that this cluster made since its last
+  /// restore, and only for volumes that are still backed up. A series is keyed by volume id, so reusing a name starts a
+  /// new series.
   static func expired(
     of snapshots: [BackupSnapshot], at destination: BackupDestination.ID, now: Timestamp, in view: StoreView
   ) throws(WarrenError) -> [BackupSnapshot] {
@@ -66,7 +67,7 @@ enum BackupPruning {
     return Set(held.map(\.id))
   }
 
-  /// The cluster's damaged snapshots whose data has a newer, intact snapshot.
+  /// The cluster's damaged snapshots for which a newer, intact snapshot of the same data exists.
   static func replacedDamaged(of snapshots: [BackupSnapshot], in view: StoreView) -> [BackupSnapshot] {
     let own = snapshots.markingSuperseded(record: view.volume).filter(view.hasMade)
     let whole = own.filter { !($0.isDamaged || $0.isEmpty || $0.isIncomplete || $0.isRewritten || $0.isSuperseded) }
@@ -84,7 +85,8 @@ extension BackupSnapshot {
 }
 
 extension StoreView {
-  /// A running restore or drill. Pruning waits for it, since it takes no lock and may need an expired snapshot.
+  /// A running restore or drill. Pruning waits for such an operation, because the operation takes no repository lock
+  /// and may need an expired snapshot.
   package var operationReadingBackups: ClusterOperation? {
     operations.first { [.restoreBackup, .drill].contains($0.kind) && !$0.isFinished }
   }

@@ -3,8 +3,8 @@ package import ClusterStore
 import DataRules
 
 package enum BackupRecords {
-  /// Gives each covered volume a record, whose age tells when a first backup is overdue, and removes stale records.
-  /// Also stores in each volume the policy that it inherits from its services.
+  /// Creates a backup record for each covered volume, and removes stale records. A new record's age shows when the
+  /// first backup is overdue. Also stores in each volume the policy that it inherits from its services.
   static func alignBackups(in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let isUsed =
@@ -29,7 +29,8 @@ package enum BackupRecords {
     for record in wanted where transaction.view.backupRecords[record.id] == nil { try transaction.put(record) }
   }
 
-  /// Stores the outcome of an attempt. A node that knows of no success, as after a move, does not erase the last one.
+  /// Stores the outcome of an attempt. If the node knows of no successful backup, as after a move, the stored success
+  /// is kept.
   static func report(_ reported: BackupRecord, in transaction: inout StoreTransaction) throws {
     guard let stored = transaction.view.backupRecords[reported.id] else { return }
     var record = stored

@@ -2,7 +2,8 @@ package import ClusterModel
 import ClusterStore
 import Restic
 
-/// `backup repair`: drops what cannot be read, saves all live data again, and marks the snapshots that stay damaged.
+/// Implements `backup repair`: drops the data that cannot be read, saves all live data again, and marks the snapshots
+/// that stay damaged.
 ///
 /// A repair can be repeated after any interruption. The damage stays recorded until the last step has read all data.
 package struct BackupRepair: Sendable {
@@ -76,7 +77,8 @@ package struct BackupRepair: Sendable {
     } catch {
       failure = error
     }
-    // Mark even after a failure or a cancellation, because only a marked snapshot can be restored in part.
+    // Mark the damaged snapshots even after a failure or a cancellation, because only a marked snapshot can be restored
+    // in part.
     let marking = await Task { [repairs] in
       var damaged: [String] = []
       for repair in repairs { damaged += try await repair.markRemainingDamage() }

@@ -2,12 +2,13 @@ package import ClusterModel
 package import ClusterStore
 
 package enum BackupReports {
-  /// Stores a node's report, but only for the volumes that it holds. Storing a report twice changes nothing.
+  /// Stores a node's report, but only for the volumes on that node. Storing a report twice changes nothing.
   package static func store(
     _ records: [BackupRecord], from node: NodeID, in transaction: inout StoreTransaction
   ) throws {
     let own = records.filter { transaction.view.volume(VolumeID($0.subject))?.nodeID == node }
-    // A node may get its plan before the records exist, and does not repeat an acknowledged report.
+    // Create missing records first. A node may get its plan before the records exist, and never repeats a report that
+    // was acknowledged.
     if own.contains(where: { transaction.view.backupRecords[$0.id] == nil }) {
       try BackupRecords.alignBackups(in: &transaction)
     }

@@ -33,7 +33,7 @@ package struct BackupRepository: Sendable {
   }
 
   /// Saves the images and then the cluster's state, which refers to their snapshots.
-  /// - Returns: the results of the images that have failed, and that of the state.
+  /// - Returns: the results of the images that have failed, and the result of the state's backup.
   @discardableResult
   func saveState(rereadsAll: Bool = false) async throws -> [BackupRecord] {
     var images: [BackupRecord] = []
@@ -89,7 +89,8 @@ package struct BackupRepository: Sendable {
     let expired = try expired(of: listing.snapshots)
     let damaged = Set(listing.damaged).subtracting(expired.map(\.id))
     if expired.isEmpty, !always, !(listing.hasMarks && damaged.isEmpty) { return }
-    // Check first that the remaining snapshots have their data, since they are about to be the only ones.
+    // Before removing snapshots, check that the remaining snapshots have all their data, since they will be the only
+    // copies left.
     try await restic.check(reading: nil)
     try await restic.forget(expired.map(\.id))
     note(expired)
@@ -105,7 +106,7 @@ package struct BackupRepository: Sendable {
         + "or remove them with 'restic forget'")
   }
 
-  /// Checks both repositories, and that they still have each last good snapshot.
+  /// Checks the destination's cluster and volume repositories, and that each item's last good snapshot exists.
   /// - Returns: a failed result if the check fails, or if earlier damage has not been cleared by a full read.
   package func check(readingData: Bool) async throws -> BackupRecord {
     let result = try await context.maintaining(destination) { try await check(reading: readingData ? .all : nil) }

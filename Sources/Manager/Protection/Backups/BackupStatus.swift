@@ -59,7 +59,7 @@ package struct BackupStatus {
   private func judged(_ entry: Entry, _ timing: BackupTiming?, _ view: StoreView) -> Entry {
     var entry = entry
     let record = entry.record
-    // A node's clock may be ahead, so cap its time of success at the time when the record was stored.
+    // A node's clock may be ahead, so cap the reported time of success at the time when the record was stored.
     let success = min(record.succeededAt ?? record.meta.createdAt, record.meta.updatedAt)
     let deadline = record.meta.version == 0 ? nil : timing?.deadline(after: success)
     if !record.error.isEmpty {

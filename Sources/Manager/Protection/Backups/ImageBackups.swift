@@ -13,7 +13,8 @@ package enum ImageBackups {
     return services.compactMap(view.imageRecord(of:)).distinct(by: \.id).sorted(on: \.id)
   }
 
-  /// The subject of the image's record. It includes a digest, so new content under the same name is saved anew.
+  /// The subject of the image's backup record. It includes a digest, so that new content under the same name gets a new
+  /// backup.
   static func subject(of image: ImageRecord) -> String {
     "\(BackupRecord.imagePrefix)\(image.id) \(image.digests.min()?.suffix(12) ?? "")"
   }

@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 package import WarrenProto
 
-/// Lists what is not protected, each with the command that closes the gap. A pure function of the store.
+/// Lists the gaps in the cluster's protection, each with the command that closes it. A pure function of the store.
 package enum ProtectionGaps {
   private static let mostOfKind = 50
   private static let addBackup = "warren backup add NAME REPOSITORY --password-file FILE"

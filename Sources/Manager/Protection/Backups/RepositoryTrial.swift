@@ -5,7 +5,8 @@ import Restic
 
 /// Creates or opens a destination's repositories, and tries them from every connected node.
 ///
-/// Nothing else creates a repository. So if a disk is not mounted, the backup fails instead of starting a second one.
+/// Nothing else creates a repository. So if a disk is not mounted, the backup fails instead of creating a second
+/// repository.
 package struct RepositoryTrial: Sendable {
   package let credentials: BackupCredentials
   package private(set) var nodes: [NodeID] = []
@@ -44,7 +45,8 @@ package struct RepositoryTrial: Sendable {
     }
   }
 
-  /// Refuses a repository inside a path that it backs up. Nodes check this too, for links and for later paths.
+  /// Refuses a repository that lies inside a path which is backed up to it. Nodes check this too, to catch symbolic
+  /// links and paths that are added later.
   private static func requireOutsideData(_ destination: BackupDestination, in view: StoreView) throws {
     guard destination.repository.hasPrefix("/") else { return }
     let copied = BackupCoverage(view).covered(by: destination).filter { $0.item.policy.method != .command }

@@ -24,7 +24,7 @@ struct ContainerFailure: Error {
   }
 
   init(_ problem: DeployVerdict.Problem, of service: String, task: ClusterTask?) {
-    // The verdict's advice is left out, because its task is gone by the time this is read.
+    // The verdict's advice is left out, because the advice refers to a task that will be gone when the user reads this.
     let reason = problem.message.split(separator: "; ").prefix(2).joined(separator: "; ")
     let lines = problem.lastLines.isEmpty ? task?.lastLines ?? [] : problem.lastLines
     details = "\(service) \(reason)" + (lines.isEmpty ? "" : "; its last lines: \(lines.joined(separator: " | "))")

@@ -8,7 +8,7 @@ package struct DrillCopy: Sendable {
   private static let verifyTimeout = Duration.seconds(3600)
   /// How long a failing verify command is retried, since a service without a health check may not be ready yet.
   private static let verifyGrace = Duration.seconds(60)
-  /// How long the copy has to keep running once it is up, since a first good probe says little about the data.
+  /// How long the copy has to keep running once it is up, since a single successful probe says little about the data.
   private static let settleTime = Duration.seconds(5)
 
   private let context: OperationContext
@@ -49,10 +49,11 @@ package struct DrillCopy: Sendable {
     }
   }
 
-  /// Creates the copy, whose volumes must be on their nodes, waits until it is up, and runs its checks.
+  /// Creates the copy of the stack, waits until it is up, and runs its checks. The copy's volumes must already be on
+  /// their nodes.
   /// - Parameters:
   ///   - patience: see `DeployVerdict.Watch`.
-  ///   - ports: the ports on which each copy has to listen, keyed by its original's name.
+  ///   - ports: the ports on which each copy has to listen, keyed by the name of the original service.
   /// - Returns: the time that the copy needed to start, and a finding for each service.
   /// - Throws: `ContainerFailure`, or `resourceExhausted` if the copy fills a disk.
   func run(
@@ -110,7 +111,7 @@ package struct DrillCopy: Sendable {
 
   private func awaitFullDisk(on node: NodeID) async throws -> NodeID {
     let stack = Drill.stack(of: id)
-    // Retry without limit, since the verdict reports a node that stays away.
+    // Retry without limit, since the verdict reports a node that stays unreachable.
     while (try? await context.operations(on: node, needing: .operability).guardReserve(from: stack)) == nil {
       try await context.clock.sleep(for: .seconds(1))
     }
@@ -139,7 +140,8 @@ package struct DrillCopy: Sendable {
     task(of: service)?.readinessCheck != nil || !service.verifyCommands.isEmpty
   }
 
-  /// Throws if the new image has dropped a `VOLUME`, since it could pass every check without the old image's data.
+  /// Throws if the new image has dropped a `VOLUME`, since the copy could then pass every check without using the
+  /// existing data.
   private func requireImageVolumes(_ service: DrillPlan.Service) throws {
     guard let task = task(of: service) else { return }
     let name = service.original.spec.name

@@ -7,7 +7,8 @@ enum DrillIsolation {
     "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "IPC_LOCK", "KILL", "MKNOD", "NET_BIND_SERVICE",
     "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT", "SYS_NICE", "SYS_PTRACE", "SYS_RESOURCE",
   ]
-  /// The system paths that a copy may mount. Others may hold sockets or devices, which work even if read-only.
+  /// The system paths that a copy may mount. Other system paths may contain sockets or devices, which are usable even
+  /// through a read-only mount.
   private static let harmlessSystemPaths = [
     "/etc/localtime", "/etc/timezone", "/etc/machine-id", "/usr/share/zoneinfo", "/lib/modules",
   ]

@@ -5,7 +5,7 @@ import ManagerCore
 import Orchestration
 import Stacks
 
-/// The copy of a stack that a drill or a rehearsal starts, and the data that it starts on. Pure.
+/// Describes the copy of a stack that a drill or a rehearsal starts, and the data that the copy uses. Pure.
 struct DrillPlan: Sendable {
   struct Service: Sendable {
     let id = ServiceID.random()
@@ -14,11 +14,12 @@ struct DrillPlan: Sendable {
     var spec: ServiceSpec
     /// Notes for the report, such as which mounts lack their data.
     var caveats: [String] = []
-    /// The names of the backups that the service starts on, or loads with its `verify` command.
+    /// The names of the backups that are restored for the service, or that its `verify` command loads.
     var restored: Set<String> = []
 
     var verifyCommands: [[String]] = []
-    /// Whether a rehearsal's original is a running server, so that even an exit with 0 is a failure.
+    /// In a rehearsal: whether the original service is a running server. If so, even an exit with status 0 is a
+    /// failure.
     var isServer = false
     /// In a rehearsal: the paths at which the original has data only because its image declares a `VOLUME`.
     var imageVolumes: [String] = []
@@ -38,7 +39,8 @@ struct DrillPlan: Sendable {
     var isOverlay = false
   }
 
-  /// The directory in which a verify command finds the backup as the file `dump`. A dump cannot replace database files.
+  /// The directory in which a verify command finds the backup as the file `dump`. A dump is mounted separately, because
+  /// it cannot stand in for the database's files.
   static let dumpDirectory = "/warren-drill"
 
   private(set) var services: [Service] = []
@@ -46,14 +48,14 @@ struct DrillPlan: Sendable {
   private(set) var skipped: [Finding] = []
   /// In a rehearsal, the reason why each running service has no copy, by its name.
   private(set) var leftOut: [String: String] = [:]
-  /// The names of the stack's data that the destination has.
+  /// The names of the stack's volumes and paths that have a backup at the destination.
   private var saved: Set<String> = []
   private var networks: [String: ClusterNetwork] = [:]
   private let name: String
   private let view: StoreView
   private let snapshots: [VolumeID: BackupSnapshot]
   private let isRehearsal: Bool
-  /// The records that the destination is meant to have, or that a rehearsal copies.
+  /// The records that should have a backup at the destination or, in a rehearsal, the records to copy.
   private let covered: [ClusterVolume]
   /// The covered records that a rehearsal mounts through an overlay instead of copying them.
   private var overlaid: Set<VolumeID> = []
@@ -147,7 +149,8 @@ struct DrillPlan: Sendable {
     try StackRecords.syncStack(name, in: &transaction)
   }
 
-  /// Stores a temporary copy of a secret or config that the rehearsed file brings, and that is not deployed yet.
+  /// Stores a temporary copy of a secret or config that the rehearsed Compose file declares but that is not deployed
+  /// yet.
   private func copyIfUnstored(
     _ reference: inout SecretReference, _ sealer: SecretSealer, in transaction: inout StoreTransaction
   ) throws {
@@ -188,7 +191,8 @@ struct DrillPlan: Sendable {
     return share.map { "its volume \($0.name) is a mount of type \($0.options.type)" }
   }
 
-  /// A fixed address of the stack that the service calls. A copy has other subnets, so only names work in it.
+  /// A fixed address in the stack that the service appears to call. A copy uses different subnets, so only names work
+  /// there.
   private func calledAddress(of service: ClusterService) -> String? {
     let container = service.spec.task.container
     let texts =
@@ -224,7 +228,8 @@ struct DrillPlan: Sendable {
     if !task.networkOf.isEmpty, copy(of: task.networkOf) == nil {
       return "it uses the network of \(task.networkOf)"
     }
-    // Through a parent of a written path, the copy could reach the sockets of a live service.
+    // Refuse a mount of a written path's parent directory, through which the copy could reach the sockets of a live
+    // service.
     let written = Set(view.services.flatMap(\.spec.task.writtenPaths))
     let above = task.container.mounts.filter(\.readOnly).compactMap(\.dataPath).first { path in
       !written.contains(where: path.isWithin) && written.contains { $0.isWithin(path) }
@@ -254,7 +259,7 @@ struct DrillPlan: Sendable {
     }
     service.isServer = isRehearsal && view.isServing(original)
     service.spec.labels = labels
-    // The node hides the pipes and sockets in the bind mounts of a container with this label.
+    // For a container with this label, the node hides any pipes and sockets in the container's bind mounts.
     service.spec.task.container.labels = [Drill.label: name]
     service.spec.task.networkOf = copy(of: spec.task.networkOf)?.spec.name ?? ""
     service.spec.task.networks = spec.task.memberships.map { membership in
@@ -273,7 +278,8 @@ struct DrillPlan: Sendable {
     services.append(service)
   }
 
-  /// Adds the copy of an anonymous volume. The copy stays anonymous, so the new image must declare it to get it.
+  /// Adds the copy of an anonymous volume. The copy stays anonymous, so the new image gets the data only if it declares
+  /// that `VOLUME`.
   private mutating func addImageVolume(_ data: MountedData, to service: inout Service) {
     let name = volume(for: data.record.backupName, on: service.node, from: nil, original: data.record)
     guard let index = volumes.firstIndex(where: { $0.record.name == name }) else { return }
@@ -342,7 +348,8 @@ struct DrillPlan: Sendable {
   private func savedRecord(for record: ClusterVolume?, path: String?, on node: NodeID) -> ClusterVolume? {
     guard let path else { return covered.first { $0.id == record?.id } }
     let around = covered.filter { $0.nodeID == node && $0.hostPath.map(path.isWithin) == true }
-    // Prefer a real copy: an overlay is not a point-in-time view, which a database inside a media library needs.
+    // Prefer a real copy to an overlay. An overlay is not a point-in-time view, and a database inside a media library
+    // needs such a view.
     let copied = around.filter { !overlaid.contains($0.id) }
     return (copied.isEmpty ? around : copied).min {
       ($0.hostPath?.count ?? 0, $0.id) < ($1.hostPath?.count ?? 0, $1.id)

@@ -7,7 +7,7 @@ import Stacks
 struct VerdictLoop {
   /// How long a start may make no progress, on top of the times that the services' checks and policies allow.
   static let stallLimit = Duration.seconds(15 * 60)
-  /// How long a service may take to reconnect to a service that was replaced.
+  /// How long a service may take to reconnect after another service that it uses was replaced.
   private static let recoveryLimit = Duration.seconds(120)
   /// After this time without progress, the progress message names what is awaited.
   private static let quietTime = Duration.seconds(15)

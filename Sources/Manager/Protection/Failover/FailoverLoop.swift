@@ -6,7 +6,7 @@ package import ManagerCore
 package import NIOConcurrencyHelpers
 package import Orchestration
 
-/// The leader's loop that starts automatic failovers, and notes why one does not start.
+/// The leader's loop that starts automatic failovers, and records the reason when a failover cannot start.
 package struct FailoverLoop: Sendable {
   let context: OperationContext
   let leaseObstacle: @Sendable (StandbyGroup, Promotion.Replica?) async -> Promotion.Obstacle?

@@ -12,7 +12,7 @@ package struct FailoverPlan: Sendable {
   /// Whether the primary is up, so that no write has to be lost.
   package let isSwitchover: Bool
 
-  /// How far two readings of a copy's time may differ, through network delay and the clocks of different leaders.
+  /// How far two readings of a copy's timestamp may differ because of network delay and clock skew between leaders.
   private static let timeTolerance = Duration.seconds(5)
 
   /// - Throws: `failedPrecondition` saying why the standby cannot take over.
@@ -52,12 +52,13 @@ package struct FailoverPlan: Sendable {
     guard view.isReady(target) else { return "node \(target), which has its standby, is down" }
     let placement = StandbyPlacement(volumes, in: view)
     if view.hasPrimary(group) { return placement.obstacleToServing(on: target) }
-    // With the primary lost, part of the data is better than none, and a drained node is better than no node.
+    // If the primary is lost, be lenient: part of the data is better than none, and a drained node is better than no
+    // node.
     let isDrained = view.node(target)?.drainedByAdministrator == true
     return isDrained ? placement.lastingObstacle(on: target) : placement.obstacle(on: target)
   }
 
-  /// What the operator should know before confirming a loss.
+  /// Warnings that the operator should see before confirming a loss of writes.
   package func warnings(about reading: ReplicaReading?, in view: StoreView) -> [String] {
     guard let reading, !isSwitchover else { return [] }
     var texts: [String] = []
@@ -71,7 +72,7 @@ package struct FailoverPlan: Sendable {
     return texts
   }
 
-  /// - Parameter reading: the target's report of its copy; a switchover needs none.
+  /// - Parameter reading: the target's report of its copy; not needed for a switchover.
   /// - Throws: `failedPrecondition` when writes would be lost and the standby has no copy of this data.
   package func request(with reading: ReplicaReading?) throws(WarrenError) -> FailoverRequest {
     var request = FailoverRequest(group: group.id.rawValue, epoch: group.epoch)
@@ -89,7 +90,7 @@ package struct FailoverPlan: Sendable {
   }
 
   /// - Returns: the time up to which the standby has all writes.
-  /// - Throws: `failedPrecondition` when more would be lost than was accepted.
+  /// - Throws: `failedPrecondition` if more writes would be lost than the operator accepted.
   func dataTime(of reading: ReplicaReading?, accepted: FailoverRequest) throws(WarrenError) -> Timestamp {
     let current = try request(with: reading)
     if let time = current.dataTime, let oldest = accepted.dataTime, time + Self.timeTolerance >= oldest,
@@ -106,7 +107,8 @@ package struct FailoverPlan: Sendable {
     WarrenError(.failedPrecondition, "volume \(volumes.map(\.name).abridgedList) cannot fail over; \(reason)")
   }
 
-  /// Starts a failover. Except in a switchover, this commits the intent to promote, which ends the primary's lease.
+  /// Starts a failover. Except in a switchover, this stores the intent to promote the standby, which ends the primary's
+  /// lease.
   /// - Returns: the id of the new operation, or of the failover that is already under way.
   package static func start(
     _ request: FailoverRequest, of name: String, in transaction: inout StoreTransaction

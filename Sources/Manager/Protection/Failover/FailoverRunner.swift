@@ -34,7 +34,7 @@ package struct FailoverRunner {
     try await promote()
   }
 
-  /// Lets the primary have its lease again, after a failover that did not switch.
+  /// Allows the primary to get leases again, after a failover that ended without switching to the standby.
   package static func withdrawPromotion(
     of operation: inout ClusterOperation, in transaction: inout StoreTransaction
   ) throws {
@@ -101,7 +101,8 @@ package struct FailoverRunner {
     throw WarrenError(.conflict, "the standby was changed during the switchover")
   }
 
-  /// Waits out the old writer's lease, and stores the new directories. A primary that returns earlier keeps the data.
+  /// Waits for the old writer's lease to expire, and then stores the new directories. If the primary returns before
+  /// that, it keeps the data.
   private func fence() async throws {
     let group = try FailoverPlan(request, in: store.view).group
     try await revokeLeases(of: group)
@@ -119,7 +120,8 @@ package struct FailoverRunner {
     }
   }
 
-  /// Promotes the standby. Its node may have done so already, so errors are retried unless the primary is back.
+  /// Promotes the standby. The standby's node may already have promoted its copy, so errors are retried unless the
+  /// primary is back.
   private func promote() async throws {
     let view = store.view
     let copies = try view.findOperation(id.rawValue).copies
@@ -147,7 +149,7 @@ package struct FailoverRunner {
     do {
       try await withCancellation(when: { await firstObstacle() }) { try await revoke(group) }
     } catch {
-      // Throw a retryable error: the next attempt's plan decides whether the failure is final.
+      // Throw a retryable error, so that the next attempt plans again and decides whether the failure is final.
       throw WarrenError(.unavailable, "the lease of node \(group.primary) was not revoked", cause: error)
     }
   }

@@ -87,7 +87,7 @@ struct FailoverSwitch {
     }
   }
 
-  /// Activates a drained target, since the services could not start there otherwise.
+  /// Activates the target node if it is drained, since the services could not start there otherwise.
   private func activateTarget(in transaction: inout StoreTransaction) throws -> [Finding] {
     guard var node = transaction.view.node(target), node.drainedByAdministrator else { return [] }
     node.availability = .active
@@ -97,7 +97,8 @@ struct FailoverSwitch {
     return promoted.prefix(1).map { $0.record.finding(.updated, "node \(target) is active again") }
   }
 
-  /// Orphans the old tasks, since a faulty node may never report their end. Without a lease, no client reaches them.
+  /// Marks the old tasks as orphaned, since a faulty node may never report that they ended. No client can reach those
+  /// tasks, because they have no lease.
   private func orphanUsers(of records: [ClusterVolume], in transaction: inout StoreTransaction) throws {
     guard let fault = group.fault, transaction.view.isReady(group.primary) else { return }
     let current = records.map(\.id).compactMap(transaction.view.volume)
@@ -124,7 +125,8 @@ struct FailoverSwitch {
     return [moved, data.old.finding(.dataLeftBehind, text)]
   }
 
-  /// Records the old data as superseded, without owner, label or user, so deploys, prunes and stack deletions skip it.
+  /// Records the old data as superseded. The record has no owner, label or user, so deploys, prunes and stack deletions
+  /// skip it.
   private func supersede(
     _ old: ClusterVolume, dataTime: Timestamp, in transaction: inout StoreTransaction
   ) throws -> Finding {

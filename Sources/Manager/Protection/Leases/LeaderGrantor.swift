@@ -22,7 +22,8 @@ package actor LeaderGrantor {
 
   package func answer(_ requests: [LeaseRequest], of node: NodeID) async throws -> [LeaseAnswer] {
     try await confirmLeadership()
-    // Do not suspend from here on, so that a status which shows an intent to promote includes every earlier grant.
+    // Do not suspend from here on. This guarantees that a status showing the intent to promote also includes every
+    // grant made before that intent.
     let view = store.view
     return requests.map { request in
       switch request {

@@ -4,7 +4,8 @@ import DataRules
 package import ManagerCore
 package import Orchestration
 
-/// Collects the state of both lease grantors for `Promotion`, during one term of a leader.
+/// Collects, for `Promotion`, the state of the two lease grantors: the leader and the standby's node. Lasts for one
+/// term of a leader.
 package struct LeaderLeases: Sendable {
   let store: ClusterStore
   let grantor: LeaderGrantor
@@ -23,7 +24,8 @@ package struct LeaderLeases: Sendable {
     self.sessionAge = sessionAge
   }
 
-  /// Why an automatic failover may not begin, or nil. The intent must be committed for the same epoch and generation.
+  /// Why an automatic failover may not begin, or nil. The caller must commit the intent to promote for the same epoch
+  /// and generation.
   package func obstacle(toPromoting group: StandbyGroup, replica: Promotion.Replica?) async -> Promotion.Obstacle? {
     var standby: Promotion.Standby?
     if let node = group.standbyNode, let status = try? await standbyStatus(group), let age = await sessionAge(node) {

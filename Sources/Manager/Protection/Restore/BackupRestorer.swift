@@ -3,9 +3,11 @@ import ClusterStore
 import DataRules
 package import ManagerCore
 
-/// Carries out a stored restore: fetches while the services run, stops them, installs the paths, switches the records.
+/// Carries out a stored restore. It fetches the snapshots while the services run, stops the services, installs the
+/// paths, and switches the records.
 ///
-/// The old data stays in force until that last transaction, so an interrupted attempt is undone and begun again.
+/// The old data stays current until the transaction that switches the records, so an interrupted attempt is undone and
+/// begun again.
 package struct BackupRestorer {
   let context: OperationContext
   let id: OperationID
@@ -143,7 +145,7 @@ package struct BackupRestorer {
     fetch.requiresEmptyPath = request.scope == .lost
     fetch.isPartial = request.isPartial
     if !request.newName.isEmpty { fetch.fileName = item.snapshot.top }
-    // The snapshot may be from before a failover put the file into a volume.
+    // The snapshot may predate a failover that moved the file into a volume, so set the file's name explicitly.
     if item.record.labels[RelativePaths.fileLabel] != nil, let name = item.record.origin?.path.pathNames.last {
       fetch.fileName = name
     }

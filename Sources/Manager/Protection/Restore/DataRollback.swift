@@ -4,8 +4,8 @@ import DataRules
 package import ManagerCore
 import Stacks
 
-/// What `stack rollback --with-data` adds to a restore. The data comes from a deploy's checkpoint, the whole stack is
-/// stopped for the switch, and one transaction brings back both images and data.
+/// The extra steps that `stack rollback --with-data` adds to a restore. The data comes from a deploy's checkpoint, the
+/// whole stack is stopped for the switch, and one transaction brings back both images and data.
 ///
 /// The replaced data becomes the checkpoint of the outgoing deploy, so the same command can undo the rollback.
 package struct DataRollback: Sendable {
@@ -54,7 +54,8 @@ package struct DataRollback: Sendable {
       items: items, warnings: warnings.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0) })
   }
 
-  /// Stops all services, even those without data of their own, whose new image could migrate the restored data again.
+  /// Stops all of the stack's services. That includes services without data of their own, because their new image could
+  /// migrate the restored data again.
   func stopStack(for id: OperationID) async throws {
     let stopped = try await context.update { transaction in
       _ = try deploy(in: transaction.view)
@@ -71,7 +72,7 @@ package struct DataRollback: Sendable {
     if let failure { throw refusal(failure.details) }
   }
 
-  /// What the commit needs to know of the nodes' paths.
+  /// Asks the nodes about the paths that `commit` needs to know about.
   func survey() async -> DataSurvey {
     await context.survey(forDeploy: request.to, ofStack: stack)
   }
@@ -124,7 +125,8 @@ package struct DataRollback: Sendable {
       rollingBack: stack, from: request.from, to: request.to, in: view, sealer: context.sealer, newID: ServiceID.random)
   }
 
-  /// Completes the rollouts at once, since a rollout would start slots on the outgoing image until their turn came.
+  /// Marks the rollouts as completed at once. During a normal rollout, slots that are not yet updated would start with
+  /// the outgoing image.
   private func skipRollouts(now: Timestamp, in transaction: inout StoreTransaction) throws {
     for var service in transaction.view.services(ofStack: stack) where service.isRolling && !service.deleting {
       service.rollout?.state = .completed

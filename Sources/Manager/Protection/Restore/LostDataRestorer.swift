@@ -4,7 +4,7 @@ import DataRules
 import ManagerCore
 import Orchestration
 
-/// Restores all lost data, service by service, so that one which cannot be restored holds up no other.
+/// Restores all lost data, service by service, so that a service that cannot be restored does not block the others.
 struct LostDataRestorer {
   let restorer: BackupRestorer
 
@@ -69,7 +69,8 @@ struct LostDataRestorer {
     }
   }
 
-  /// Lists the snapshots, with retries: no client waits for an error, and a new machine's mounts may come up late.
+  /// Lists the snapshots, and retries on errors, because no client is waiting for an error, and a new machine's mounts
+  /// may come up late.
   private func listing() async throws -> RestoreSources.Listing {
     restorer.report("reading the snapshots")
     while true {
@@ -91,7 +92,7 @@ struct LostDataRestorer {
     return lost.sorted(on: \.backupName)
   }
 
-  /// - Returns: the warnings, with a `dataMissing` for each record that is still lost.
+  /// - Returns: the warnings, with a `dataMissing` finding for each record that is still lost.
   private func restore(_ group: [ClusterVolume], from listing: RestoreSources.Listing) async throws -> [Finding] {
     if let operation = view.operation(id), operation.attempts > 0, let node = operation.targetNode {
       try await context.awaitReturn(of: node, for: id)

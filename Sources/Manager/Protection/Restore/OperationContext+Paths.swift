@@ -6,7 +6,7 @@ import ManagerCore
 extension OperationContext {
   /// Undoes the paths that a restore has staged, and finishes those that it has switched.
   ///
-  /// The caller must have abandoned the attempt first, which voids a switch that is still in flight.
+  /// The caller must have abandoned the attempt first, so that a switch that is still in flight has no effect.
   package func settlePaths(of id: OperationID) async throws {
     while case .restoreBackup(_, let paths, _) = store.view.operation(id)?.work,
       let location = paths.staged.first ?? paths.switched.first
@@ -29,7 +29,7 @@ extension OperationContext {
     }
   }
 
-  /// Gives a node that restarts time to come back.
+  /// Waits for a restarting node to come back, for at most `VolumeMover.nodeWait`.
   func awaitReturn(of node: NodeID, for id: OperationID) async throws {
     for _ in 0..<Int(VolumeMover.nodeWait / Self.pollInterval) {
       if store.view.node(node) == nil || nodes.isConnected(node) && store.view.isReady(node) { return }
@@ -47,7 +47,7 @@ extension OperationContext {
         return try await nodes.operations(on: location.node, for: location.volume).switchPath(location.dataID, step)
       } catch {
         try Task.checkCancellation()
-        // A path that may be half replaced stays on hold, and is retried, for as long as its node is in the cluster.
+        // A path that may be half replaced stays on hold. Keep retrying for as long as its node is in the cluster.
         guard store.view.switchingRecord(at: location) != nil, store.view.node(location.node) != nil else {
           return "node \(location.node) may still have .warren-restore-\(location.dataID) beside the path of "
             + "\(location.volume); delete it when you no longer need it (\(error))"

@@ -4,10 +4,10 @@ import DataRules
 import ManagerCore
 import Orchestration
 
-/// Which snapshots replace which data, and on which nodes. Pure.
+/// Decides which snapshots replace which data, and on which nodes. Pure.
 package struct RestorePlan: Sendable {
   struct Item: Sendable {
-    /// The record before the restore. For a deleted or new volume, it is not stored yet.
+    /// The record before the restore. For a deleted or new volume, this record is not in the store yet.
     var record: ClusterVolume
     let snapshot: BackupSnapshot
     let node: NodeID
@@ -21,7 +21,8 @@ package struct RestorePlan: Sendable {
   }
 
   private(set) var items: [Item] = []
-  /// Data without a usable backup that stays on an unreachable node, while the rest of its service leaves.
+  /// Data that has no usable backup, and so stays on an unreachable node while its service's other data is restored
+  /// elsewhere.
   private(set) var stranded: [VolumeID] = []
   private(set) var warnings: [Finding] = []
   /// The names of the data that stays as it is, because its backup is a dump.
@@ -32,7 +33,7 @@ package struct RestorePlan: Sendable {
     self.warnings = warnings
   }
 
-  /// - Throws: when nothing can be restored, or not all of it on suitable nodes.
+  /// - Throws: if there is nothing to restore, or some of the data has no suitable node.
   package init(_ request: RestoreRequest, from listing: RestoreSources.Listing, in view: StoreView) throws {
     let choice = SnapshotChoice(listing.snapshots, for: request, in: view)
     let graph = DataGraph(view)
@@ -49,7 +50,7 @@ package struct RestorePlan: Sendable {
       records = isLost ? tied.filter { $0.hold == .lost } : tied
     }
     let named = request.scope == .volume ? try view.volumeIfAny(request.name) : nil
-    // Data that has opted out may still have old snapshots, which replace it only on request.
+    // Skip data with `backup: false`. It may still have old snapshots, but those are restored only on explicit request.
     records.removeAll { record in
       let hasOptedOut = (record.backup ?? record.inheritedBackup)?.method == .off
       let isAvailable = record.hold == nil && view.isReady(record.nodeID)
@@ -137,7 +138,7 @@ package struct RestorePlan: Sendable {
 
   package var choices: [String: NodeID] { items.reduce(into: [:]) { $0[$1.snapshot.id] = $1.node } }
 
-  /// `updated` for data that is replaced, `created` for the rest, and the warnings.
+  /// An `updated` finding for data that is replaced, a `created` finding for all other data, and the warnings.
   package var findings: [Finding] {
     let changes = items.map { item in
       let replaces = item.record.hasData && item.record.hold != .lost

@@ -18,7 +18,7 @@ package struct RestoreSources: Sendable {
     var warnings: [Finding] { errors.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0.message) } }
   }
 
-  /// The access to a destination, with the password that nodes use.
+  /// Returns the credentials for a destination, with the password that nodes use.
   let access: @Sendable (BackupDestination) throws -> BackupAccess
   let snapshots: @Sendable (BackupAccess) async throws -> Restic.Listing
 
@@ -41,7 +41,7 @@ package struct RestoreSources: Sendable {
           listing.destinations[snapshot.id] = destination
         }
       } catch let error as WarrenError {
-        // Avoid `unavailable`, which clients and operations take for a change of leader, and retry.
+        // Do not use the code `unavailable`: clients and operations would treat it as a change of leader, and retry.
         let message = "backup destination \(destination.name) cannot be read; \(error.message)"
         listing.errors.append(WarrenError(.failedPrecondition, message))
       }

@@ -11,7 +11,8 @@ struct SnapshotChoice {
   private let view: StoreView
   /// The usable snapshots: the cluster's own before foreign ones, and newest first within each.
   private let snapshots: [BackupSnapshot]
-  /// The snapshots made less than an hour after `--at`, as happens when `--at` is the start time of a backup.
+  /// The snapshots made within an hour after `--at`. The user may have meant one of them, if `--at` is the start time
+  /// of a backup.
   private let nearMisses: [BackupSnapshot]
   /// The `--at` of `cluster restore`. It applies to data that is still lost, unless the request has its own time limit.
   private let lostDataLimit: Timestamp?
@@ -31,7 +32,7 @@ struct SnapshotChoice {
     let usable = all.filter { snapshot in
       if !snapshot.isUsable(at: request.at) || snapshot.kind == .state { return false }
       if request.scope == .lost, snapshot.cluster != view.cluster?.id { return false }
-      // A dump is never among the confirmed snapshots, but stays listed so that the result can name it.
+      // A dump is never among the confirmed snapshots. Keep it in the list anyway, so that the result can mention it.
       if request.scope == .stack, snapshot.kind == .dump, !confirmed.contains(snapshot.name) { return true }
       return request.choices.isEmpty || request.choices[snapshot.id] != nil
     }
@@ -48,7 +49,8 @@ struct SnapshotChoice {
     return (snapshots + rewritten).first { $0.name.lowercased() == name.lowercased() }.map(record)
   }
 
-  /// For a stack that has services, the data that they mount. For a deleted stack, everything that has a snapshot.
+  /// Returns a stack's records: the data that its services mount or, for a deleted stack, all of its data that has a
+  /// snapshot.
   func records(ofStack stack: String) -> [ClusterVolume] {
     let resolver = MountResolver(view)
     let services = view.services.filter { $0.spec.project == stack && !$0.deleting }
@@ -124,14 +126,15 @@ struct SnapshotChoice {
     record.origin = saved.origin
     record.labels = saved.labels
     record.lastUsers = saved.lastUsers.suffix(16)
-    // Keep the options, so that `RestorePlan` refuses a device. A plain volume would clash with its Compose file.
+    // Keep the options, so that `RestorePlan` refuses a device volume. Restoring it as a plain volume would conflict
+    // with its Compose file.
     record.options = saved.options
     return record
   }
 }
 
 extension BackupSnapshot {
-  /// The snapshot's time, in a form that selects it as the value of `--at`.
+  /// The snapshot's time, formatted so that passing it to `--at` selects this snapshot.
   var timeText: String { time.inWholeSeconds }
 
   fileprivate func isOf(_ record: ClusterVolume) -> Bool {
@@ -142,7 +145,8 @@ extension BackupSnapshot {
 }
 
 extension StoreView {
-  /// False for a snapshot from another cluster, a restored copy of this cluster, or a machine given up as lost.
+  /// Whether this cluster made the snapshot. False if it came from another cluster, a restored copy of this cluster, or
+  /// a machine that was given up as lost.
   func hasMade(_ snapshot: BackupSnapshot) -> Bool {
     guard let cluster, snapshot.cluster == cluster.id else { return false }
     return snapshot.generation == cluster.backupGeneration || snapshot.time <= cluster.restoration?.at ?? .epoch

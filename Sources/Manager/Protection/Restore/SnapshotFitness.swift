@@ -6,7 +6,7 @@ struct SnapshotFitness {
   let listing: RestoreSources.Listing
   let view: StoreView
 
-  /// Throws if a newer backup of the record may exist and cannot be read, or is gone.
+  /// Throws if the record may have a newer backup that is unreadable or missing.
   /// - Parameter chosen: nil if no snapshot of the record is listed.
   func requireNewest(_ chosen: BackupSnapshot?, of record: ClusterVolume) throws(WarrenError) {
     let newest = listing.snapshots.filter { $0.volumeID == record.id }.map(\.time).max() ?? .epoch

@@ -13,16 +13,16 @@ package struct ReplicaReport: Sendable {
   var isStandbyUnwritable = false
   package var verification = ReplicaVerification()
   var isOutOfRoom = false
-  /// Why the last copy failed, possibly in rsync's words.
+  /// Why the last copy failed. The text may quote rsync.
   package var problem = ""
   var progress: ReplicaStatus.Progress?
   /// How long the last copy froze the writers.
   package var frozenFor = Duration.zero
-  /// Why the standby's node lacks an image of the group's services, possibly in a registry's words.
+  /// Why the standby's node lacks an image of the group's services. The text may quote a registry.
   package var imageProblem = ""
 }
 
-/// Keeps the reports in the leader's memory, so that a copy costs no write to the log.
+/// Keeps the reports in the leader's memory, so that copying data causes no writes to the Raft log.
 package final class ReplicaMonitor: Sendable {
   private struct Entry {
     let primary: NodeID

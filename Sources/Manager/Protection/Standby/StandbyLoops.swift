@@ -4,13 +4,14 @@ import DataRules
 package import ManagerCore
 import Orchestration
 
-/// Gets a service's image onto a node that has no task of it.
+/// Pulls or copies a service's image to a node that runs no task of the service.
 package typealias ImageProvider = @Sendable (ClusterService, NodeID) async throws -> Void
 
 /// The leader's background work on standbys. The nodes copy the data by themselves.
 package struct StandbyLoops: Sendable {
   private static let interval = Duration.seconds(2)
-  /// How often the images are checked again, since one may have been pruned, or its registry may be back.
+  /// How often the images are checked again, since an image may have been pruned, or its registry may be reachable
+  /// again.
   private static let imageInterval = Duration.seconds(60)
 
   let loops: LoopContext
@@ -45,7 +46,8 @@ package struct StandbyLoops: Sendable {
     monitor.track([])
   }
 
-  /// Repeats `work` while the cluster uses standbys. There is no back-off, which would leave the copies' ages stale.
+  /// Repeats `work` while the cluster uses standbys. Failures are retried without back-off, because a back-off would
+  /// leave the copies' ages stale.
   private func repeating(_ name: String, _ work: () async throws -> Void) async {
     await LeaderLoop(name, in: loops, retryDelay: Self.interval).run(wakingOn: .matching(\.asksForStandby)) {
       guard store.view.usesStandbys else { return .done }
@@ -81,7 +83,8 @@ package struct StandbyLoops: Sendable {
     }
   }
 
-  /// Keeps images on the standbys' nodes: a loaded image may exist only on the primary, and a pull delays a failover.
+  /// Keeps the services' images on the standbys' nodes, because a loaded image may exist only on the primary, and a
+  /// pull would delay a failover.
   private func provideImages() async {
     var checked: [StandbyGroupID: (inputs: [String], since: Stopwatch)] = [:]
     await repeating("provide-standby-images") {

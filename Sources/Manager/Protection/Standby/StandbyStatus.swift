@@ -44,7 +44,7 @@ package struct StandbyStatus {
     failoverObstacle = obstacle(in: view)
   }
 
-  /// The age at which a standby becomes a condition. One slow or failed copy stays below it.
+  /// The age at which a standby is reported as a condition. A single slow or failed copy does not reach this age.
   package var oldAfter: Duration {
     let late = max(group.policy.interval * 3, .seconds(30))
     return group.policy.failover == .auto ? min(late, group.policy.maxLoss) : late

@@ -3,7 +3,7 @@ package import ClusterStore
 import DataRules
 package import ManagerCore
 
-/// `volume verify`: has the primary compare all of a group's data with its standby.
+/// Implements `volume verify`: asks the primary to compare all of a group's data with the standby copy.
 package struct StandbyVerifier: Sendable {
   private let group: StandbyGroup
   private let nodes: VolumeCopier

@@ -3,8 +3,8 @@ import ClusterStore
 import DataRules
 import Orchestration
 
-/// Stores what the nodes' reports mean for each standby group: a primary that cannot serve its data, and which of two
-/// nodes has the copy to rely on. Pure.
+/// Updates each standby group from the nodes' reports. It records whether the primary cannot serve its data, and
+/// whether the current or the former standby node has the copy to rely on. Pure.
 struct StandbyWatch {
   let reports: [StandbyGroupID: ReplicaReport]
   let now: Timestamp
@@ -36,7 +36,8 @@ struct StandbyWatch {
     return group.standbyNode.flatMap(view.node).map { isCutOff(primary, from: $0, in: view) } == true ? .mesh : nil
   }
 
-  /// Whether the primary is cut off. A broken link does not show which end is at fault, so a third node has to tell.
+  /// Whether the primary is cut off. A broken link does not show which end is at fault, so the report of a third node
+  /// is needed.
   private func isCutOff(_ primary: ClusterNode, from standby: ClusterNode, in view: StoreView) -> Bool {
     let peers = view.nodes.filter { $0.id != primary.id && $0.isWorker && $0.state == .ready && !$0.blocks.isEmpty }
     guard standby.state == .ready, standby.faults?.isMeshDown != true, !peers.contains(where: primary.reaches) else {
@@ -45,7 +46,8 @@ struct StandbyWatch {
     return primary.faults?.isMeshDown == true || peers.contains { $0.id != standby.id && $0.reaches(standby) }
   }
 
-  /// Drops the former standby once the new one is complete, or returns to it if the primary is lost before then.
+  /// Forgets the former standby once the new standby's copy is complete. If the primary is lost before then, switches
+  /// back to the former standby.
   private func followCopies(of group: inout StandbyGroup, _ report: ReplicaReport, in view: StoreView) {
     if let replica = report.replica, group.isWhole(replica), view.isReady(group.standbyNode) {
       if group.isReady(replica) || report.formerReplica.map(group.isReady) == false { group.formerStandby = nil }

@@ -5,7 +5,8 @@ import ManagerCore
 
 /// The data that an update copies just before its deploy: everything that the stack writes. Pure.
 ///
-/// The copy is not limited to changed services, since one without data, such as a migration, changes the database.
+/// The copy is not limited to changed services, since a service without data of its own, such as a migration, can still
+/// change the database.
 struct CheckpointPlan {
   private(set) var records: [ClusterVolume] = []
   /// The written data that gets no copy, with the reasons.
@@ -41,7 +42,8 @@ struct CheckpointPlan {
     }
   }
 
-  /// The copies to make. They get new names and no labels, so that nothing takes them for the stack's deleted volumes.
+  /// The copies to make. They get new names and no labels, so that they are not mistaken for the stack's deleted
+  /// volumes.
   func clones() -> [DataClone] {
     records.map { record in
       let name = ClusterVolume.Origin(project: "before-update", path: record.hostPath ?? record.name).name

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// Says how to recover the data that the containers of a failed update may have changed. Pure.
+/// Builds advice on recovering the data that the containers of a failed update may have changed. Pure.
 struct DataAdvice {
   private let update: StackUpdate
   private let stack: String
@@ -23,7 +23,7 @@ struct DataAdvice {
 
   private var wayToCheckpoint: String? {
     guard let own = view.checkpoint(ofDeploy: update.previousDeploy, ofStack: stack) else { return nil }
-    // Mention an earlier failed update, because this checkpoint contains whatever that one did to the data.
+    // Mention an earlier failed update, because this checkpoint includes any damage from the earlier update.
     let first = earlierFailures.map(\.previousDeploy).filter { deploy in
       view.checkpoint(ofDeploy: deploy, ofStack: stack).map { own.takenAt - $0.takenAt < VolumeCopy.trashPeriod }
         == true

@@ -5,7 +5,8 @@ package import ManagerCore
 
 /// Asks registries about the images of services, once for each image and architecture.
 ///
-/// A node that runs the image does the asking: it has the mirrors and the login, and the leader may have no route out.
+/// The request is made by a node that runs the image, because that node has the mirrors and the login, and the leader
+/// may have no internet access.
 package struct ImageChecker: Sendable {
   private static let mostAtOnce = 4
   private static let timeout = Duration.seconds(120)
@@ -88,7 +89,8 @@ package struct ImageChecker: Sendable {
     return answer.digest.isEmpty ? .untracked(ImageChecks.loadedNote) : .answered(answer)
   }
 
-  /// One node of each architecture that runs the services, or else one node that is allowed to.
+  /// The nodes that query the registry: one node of each architecture that runs the services, or else one node that is
+  /// allowed to run them.
   private static func nodes(asking services: [ClusterService], in view: StoreView) -> [NodeID] {
     let ready = view.nodes.filter { view.isReady($0.id) }.sorted {
       ($1.description.featureLevel, $0.id) < ($0.description.featureLevel, $1.id)

@@ -7,7 +7,7 @@ package enum ImageChecks {
   package enum Outcome: Sendable {
     case answered(TagAnswer)
     case untracked(String)
-    /// The image was loaded, and its registry has not confirmed that it came from there.
+    /// The image was loaded from an archive, and the registry has not confirmed that it is the image's origin.
     case unconfirmed
     case failed(String)
   }
@@ -16,9 +16,9 @@ package enum ImageChecks {
   package struct Result: Sendable {
     let service: ClusterService
     let outcome: Outcome
-    /// Whether newer tags were looked for. If not, the check keeps those that it already knows.
+    /// Whether newer tags were looked for. If not, the check keeps the newer tags that it already knows.
     var hasListedTags = true
-    /// The record of a loaded image that the registry has confirmed as its own.
+    /// The record of a loaded image, if the registry has confirmed that it is the image's origin.
     var confirmed: ImageRecord?
   }
 
@@ -79,7 +79,7 @@ package enum ImageChecks {
     try transaction.put(stack)
   }
 
-  /// The service's last check, even if the service has had another image since.
+  /// The service's last check, even if the service's image has changed since that check.
   static func last(of service: ClusterService, in view: StoreView) -> ImageCheck? {
     service.spec.stack.flatMap(view.stack)?.imageChecks.first { $0.service == service.spec.name }
   }
@@ -114,7 +114,8 @@ package enum ImageChecks {
     return check
   }
 
-  /// A new check for the service's current image. It carries over only what Warren has announced, scheduled or tried.
+  /// A new check for the service's current image. From the previous check it keeps only the record of what Warren has
+  /// announced, scheduled or tried.
   private static func firstCheck(of service: ClusterService, in view: StoreView) -> ImageCheck {
     var check = ImageCheck(service: service.spec.name, image: service.spec.task.container.image)
     check.runningDigest = service.imageDigest ?? ""
@@ -136,7 +137,7 @@ package enum ImageChecks {
       check.tagDigest = answer.digest.clipped(toBytes: 200)
       check.newSince = answer.outdatedDigests.contains(check.runningDigest) ? now : nil
     }
-    // A failed deploy may have damaged the data, so it stays visible for a day even if the image is withdrawn.
+    // A failed deploy may have damaged the data, so keep the failure visible for a day even if the image is withdrawn.
     if let failure = check.failure, !check.hasPendingFailure,
       !failure.wasDeployed || now - failure.at >= .seconds(86_400)
     {

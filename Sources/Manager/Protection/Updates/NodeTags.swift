@@ -3,7 +3,8 @@ import ClusterStore
 package import ManagerCore
 import OCI
 
-/// Moves image tags on the nodes, because a recreated service (`down`, then `up`) runs whatever its node's tag names.
+/// Moves image tags on the nodes, because a recreated service (`down`, then `up`) runs whichever image the tag points
+/// to on its node.
 package struct NodeTags: Sendable {
   private static let timeout = Duration.seconds(30)
 
@@ -32,8 +33,8 @@ package struct NodeTags: Sendable {
     return findings
   }
 
-  /// Points tags back at the running images, where a rollback or another stack's update has left them on an image that
-  /// this stack has rejected or replaced. A tag that the user has pulled stays.
+  /// Points the nodes' tags back at the running images. This is needed where a rollback or another stack's update has
+  /// left a tag on an image that this stack has rejected or replaced. A tag that the user has pulled is not changed.
   package func restore(beforeDeleting stack: String) async {
     let view = context.store.view
     for service in view.services(ofStack: stack) where service.pulledDigest.isEmpty {

@@ -15,8 +15,8 @@ struct Rehearsal {
     case unfit(ContainerFailure)
   }
 
-  /// How long a container may be unhealthy, or have its ports closed, after its start. A copy first recovers as if from
-  /// a crash, and a new image may migrate its data.
+  /// How long a container may be unhealthy, or have its ports closed, after its start. The limit is long, because the
+  /// copy first recovers as if from a crash, and a new image may migrate its data.
   static let patience = Duration.seconds(180)
 
   let context: OperationContext
@@ -27,7 +27,7 @@ struct Rehearsal {
   private var copy: DrillCopy { DrillCopy(context: context, id: id) }
 
   /// - Parameter control: the plan for the unchanged stack.
-  /// - Throws: if the copy cannot be set up, which says nothing about the change.
+  /// - Throws: if the copy cannot be set up, which does not count against the change.
   func run(_ plan: DrillPlan, control: DrillPlan) async throws -> Outcome {
     let outcome = try await attempt(plan)
     guard case .failed(let failure) = outcome,
@@ -70,7 +70,8 @@ struct Rehearsal {
 extension OperationContext {
   private static let defaultFreeze = Duration.seconds(5)
 
-  /// Copies live data on its nodes. The operation deletes the copies at its end, unless it has cleared `copies`.
+  /// Copies live data on its nodes. The copies are deleted when the operation ends, unless the operation has cleared
+  /// its `copies` list.
   @discardableResult
   func clone(_ clones: [DataClone], needing level: FeatureLevel, for id: OperationID) async throws -> [DataLocation] {
     let locations = clones.compactMap { clone in

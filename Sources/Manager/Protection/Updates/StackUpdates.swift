@@ -26,9 +26,10 @@ package enum StackUpdates {
     try Operations.start(ClusterOperation(id: id, .updateStack(update), subject: stack), in: &transaction)
   }
 
-  /// Why the service keeps its image for now.
+  /// Why the service's image is not updated for now; nil if it can be.
   static func obstacle(to service: ClusterService, in view: StoreView) -> String? {
-    // A stopped service is not updated, because its next start would be the first, unwatched run of the new image.
+    // A stopped service is not updated, because the new image would then first run unmonitored, at the service's next
+    // start.
     if !service.isMeantToRun { return "it is stopped" }
     let hasFailed =
       service.rollout?.isPausedByFailure == true
@@ -86,7 +87,8 @@ package enum StackUpdates {
     try transaction.advance(operation.id) { $0.update = update }
   }
 
-  /// Gives the rollouts the update's timeout, or a service's own checks could fail a rollout that the update awaits.
+  /// Gives the rollouts the update's timeout. Otherwise a service's own checks could fail a rollout while the update is
+  /// still willing to wait.
   private static func extendRollouts(of update: StackUpdate, in transaction: inout StoreTransaction) throws {
     guard transaction.view.supports(.operability) else { return }
     for var service in update.changes.map(\.service).compactMap(transaction.view.service(named:)) {
@@ -95,11 +97,11 @@ package enum StackUpdates {
     }
   }
 
-  /// The id of the operation that watches the deploy of a rehearsed file. A repeated request derives the same one.
+  /// The id of the operation that watches the deploy of a rehearsed file. A repeated request derives the same id.
   package static func watcher(ofRehearsal id: String) -> OperationID { OperationID("\(id)-deploy") }
 
-  /// Pins a client's deploy to the digests that were rehearsed, and has it watched. Call it in the deploy's
-  /// transaction, after the deploy.
+  /// Pins a client's deploy to the digests that were rehearsed, and starts an operation that watches the deploy. Call
+  /// this in the deploy's transaction, after the deploy.
   package static func watchDeploy(
     ofStack stack: String, rehearsedBy id: String, in transaction: inout StoreTransaction
   ) throws {
@@ -131,7 +133,7 @@ package enum StackUpdates {
     try start(update, ofStack: stack, as: watcher(ofRehearsal: id), in: &transaction)
   }
 
-  /// - Parameter context: for the rollback of a file.
+  /// - Parameter context: used only when the update came from a file.
   static func rollBack(
     _ operation: ClusterOperation, _ context: Deploy.Context, in transaction: inout StoreTransaction
   ) throws {
@@ -166,12 +168,13 @@ package enum StackUpdates {
       guard let service = transaction.view.service(named: change.service),
         var check = ImageChecks.last(of: service, in: transaction.view)
       else { continue }
-      // Mark a digest as tried only if the image may be at fault. After a full disk or a failed backup, it is retried.
+      // Mark a digest as tried only if the image may be at fault. If the cause was a full disk or a failed backup, the
+      // digest is tried again.
       if wasDeployed || !update.fault.isEmpty {
         let digests = wasDeployed ? [change.oldDigest, change.newDigest] : [change.newDigest]
         check.triedDigests = (check.triedDigests.filter { !digests.contains($0) } + digests).suffix(mostTriedDigests)
       }
-      // A failed rehearsal must not replace the advice about the data of a failed deploy.
+      // A failed rehearsal must not overwrite an earlier deploy failure, whose message advises how to recover the data.
       let earlier = check.hasPendingFailure ? check.failure : nil
       if check.tagDigest == change.newDigest, wasDeployed || earlier?.wasDeployed != true {
         check.failure = operation.failure.map {

@@ -4,7 +4,8 @@ import DataRules
 import ManagerCore
 import Stacks
 
-/// The steps before an update's deploy, none of which changes the stack: resolve, pull, back up, rehearse, copy data.
+/// Performs the steps before an update's deploy: resolving tags, pulling images, backing up, rehearsing, and copying
+/// the data. None of them changes the stack.
 struct UpdatePreparation: Sendable {
   let context: OperationContext
   let id: OperationID
@@ -136,7 +137,8 @@ struct UpdatePreparation: Sendable {
     let update = try update
     guard let blocked = update.changes.first(where: { plan.leftOut[$0.service] != nil }) else { return plan }
     let reason = "\(blocked.service) cannot be rehearsed, because \(plan.leftOut[blocked.service] ?? "")"
-    // Services that share an image are one program, so all of them keep it. A file cannot be deployed in part.
+    // Services that share an image are one program, so all of them keep the old image. A file cannot be deployed in
+    // part, so its update is refused instead.
     let kept = update.changes.filter { $0.image == blocked.image }.map(\.service)
     if kept.count == update.changes.count || update.source == .file { throw Self.refusal(reason, try skipAdvice) }
     let advice = try skipAdvice
@@ -250,7 +252,8 @@ struct UpdatePreparation: Sendable {
     }
   }
 
-  /// Copies the data for a rollback. A failure stops only a rehearsed update, so a server without room can update.
+  /// Copies the data for a rollback. A failed copy aborts the update only if the update is rehearsed, so that a server
+  /// without free space can still be updated.
   private func takeCheckpoint(_ plan: CheckpointPlan) async throws -> DataCheckpoint? {
     let warnings = plan.warnings(in: store.view)
     try await context.advance(id) { $0.findings += warnings }

@@ -6,7 +6,8 @@ import Stacks
 
 /// Carries out a stored update: prepares, deploys, and rolls back if the deploy fails.
 ///
-/// A new leader repeats the preparation with the same digests, or after the deploy only resumes watching.
+/// A new leader repeats the preparation with the same digests. If the deploy has already happened, the new leader only
+/// resumes watching it.
 package struct UpdateRunner: Sendable {
   private let context: OperationContext
   private let id: OperationID
@@ -107,8 +108,8 @@ package struct UpdateRunner: Sendable {
 }
 
 extension StackUpdate {
-  /// How long a new task may be unready. The limit is generous, because a migration that is killed halfway wrecks the
-  /// data, and runs more slowly on the live system than on the copy.
+  /// How long a new task may be unready. The limit is generous, because killing a migration halfway corrupts the data,
+  /// and migrations run more slowly on the live system than on the copy.
   var patience: Duration { startTime.map { Rehearsal.patience + $0 * 3 } ?? VerdictLoop.stallLimit }
 
   /// The rollout that this stage began, even if the service's own policy has rolled it back since.

@@ -10,7 +10,7 @@ enum UpdateSchedule {
   private static let checkInterval = Duration.seconds(86_400)
   private static let retryInterval = Duration.seconds(3600)
 
-  /// The services whose registries have to be asked now. A stack that is being updated waits.
+  /// The services whose registries have to be asked now. Services in a stack that is being updated are skipped.
   static func due(at now: Timestamp, in view: StoreView) -> [ClusterService] {
     ImageChecks.services(ofStack: "", in: view).filter { service in
       guard service.spec.imageUpdates != nil,

@@ -10,7 +10,8 @@ import ServiceLifecycle
 package actor ControlLoops: Service {
   private let context: LoopContext
   private let now: @Sendable () -> Timestamp
-  /// Used only to record failures. The agenda retries each service separately, so that none delays another.
+  /// Used only to record failures. The agenda retries each service separately, so that one service does not delay
+  /// another.
   private let loop: LeaderLoop
   private let duration = Timer(label: "warren_reconcile_duration_seconds")
   private let postponements = Counter(label: "warren_reconcile_postponed_total")
@@ -21,9 +22,9 @@ package actor ControlLoops: Service {
   /// When the earliest running timer fires.
   private var timer: Timestamp?
 
-  /// How long a service whose changes could not be stored is left alone.
+  /// How long to wait before retrying a service whose changes could not be stored.
   private static let retryDelay: Duration = .seconds(1)
-  /// After a pass the loops pause for as long as it took, up to this limit.
+  /// After each pass, the loops pause for as long as the pass took, up to this limit.
   private static let longestRest: Duration = .milliseconds(100)
 
   /// - Parameters:
@@ -53,8 +54,8 @@ package actor ControlLoops: Service {
               signal.yield()
             }
           }
-          // A pass scans all tasks, so in a burst fewer and larger passes get further, and leave CPU time for API
-          // calls. The pause ignores `clock`, since it is about this machine's real time.
+          // Every pass scans all tasks, so during a burst, fewer and larger passes are more efficient, and leave CPU
+          // time for API calls. The pause ignores `clock`, since it is about this machine's real time.
           if let worked { try? await Task.sleep(for: min(worked, Self.longestRest)) }
         }
         group.cancelAll()

@@ -26,7 +26,7 @@ enum ControlOrder {
     }
   }
 
-  /// The tasks whose nodes have yet to stop, start or restart them.
+  /// The tasks that their nodes have not yet stopped, started or restarted as the service's control requests.
   static func tasksBehindControl(of service: ClusterService, in view: StoreView) -> [ClusterTask] {
     view.tasksAndRuns(ofService: service.id).filter { $0.run == nil || !$0.isOneOff && !$0.isMeantToRun }
       .filter { $0.isPlaced && !$0.status.follows(service.control) }

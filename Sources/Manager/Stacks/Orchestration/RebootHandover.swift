@@ -7,7 +7,8 @@ package enum RebootHandover {
   /// The time that a proxy needs to notice the announced reboot through the Docker API.
   private static let proxyDelay = Duration.seconds(5)
 
-  /// The node's tasks that are being replaced and, for `proxyDelay`, those whose service also runs on other nodes.
+  /// The node's tasks that traffic still depends on: tasks that are being replaced and, until `proxyDelay` has passed,
+  /// tasks whose service also runs on other nodes.
   package static func leavingTasks(of node: ClusterNode, now: Timestamp, in view: StoreView) throws -> [ClusterTask] {
     guard node.isRebooting, let deadline = node.orderedRestart?.deadline else { return [] }
     // The control loops may not have seen the announcement yet, so simulate their next pass.

@@ -5,7 +5,7 @@ import Orchestration
 
 /// What a service waits for before its tasks start.
 package enum StartGate {
-  /// The names of the services that keep this one from getting its first tasks, or from being updated.
+  /// The names of the services that keep this service from getting its first tasks, or from being updated.
   package static func blockers(of service: ClusterService, in view: StoreView) -> [String] {
     guard service.mayWaitForOthers, !service.deleting else { return [] }
     let ordered = startBlockers(of: service, in: view).map(\.spec.name)
@@ -38,7 +38,8 @@ package enum StartGate {
       if jobs.contains(name) ? hasCompleted(other, in: view) : isReady(other, for: service, as: name, in: view) {
         return nil
       }
-      // Concurrent changes can create a cycle that neither could detect. Services in a cycle do not wait.
+      // Two concurrent changes can create a cycle that neither change could detect. Services in a cycle do not wait for
+      // each other.
       return StartOrder.path(from: other.spec.name, to: service.spec.name, { waiters($0, in: view) }) == nil
         ? other : nil
     }
@@ -95,6 +96,6 @@ package enum StartGate {
 }
 
 extension ClusterTask {
-  /// Whether a task with a health check has exited with 0, as a database does that forks into the background.
+  /// Whether a task with a health check has exited with 0, which happens when a database forks into the background.
   var hasEndedInsteadOfServing: Bool { status.state == .complete && readinessCheck != nil }
 }

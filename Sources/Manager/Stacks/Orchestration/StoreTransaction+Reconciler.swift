@@ -48,7 +48,7 @@ extension StoreChange {
 }
 
 extension ClusterVolume {
-  /// The record without the fields that change when a task is placed with it.
+  /// The record without the fields that change each time a task that uses it is placed.
   fileprivate var placement: ClusterVolume {
     var volume = self
     volume.meta = Meta()

@@ -1,7 +1,8 @@
 package import ClusterModel
 import ManagerCore
 
-/// Has the nodes probe each other's second ports, before Warren yields a first port to a service.
+/// Asks the nodes to probe each other's second ports. This runs before Warren yields one of its first (default) ports
+/// to a service.
 package struct PortSurvey: Sendable {
   /// Calls `NodeOperations.probePorts` on a node.
   package typealias Ask = @Sendable (ClusterNode, [PortProbe]) async throws -> [PortProbe]
@@ -28,7 +29,7 @@ package struct PortSurvey: Sendable {
     guard outdated.isEmpty else {
       throw Self.refusal(probes, "older versions do not know its second port; upgrade \(Self.list(outdated))")
     }
-    // First have each node listen on the mesh's second port, where nothing answers otherwise.
+    // First ask each node to listen on the mesh's second port, because nothing would answer a probe there otherwise.
     let listeners = await answers { node in probes.filter { $0.node == node.id && $0.port.use == .mesh } }
     if let taken = listeners.first(where: { !$0.isSilent }) {
       let ports = Self.secondPorts(taken.unreached)
@@ -55,7 +56,7 @@ package struct PortSurvey: Sendable {
         + "open \(Self.secondPorts(unreached)) on \(Self.list(unreached.map(\.node))) to the other nodes")
   }
 
-  /// Asks all nodes in parallel, and returns the answers of those with a failed probe.
+  /// Asks all nodes in parallel, and returns the answers of the nodes on which a probe failed.
   private func answers(to probes: (ClusterNode) -> [PortProbe]) async -> [Answer] {
     await withTaskGroup(of: Answer.self) { group in
       for node in nodes {

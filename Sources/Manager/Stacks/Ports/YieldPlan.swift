@@ -21,7 +21,8 @@ package struct YieldPlan: Sendable {
     }
   }
 
-  /// The nodes that the service will probably run on. Any other node asks for the same check before it yields a port.
+  /// The nodes that the service will probably run on. If the service runs on another node, that node requests the same
+  /// check before it yields a port.
   private static func likelyNodes(of service: ClusterService, in view: StoreView, now: Timestamp) -> [NodeID] {
     let fitting = Scheduler.nodes(fitting: service, beside: view.tasks, nodes: view.nodes, now: now)
     return service.spec.mode.replicas.map { Array(fitting.prefix(min($0, 1))) } ?? fitting

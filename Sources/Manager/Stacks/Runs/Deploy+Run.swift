@@ -13,8 +13,8 @@ extension Deploy {
     var findings: [Finding] = []
   }
 
-  /// Stores the resources, and places the service's data as its deploy would, so that a later deploy finds what the run
-  /// wrote. A service that has already started is left unchanged; a new one is stored as stopped.
+  /// Stores the resources, and places the service's data just as a deploy would, so that a later deploy finds the data
+  /// that the run wrote. A service that has already started is left unchanged; a new one is stored as stopped.
   func prepareRun(in transaction: inout StoreTransaction, _ context: Context) throws -> RunTemplate {
     let old = transaction.view.service(named: services[0].spec.name)
     let deployed = old.flatMap { $0.isDormant ? nil : $0 }

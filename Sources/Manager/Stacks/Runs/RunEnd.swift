@@ -2,7 +2,8 @@ package import ClusterModel
 package import ClusterStore
 
 package enum RunEnd {
-  /// - Throws: `failedPrecondition` for a task of a slot, which would only be replaced.
+  /// - Throws: `failedPrecondition` if the task fills a slot, because ending such a task would only cause its
+  ///   replacement.
   package static func endRun(
     _ task: ClusterTask, removing: Bool, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -19,7 +20,8 @@ package enum RunEnd {
     try transaction.put(task)
   }
 
-  /// Stops the job's runs with the signal and timeout of the service's stop. As in Compose, one-off commands go on.
+  /// Stops the job's runs, using the signal and timeout of the service's stop request. As in Compose, one-off commands
+  /// keep running.
   static func stopJobRuns(of service: ClusterService, now: Timestamp, in transaction: inout StoreTransaction) throws {
     for var task in transaction.view.runs(ofService: service.id) where !task.isOneOff && !task.status.state.isTerminal {
       task.control = service.control

@@ -94,7 +94,8 @@ package struct RunStart: Sendable {
     if request.attach { container.options.keepsStdinOpen = false }
   }
 
-  /// The client's node if the run names paths or ports, or else the node of the first task, which has the image.
+  /// The node to prefer for the run: the client's node if the run names paths or ports, or else the node of the
+  /// service's first task, which already has the image.
   private func preferredNode(for service: ClusterService, in view: StoreView) -> NodeID? {
     let tasks = view.wantedTasks(of: service)
     let running = tasks.sorted { ($0.slot, $0.nodeID ?? "") < ($1.slot, $1.nodeID ?? "") }.compactMap(\.nodeID)

@@ -4,7 +4,8 @@ package import ClusterStore
 /// Ties the revision of a service to the revisions of the jobs that it was deployed with.
 package enum AwaitedJobs {
   /// Makes the service's revision wait for its jobs' current revisions. Call it once the whole deploy is applied.
-  /// - Parameter isUpdated: whether the deploy made this revision. An older one that has run does not wait.
+  /// - Parameter isUpdated: whether the deploy made this revision. An older revision that has already run does not
+  ///   wait.
   static func bindJobs(of id: ServiceID, isUpdated: Bool, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     guard let old = view.service(id), isUpdated || old.waitsToStart || old.awaitsJobs else { return }

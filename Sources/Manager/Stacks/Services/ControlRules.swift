@@ -49,12 +49,12 @@ package enum ControlRules {
     }
   }
 
-  /// Retires the task, so that its slot gets a new one: a task that has ended never runs again.
+  /// Retires the task, so that its slot gets a new task. A task that has ended never runs again.
   private static func runAgain(_ ended: ClusterTask, now: Timestamp, in transaction: inout StoreTransaction) throws {
     try VolumeRecords.stop([ended], now: now, in: &transaction)
   }
 
-  /// Notes that an archive has replaced an image, so that the next deploy takes the new one, as after a pull.
+  /// Notes that an archive has replaced an image, so that the next deploy uses the new image, as it would after a pull.
   package static func noteLoad(of image: NodeImage, in transaction: inout StoreTransaction) throws {
     guard transaction.view.supports(.commands), let reference = try? ImageReference(image.reference) else { return }
     let loaded = transaction.view.imageRecord(of: image.reference)?.digests ?? [image.digest]
@@ -65,7 +65,8 @@ package enum ControlRules {
     }
   }
 
-  /// Notes the digest that a service's tag now points to. A new service or image resolves its tag anyway.
+  /// Notes the digest that a service's tag now points to. This is unnecessary for a new service or a changed image,
+  /// whose tag is resolved anyway.
   package static func notePull(
     of reference: String, digest: String, for name: String, in transaction: inout StoreTransaction
   ) throws {

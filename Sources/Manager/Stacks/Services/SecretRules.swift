@@ -32,8 +32,9 @@ package enum SecretRules {
     return template
   }
 
-  /// Stores a secret, with its current value if that is new, and drops its unused versions.
-  /// - Throws: `failedPrecondition` when a service uses the secret as an environment variable, and no longer could.
+  /// Stores a secret, together with its value if the value is new, and drops the secret's unused versions.
+  /// - Throws: `failedPrecondition` if a service uses the secret as an environment variable, and the new value is not
+  ///   valid for that.
   package static func put(_ secret: ClusterSecret, value: SecretValue?, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let retained = SecretUsage.retainedValues(in: view)

@@ -14,7 +14,7 @@ package struct ServiceUpdate: Sendable {
   }
 
   let change: Change
-  /// The version the change was decided on; nil means any.
+  /// The service version on which the change was based; nil accepts any version.
   let version: UInt64?
   /// Whether tasks are replaced even if their template is unchanged.
   private let isForced: Bool
@@ -64,8 +64,9 @@ package struct ServiceUpdate: Sendable {
     return DataSurvey.pathsToSurvey(for: [spec], in: view)
   }
 
-  /// Makes the planner remove the highest slots in a scale-down. It sees only slots that have tasks, so if a low slot
-  /// has just lost its tasks, as when its node is removed, it would keep a higher slot with different data.
+  /// Makes the planner remove the highest slots in a scale-down. The planner sees only slots that have tasks. If a low
+  /// slot has just lost its tasks, as when its node is removed, the planner would otherwise keep a higher slot with
+  /// different data.
   private static func keepVacantSlots(
     scaling old: ClusterService, to new: ClusterService, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -141,7 +142,7 @@ package struct ServiceUpdate: Sendable {
         new.restore(template, digest: restoredDigest, as: restoration, at: now)
       } else {
         new.update(to: template, force: isForced, at: now)
-        // Deploying again is how a user retries, for example after a registry login.
+        // Resume a failed rollout, because deploying again is how a user retries, for example after a registry login.
         if isDeclared, spec.stack != nil, new.rollout?.isPausedByFailure == true { try? new.resumeRollout() }
       }
       try MountResolver(transaction.view).requireDevices(of: new, addedSince: old)

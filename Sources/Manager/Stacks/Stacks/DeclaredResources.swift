@@ -20,7 +20,7 @@ struct DeclaredResources: Sendable {
   /// The names of the records of the deploy's relative paths.
   var copies: [String] = []
   var secrets: [Secret] = []
-  /// Stored secrets that return to one of their earlier versions.
+  /// Stored secrets that the deploy reverts to an earlier version.
   var restoredSecrets: [ClusterSecret] = []
   var externals: [ObjectName] = []
 
@@ -57,7 +57,7 @@ struct DeclaredResources: Sendable {
   }
 
   /// Refuses a chance collision, such as `shop_eu_back` for both `back` in stack `shop_eu` and `eu_back` in stack
-  /// `shop`. Sharing that object would let the deployer of one stack into the other.
+  /// `shop`. Sharing that object would give one stack's deployer access to the other stack.
   private func refuseNamesTakenByChance(forStack stack: String, in view: StoreView) throws(WarrenError) {
     var existing = networks.compactMap { view.network(named: $0.name) }.map {
       (object: ObjectName(.network, $0.name), labels: $0.labels)
@@ -94,8 +94,9 @@ struct DeclaredResources: Sendable {
     return findings
   }
 
-  /// The host address for a template's ports, if they go through an external network that has one. As in Docker, ports
-  /// use the first network by name that is not internal. The client has already applied the file's own networks.
+  /// The host address for a template's ports, if they go through an external network that has a host address. As in
+  /// Docker, ports use the first network by name that is not internal. The client has already applied the file's own
+  /// networks.
   func externalHostAddress(for task: TaskSpec, in view: StoreView) -> String? {
     let own = task.networks.compactMap { used in
       networks.first { $0.name == used.name } ?? view.network(named: used.name)
@@ -163,7 +164,8 @@ struct DeclaredResources: Sendable {
     return [Finding(old == nil ? .created : .updated, ObjectName(secret.kind, secret.name))]
   }
 
-  /// Returns a secret to an earlier version with its old number, so that services return to their earlier revisions.
+  /// Reverts a secret to an earlier version, and keeps that version's number, so that services match their earlier
+  /// revisions again.
   private static func restore(_ earlier: ClusterSecret, in transaction: inout StoreTransaction) throws -> [Finding] {
     guard var secret = transaction.view.secret(earlier.id), secret.version != earlier.version else { return [] }
     secret.highestVersion = max(secret.highestVersion, secret.version)
@@ -174,7 +176,7 @@ struct DeclaredResources: Sendable {
     return [Finding(.updated, ObjectName(secret.kind, secret.name))]
   }
 
-  /// Stands in for a missing external resource, so that a dry run can go on.
+  /// Adds a placeholder for a missing external resource, so that a dry run can continue.
   private static func addPlaceholder(
     for external: ObjectName, to transaction: inout StoreTransaction, _ sealer: SecretSealer
   ) throws {

@@ -13,7 +13,8 @@ extension Deploy {
     let ids = outcome.services
     var scratch = StoreTransaction(base: view)
     try AddressRules.admitNodesToNetwork(in: &scratch)
-    // Drop the tasks of deleted services, since what they hold, such as data that they write to, is about to be freed.
+    // Drop the tasks of deleted services, since their resources, such as the data that they write to, are about to be
+    // freed.
     for task in view.tasks where view.service(task.serviceID)?.deleting == true {
       try scratch.remove(task)
     }

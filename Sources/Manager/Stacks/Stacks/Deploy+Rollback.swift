@@ -4,10 +4,10 @@ package import ManagerCore
 import Orchestration
 
 extension Deploy {
-  /// The deploy that returns a stack to an earlier one.
+  /// Creates a deploy that rolls a stack back to an earlier deploy.
   /// - Parameters:
-  ///   - expected: the deploy that must be the current one; nil for any.
-  ///   - number: nil for the previous deploy.
+  ///   - expected: the deploy that must be the current one; nil skips that check.
+  ///   - number: the deploy to return to; nil for the previous deploy.
   package init(
     rollingBack name: String, from expected: UInt64? = nil, to number: UInt64?, in view: StoreView,
     sealer: SecretSealer, newID: () -> ServiceID

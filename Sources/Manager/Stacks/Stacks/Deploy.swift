@@ -25,7 +25,7 @@ package struct Deploy: Sendable {
   package struct Outcome: Sendable {
     /// The deployed services, in the order in which they were declared.
     package var services: [ServiceID] = []
-    /// Everything that changes besides those services, and what is missing.
+    /// Findings about all changes other than those to the deployed services, and about anything that is missing.
     package var findings: [Finding] = []
     /// The operation that deletes pruned resources once no task uses them.
     package var operation: OperationID?
@@ -36,7 +36,7 @@ package struct Deploy: Sendable {
 
   struct Service {
     var spec: ServiceSpec
-    /// The service's version on which the change was decided; 0 if there was no service of this name.
+    /// The service version on which the change was based; 0 if there was no service of this name.
     var version: UInt64
     /// The id to use if the service has to be created.
     let newID: ServiceID
@@ -70,13 +70,13 @@ package struct Deploy: Sendable {
   var remarks: [Finding] = []
   /// The node that runs on the client's machine, if any.
   var localNode: NodeID?
-  /// Whether the client is of 0.2.0, and so has resolved its relative paths itself.
+  /// Whether the client is version 0.2.0, and so has resolved its relative paths itself.
   var isFromOldClient = false
   var intent: DeployIntent?
 
   package var specs: [ServiceSpec] { services.map(\.spec) }
 
-  /// The deploy with the request's intent resolved. Apply it in the transaction that `view` is from.
+  /// The deploy with the request's intent resolved. Apply the result in the transaction that `view` came from.
   package func decided(in view: StoreView) throws -> Deploy {
     var deploy = self
     try intent?.decide(&deploy, in: view)
@@ -149,7 +149,8 @@ package struct Deploy: Sendable {
       try PortNodes.assign(to: id, localNode: localNode, in: &transaction)
     }
     outcome.findings += try plan.apply(to: outcome.services, orphans: undeclared, in: &transaction)
-    // A stored deploy includes services that were not pruned, so its services may share data by accident.
+    // Check a rollback for shared data. A stored deploy includes orphaned services that were not pruned, so its
+    // services may share data by accident.
     for id in outcome.services where restores != nil {
       outcome.findings += plan.sharing(of: [id], in: transaction).filter { !outcome.findings.contains($0) }
     }
@@ -222,7 +223,8 @@ package struct Deploy: Sendable {
     var update = ServiceUpdate(to: declared.spec, version: declared.version, restoration: restoration)
     update.restoredDigest = declared.digest
     var new = try update.apply(to: old, in: &transaction, now: now)
-    // A relative path's new directory was written into the template in place. Force a rollout for the deploy to await.
+    // A relative path's new directory was written into the template without a new revision. Force a rollout, so that
+    // the deploy has one to wait for.
     if new.revision == old.revision, old.spec.task != transaction.base.service(old.id)?.spec.task {
       new.update(to: new.spec.task, force: true, at: now)
       new.imageDigests[new.revision] = old.imageDigests[old.revision]
@@ -238,7 +240,7 @@ package struct Deploy: Sendable {
         try ControlRules.startEndedTasks(of: new, now: now, in: &transaction)
       }
     }
-    // Check even an unchanged service, because the whole deploy was decided on its stored version.
+    // Check even an unchanged service, because the whole deploy was based on the service's stored version.
     if new == old { try transaction.check(old) } else { try transaction.put(new) }
     if restores == nil { try AwaitedJobs.followUpdate(ofJob: old, to: new, in: &transaction) }
     return new.id
@@ -261,7 +263,8 @@ package struct Deploy: Sendable {
         + "use 'warren stack deploy', which keeps projects apart")
   }
 
-  /// Rolls a secret's new value out to the users that the deploy does not declare, such as those of other stacks.
+  /// Rolls a secret's new value out to the services that use it but are not part of the deploy, such as services of
+  /// other stacks.
   private static func rollOut(
     _ name: ObjectName, in transaction: inout StoreTransaction, now: Timestamp
   ) throws -> [Finding] {

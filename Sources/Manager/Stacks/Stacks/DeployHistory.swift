@@ -4,7 +4,7 @@ import ManagerCore
 
 package enum DeployHistory {
   /// Adds the stack's present state to its history, unless the current deploy already describes it.
-  /// - Parameter services: the declared services. Those of the previous deploy that still exist are added.
+  /// - Parameter services: the declared services. Services of the previous deploy that still exist are recorded too.
   static func recordDeploy(
     ofStack name: String, services ids: [ServiceID], pruned: [ClusterService], restores: UInt64?, commit: String = "",
     in transaction: inout StoreTransaction
@@ -32,7 +32,7 @@ package enum DeployHistory {
       if let last, hasLastFailed, !stack.failedDeploys.contains(last.number) {
         stack.failedDeploys.append(last.number)
       }
-      // A second rollback undoes the first, and never goes further back by itself.
+      // A second rollback undoes the first rollback, and never goes further back automatically.
       let candidates = restores == nil ? stack.deploys : Array(stack.deploys.suffix(1))
       deploy.previous = candidates.last { !stack.failedDeploys.contains($0) }
       try append(deploy, to: &stack, in: &transaction)
@@ -51,7 +51,8 @@ package enum DeployHistory {
     return transaction.view.stack(name)?.deploys.last ?? 0
   }
 
-  /// Keeps `stack rollback` from returning to the current deploy, once another has replaced it.
+  /// Marks the current deploy as failed, so that `stack rollback` does not return to it after another deploy has
+  /// replaced it.
   package static func markCurrentAsFailed(ofStack name: String, in transaction: inout StoreTransaction) throws {
     var stack = try transaction.view.findStack(name)
     stack.failedDeploys += stack.deploys.suffix(1)
@@ -93,7 +94,7 @@ package enum DeployHistory {
     try dropDeploys(Array(stack.deploys.filter { $0 != deploy.previous }.prefix(surplus)), of: &stack, in: &transaction)
   }
 
-  /// Removes the deploys, and the secret values that only they kept. The caller stores the stack.
+  /// Removes the deploys, and the secret values that only those deploys needed. The caller stores the stack.
   static func dropDeploys(
     _ numbers: [UInt64], of stack: inout ClusterStack, in transaction: inout StoreTransaction
   ) throws {

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import WarrenProto
 
-/// Adapts the declared services to the cluster's current state. Clients before 0.4.0 do that themselves.
+/// Adapts the declared services to the cluster's current state. Clients before 0.4.0 do this on the client side.
 struct DeployIntent: Sendable {
   let wire: Warren_V1_DeployIntent
   let isStack: Bool
@@ -46,7 +46,7 @@ struct DeployIntent: Sendable {
     for new in outcome.services.compactMap(transaction.view.service) {
       guard let old = transaction.base.service(new.id) else { continue }
       if let finding = Self.lifeCycleChange(from: old.spec.task, to: new.spec) { outcome.findings.append(finding) }
-      // Only an unchanged service needs the start, since the tasks of a new revision run anyway.
+      // Only an unchanged service needs to be started explicitly, since the tasks of a new revision start anyway.
       if wire.startExited, !scope.noStart, old.revision == new.revision {
         try ControlRules.control(new, .start, grace: nil, now: now, in: &transaction)
       }
@@ -81,7 +81,8 @@ struct DeployIntent: Sendable {
       warn(.portTaken, "\(text); it is opened on the task's node only")
     }
     guard !isStack, declared.fromCompose, let old else { return findings }
-    // Keep a mount that an earlier release stored without `createsSource`, so that the same file restarts nothing.
+    // Keep a mount that an earlier release stored without `createsSource`, so that deploying the same file again
+    // restarts nothing.
     for (index, var mount) in spec.task.container.mounts.enumerated() {
       mount.createsSource = false
       if old.task.container.mounts.contains(mount) { spec.task.container.mounts[index] = mount }
@@ -129,7 +130,8 @@ struct DeployIntent: Sendable {
     container.options.pullPolicy = old.options.pullPolicy
   }
 
-  /// Drops the resources that the tasks do not use, since a secret's new value would roll services outside the scope.
+  /// Drops the resources that the tasks do not use, since a secret's new value would start rollouts of services outside
+  /// the deploy's scope.
   private func narrow(_ resources: inout DeclaredResources, to tasks: [TaskSpec]) {
     let networks = Set(tasks.flatMap(\.networks).map(\.name))
     let volumes = Set(scope.extraVolumes + tasks.flatMap(\.namedVolumes).map(\.source))

@@ -12,7 +12,7 @@ package struct DeployProgress {
 
   package private(set) var wire = Warren_V1_DeployProgress()
 
-  /// - Parameter showsLogs: whether a task's setback comes with the last lines of its log.
+  /// - Parameter showsLogs: whether to include the last lines of a task's log when the task has a problem.
   init(
     of service: ClusterService, _ outcome: RolloutOutcome?, settled: [ClusterTask], hasSucceeded: Bool,
     showsLogs: Bool, in view: StoreView

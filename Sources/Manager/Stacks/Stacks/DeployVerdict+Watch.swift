@@ -1,7 +1,8 @@
 package import ClusterModel
 
 extension DeployVerdict {
-  /// What the caller waits for (`DeployWatch` in the API). Clients before 0.4.0 send none, and judge this themselves.
+  /// What the caller waits for (`DeployWatch` in the API). Clients before 0.4.0 send no watch, and evaluate the deploy
+  /// themselves.
   package struct Watch {
     package var rollouts: [ServiceID: Rollout] = [:]
     package var jobs: [String] = []
@@ -9,12 +10,12 @@ extension DeployVerdict {
     package var isLenient = false
     /// Narrows a lenient watch to whether each replica is up, which is what `service create` and `scale` ask.
     package var awaitsOnlyReplicas = false
-    /// The services that served before an update and have to serve after it, even if it does not change them. Each maps
-    /// to the ports on which a task without a health check has to listen.
+    /// The services that were serving before an update and must still serve after it, even if the update does not
+    /// change them. Each service maps to the ports on which a task without a health check must listen.
     package var servers: [ServiceID: Set<UInt16>] = [:]
-    /// The ports on which tasks listen, as far as their nodes have been asked.
+    /// The ports on which each task listens, for the tasks whose nodes have been asked.
     package var listening: [TaskID: Set<UInt16>] = [:]
-    /// How long after its start a task may be unhealthy, or lack a port; nil for no limit.
+    /// How long after its start a task may be unhealthy, or not yet listen on a required port; nil for no limit.
     package var patience: Duration?
 
     package init() {}
@@ -22,7 +23,8 @@ extension DeployVerdict {
 }
 
 extension DeployVerdict.Watch {
-  /// The ports that a running task without a check is not known to listen on, although its service did.
+  /// The ports that the service listened on before the update, but on which this task is not known to listen. Empty
+  /// unless the task is running and has no health check.
   package func closedPorts(of task: ClusterTask) -> Set<UInt16> {
     guard task.status.state == .running, task.readinessCheck == nil else { return [] }
     return servers[task.serviceID, default: []].subtracting(listening[task.id] ?? [])

@@ -20,7 +20,7 @@ package struct DeployVerdict {
 
   /// How long a task may have no node. A node may be restarting its daemon, or joining the cluster network.
   static let placementGrace = Duration.seconds(5)
-  /// How long a dependency without a check may take to serve. MySQL's first start takes half a minute.
+  /// How long a dependency without a health check may take to start serving. MySQL's first start takes half a minute.
   static let uncheckedStart = Duration.seconds(45)
 
   /// What has failed; at most one problem per service.
@@ -44,13 +44,14 @@ package struct DeployVerdict {
   private let since: Timestamp
   private let now: Timestamp
   private let waitsForNodes: Bool
-  /// The services whose containers only have to have started.
+  /// The services for which it is enough that their containers have started.
   private var onlyStarting: Set<String> = []
 
   /// - Parameters:
-  ///   - since: when the wait began. The cause of an earlier failure may be gone, so its task gets another attempt.
-  ///   - waitsForNodes: a task that fits no node is not a failure.
-  ///   - untilStarted: health and exit status matter only while another service waits for them.
+  ///   - since: when the wait began. The cause of an earlier failure may have been fixed, so a task that failed before
+  ///     this time gets another attempt.
+  ///   - waitsForNodes: if true, a task that fits no node is not a failure.
+  ///   - untilStarted: if true, a task's health and exit status matter only while another service waits for them.
   package init(
     of ids: [ServiceID], in view: StoreView, since: Timestamp, now: Timestamp, waitsForNodes: Bool,
     untilStarted: Bool = false, watch: Watch? = nil
@@ -121,7 +122,8 @@ package struct DeployVerdict {
     } else if rollout.promotedAt != nil, !isDeclared,
       let task = tasks.first(where: { view.isOnDownNode($0) ? !$0.status.isUp : settledAt($0, of: service) == nil })
     {
-      // The rollout no longer monitors a promoted task, and one that keeps crashing is up between its crashes.
+      // Keep waiting for a promoted task. The rollout no longer monitors it, and a task that keeps crashing appears to
+      // be up between its crashes.
       waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
     } else if outcome == nil || isDeclared && (!isLenient || jobs.contains(name)) {
       judgeTasks(of: service)
@@ -133,7 +135,8 @@ package struct DeployVerdict {
     }
   }
 
-  /// Applies an update's extra demands on a new task, whose own checks would accept an exit with 0 or a closed port.
+  /// Applies an update's extra requirements to a new task, because the task's own checks would accept an exit with
+  /// status 0 or a closed port.
   private mutating func judgeStart(of service: ClusterService, isWaiting: Bool) {
     guard let watch, !service.control.isStopped else { return }
     var closed: Problem?
@@ -207,7 +210,7 @@ package struct DeployVerdict {
   }
 
   /// Judges only whether each slot has a task that is up. The command has changed no template, so a failing rollout,
-  /// hook or health check is no failure, but a restart policy that has given up is.
+  /// hook or health check does not count as a failure. A task whose restart policy has given up does count.
   private mutating func judgeReplicas(of service: ClusterService) {
     let name = service.spec.name
     let replicas = service.spec.mode.replicas
@@ -237,7 +240,7 @@ package struct DeployVerdict {
     return service.spec.mode == .global ? "fits no node yet" : "has not started all of its tasks yet"
   }
 
-  /// The wanted tasks of all revisions, omitting a task if only a task of another revision serves its slot.
+  /// The wanted tasks of all revisions. A task is omitted if its slot is served only by a task of another revision.
   private func replicaTasks(of service: ClusterService) -> [ClusterTask] {
     let wanted = view.wantedTasks(of: service).sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
     if wanted.allSatisfy({ $0.revision == service.revision }) { return wanted }
@@ -272,7 +275,7 @@ package struct DeployVerdict {
     guard task.status.isUp, !jobs.contains(service.spec.name) else { return nil }
     // A replica whose data keeps it on a node that is down must not hold up the scaling or failover of the others.
     if !awaitsOnlyReplicas, task.awaitsPostStart || view.isOnDownNode(task) { return nil }
-    // A passed check is not enough after a crash, since a crash-looping container may pass it in between.
+    // A passed check is not enough after a crash, since a crash-looping container may pass the check between crashes.
     if task.readinessCheck != nil, task.status.lastExit?.isOwnFault != true { return task.meta.updatedAt }
     // A short monitor time suffices, because a container that cannot run usually exits at once.
     let shortMonitor: Duration = task.status.attempt == 0 ? .milliseconds(30) : .seconds(5)
@@ -319,7 +322,8 @@ package struct DeployVerdict {
     return "keeps exiting; \(status.message), after \(status.attempt) attempts; \(task.logsHint)"
   }
 
-  /// Whether the task failed while a service that it may need was not up: a dependency, or a service still pulling.
+  /// Whether the task failed while a service that it may need was not up yet: a dependency, or a service that was still
+  /// pulling its image.
   private func mayHaveLackedAnother(_ task: ClusterTask, of service: ClusterService) -> Bool {
     let needed = services.filter { service.spec.startsAfter.contains($0.spec.name) }.flatMap(currentTasks)
     if needed.allSatisfy({ $0.readinessCheck == nil }),
@@ -333,7 +337,8 @@ package struct DeployVerdict {
       guard service.spec.startsAfter.contains(other.spec.name) else {
         return tasks.contains { $0.status.state == .preparing && $0.status.attempt == 0 && !view.isOnDownNode($0) }
       }
-      // An unhealthy dependency does not excuse the failure: its start time is over, and its check may need this task.
+      // An unhealthy dependency does not excuse the failure: the dependency's start period is over, and its health
+      // check may itself need this task.
       return tasks.contains {
         $0.status.health?.state != .unhealthy && settledAt($0, of: other).map { $0 > task.meta.updatedAt } ?? true
       }
@@ -357,7 +362,8 @@ extension StoreView {
 }
 
 extension ClusterTask {
-  /// Whether the task is up and its last check passed. One failed check counts, since the retries may take minutes.
+  /// Whether the task is up and its last check passed. A single failed check makes this false, since the retries may
+  /// take minutes.
   package var isServing: Bool { status.isUp && status.health?.output.isEmpty != false }
 
   fileprivate var logsHint: String { "see 'warren service logs \(serviceName)'" }
@@ -378,6 +384,7 @@ extension ClusterTask {
 }
 
 extension TaskHealth {
-  /// A shell exits with 126 or 127 when it cannot run a program. `curl … || exit 1` hides that, but not the message.
+  /// A shell exits with 126 or 127 when it cannot run a program. `curl … || exit 1` hides that status, but not the
+  /// shell's message.
   fileprivate var lacksProgram: Bool { output.contains(/exited with 12[67]\b|sh: .*: (command )?not found$/) }
 }

@@ -4,7 +4,8 @@ import Ingress
 import ManagerCore
 package import WarrenProto
 
-/// Performs `warren ingress enable`. Whatever the request does not name is kept, including user changes to the proxy.
+/// Performs `warren ingress enable`. Settings that the request does not specify are kept, including user changes to the
+/// proxy.
 package struct IngressChange: Sendable {
   private let request: Warren_V1_EnableIngressRequest
   private let newID: ServiceID

@@ -3,7 +3,7 @@ import ClusterStore
 package import ManagerCore
 
 /// The leader's loop that keeps each stack's object in step with the labels of its members. The loop adopts the stacks
-/// of 0.2.0 once every manager can store them, and follows members that are created or deleted one by one.
+/// of 0.2.0 once every manager can store stacks, and tracks members that are created or deleted individually.
 package enum StackAdoption {
   package static func run(in loops: LoopContext) async {
     await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching(\.concernsStacks)) {

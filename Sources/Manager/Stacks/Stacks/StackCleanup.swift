@@ -7,7 +7,7 @@ import Orchestration
 /// Decides the next step of a stack's deletion or prune. Pure and stateless, so any leader can continue the work.
 struct StackCleanup {
   enum Progress {
-    /// There is more to do at once.
+    /// More steps can run immediately.
     case advanced
     /// Tasks have to stop, or a rollout or a copy has to end.
     case waitsForStore
@@ -42,7 +42,8 @@ struct StackCleanup {
       return .waitsForStore
     }
     if operation.kind == .deleteStack { try StackRecords.syncStack(operation.subject, in: &transaction) }
-    // Read the members anew, since a resource may have become external since the operation began, and must then stay.
+    // Read the members anew, since a resource may have become external since the operation began, and must then be
+    // kept.
     let members = transaction.view.labelledMembers()[operation.subject] ?? []
     let ordered = members.filter { $0.kind == .network } + members.filter { $0.secretKind != nil }
     let resources = ordered.filter { operation.deletes($0) }
@@ -69,7 +70,7 @@ struct StackCleanup {
     operation.work = .deleteStack(services: services, volumes: volumes, stage)
     let unmarked = all.filter { !$0.deleting }
     var budget = TransactionBudget()
-    // Mark waiting services first, because deleting what they wait for would start them.
+    // Mark waiting services first, because deleting their dependencies first would let them start.
     for var service in unmarked.filter(\.mayWaitForOthers) + unmarked.filter({ !$0.mayWaitForOthers }) {
       guard budget.take(service) else { break }
       service.deleting = true
@@ -112,7 +113,8 @@ struct StackCleanup {
     return isComplete
   }
 
-  /// Waits only for users that are leaving: deleted services, and the stack's own that no longer need the resource.
+  /// Decides whether to delete, keep or wait for a resource. It waits only if all users are leaving: deleted services,
+  /// and the stack's own services that no longer need the resource.
   private func verdict(on resource: ObjectName, users: [String], stack: String, in view: StoreView) -> Verdict {
     if users.isEmpty { return .delete }
     let areLeaving = users.compactMap(view.service(named:)).allSatisfy { user in
@@ -138,7 +140,7 @@ struct StackCleanup {
     let volumes = Set(named + unnamed).sorted { ($0.name, $0.id) < ($1.name, $1.id) }
     let users = view.volumeUsers()
     let unwanted = volumes.filter { volume in
-      // As in Compose, the files of a path belong to the user, even where a volume holds them.
+      // As in Compose, a path's files belong to the user and are kept, even if they are stored in a volume.
       let holdsUsersFiles = volume.isPath || volume.origin != nil
       let hasStayingUser = users[volume.id, default: []].contains { view.service(named: $0)?.deleting == false }
       return disposal != nil && !holdsUsersFiles && !hasStayingUser

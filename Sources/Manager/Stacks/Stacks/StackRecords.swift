@@ -32,13 +32,14 @@ package enum StackRecords {
     }
   }
 
-  /// Adopts the stack if the leader has not yet, so that the deploy can be rolled back.
+  /// Adopts the stack if the leader's loop has not done so yet, so that the deploy can be rolled back.
   static func prepareDeploy(ofStack name: String, in transaction: inout StoreTransaction) throws {
     try transaction.view.stack(name)?.requireDeployable()
     try syncStack(name, in: &transaction)
   }
 
-  /// Removes the stack's label from the resources that its file now calls external, so the stack never deletes them.
+  /// Removes the stack's label from the resources that its Compose file now declares as external, so the stack never
+  /// deletes them.
   static func disown(
     _ externals: [ObjectName], fromStack name: String, in transaction: inout StoreTransaction
   ) throws -> [Finding] {
@@ -50,7 +51,8 @@ package enum StackRecords {
     return disowned.map { Finding(.disowned, $0, text: "\($0) is now external, and no longer belongs to the stack") }
   }
 
-  /// Takes back the resources that the stack has disowned and now declares again, but never any that it did not create.
+  /// Takes back the resources that the stack disowned earlier and now declares again. Resources that the stack did not
+  /// create are never taken.
   /// - Parameter declared: the declared resources, in lower case.
   static func reclaim(
     _ declared: Set<ObjectName>, forStack name: String, in transaction: inout StoreTransaction
@@ -85,7 +87,7 @@ package enum StackRecords {
     of stack: inout ClusterStack, to members: [ObjectName]? = nil, in view: StoreView
   ) -> [ClusterService] {
     stack.members = members ?? view.labelledMembers()[stack.name] ?? []
-    // Forget deleted objects, since one that is later created under the same name was never the stack's.
+    // Forget deleted objects, since a new object with the same name would never have belonged to the stack.
     stack.disowned.removeAll { !view.contains($0) }
     let names = stack.members.filter { $0.kind == .service }.map(\.name)
     let services = names.compactMap(view.service(named:)).filter { !$0.deleting }

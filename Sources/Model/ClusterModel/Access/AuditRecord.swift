@@ -14,7 +14,7 @@ package struct AuditRecord: Hashable, Sendable, Identifiable {
 
   package let id: Identifier<AuditRecord>
   package var meta = Meta()
-  /// The name of the calling context, `USER@NODE` for a call over the local socket, or `node/NAME`.
+  /// Who made the call: a context's name, `USER@NODE` for a call over the local socket, or `node/NAME` for a node.
   package var caller: String
   /// The serial number of the calling context's certificate.
   package var serial = ""

@@ -1,10 +1,10 @@
-/// The URLs of the dashboard's pages. They follow from the current managers, so no stored address can become outdated.
+/// The URLs of the dashboard's pages. They are computed from the current managers, so they cannot become outdated.
 package struct DashboardLinks: Hashable, Sendable {
   /// The URL of the overview. It ends with a slash.
   package let overview: String
 
-  /// Without a host or a proxy, links name the oldest manager that is up. A browser's login belongs to one address, so
-  /// that choice should change as rarely as possible.
+  /// If the settings name no host or proxy, the links point to the oldest manager that is up. A browser's login is
+  /// valid for only one address, so the chosen manager should change as rarely as possible.
   package init(_ settings: DashboardSettings, nodes: some Sequence<ClusterNode>) {
     let managers = nodes.filter(\.isManager).sorted { $0.memberID < $1.memberID }
     let manager = managers.first { $0.state == .ready } ?? managers.first
@@ -14,13 +14,13 @@ package struct DashboardLinks: Hashable, Sendable {
     overview = settings.proxyURL.isEmpty ? direct : settings.proxyURL
   }
 
-  /// The URL of the page that shows the condition's cause, and has the buttons for it.
+  /// The URL of the page that shows the condition's cause and offers the actions that can resolve it.
   package func page(of condition: Condition) -> String {
     if condition.subject.isNode { return overview }
     if condition.stacks.count == 1 { return "\(overview)#/stack/\(condition.stacks[0])" }
     return condition.subject.kind == "service" ? "\(overview)#/service/\(condition.subject.name)" : overview
   }
 
-  /// The code is in the fragment, which a browser sends to no server.
+  /// The URL that logs a browser in. The code is in the URL's fragment, which browsers never send to a server.
   package func login(code: String) -> String { "\(overview)#/login/\(code)" }
 }

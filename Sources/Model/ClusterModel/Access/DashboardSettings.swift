@@ -1,17 +1,18 @@
 /// The options of `warren dashboard enable`, and the invitations that have not been used.
 package struct DashboardSettings: Hashable, Sendable {
-  /// The port is next to Warren's second ports, which applications are unlikely to publish.
+  /// The default port is near Warren's fallback ports (see `OwnPort`), which applications are unlikely to publish.
   package static let defaultListen = HostPort(host: "", port: 24780)
-  /// The name in the private authority's certificate, which is served while `host` has no certificate.
+  /// The host name in the fallback certificate. The private authority signs that certificate, and the dashboard serves
+  /// it while `host` has no certificate of its own.
   package static let fallbackName = "dashboard.warren.internal"
 
   /// The name in the dashboard's certificate and in its links. May be empty.
   package var host = ""
-  /// Where every manager listens.
+  /// The address on which every manager serves the dashboard.
   package var listen = defaultListen
-  /// The URL at which an owner's proxy serves the dashboard. May be empty.
+  /// The dashboard's URL behind the user's own reverse proxy. Empty if there is no such proxy.
   package var proxyURL = ""
-  /// The keyring that seals the codes of invitations and the contexts of browsers.
+  /// The keyring that encrypts invitation codes and the contexts (credentials) of logged-in browsers.
   package var sealedKeys: [UInt8]
   package var invitations: [Invitation] = []
   package var unknown = UnknownFields()

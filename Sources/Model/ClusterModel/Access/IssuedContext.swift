@@ -18,7 +18,7 @@ package struct IssuedContext: Hashable, Sendable, Identifiable {
   package var expiresAt: Timestamp
   package var lastUsedAt: Timestamp?
   package var revokedAt: Timestamp?
-  /// Whether the context is a login of the dashboard. Its certificate says so too.
+  /// Whether the context belongs to a browser that is logged in to the dashboard. Its certificate records this too.
   package var isBrowser = false
   package var unknown = UnknownFields()
 

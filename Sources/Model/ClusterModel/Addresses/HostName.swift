@@ -25,8 +25,8 @@ package enum HostName {
 
   package static func isWildcard(_ name: String) -> Bool { name.hasPrefix("*.") }
 
-  /// The domains for which no public certificate authority issues: RFC 6761, RFC 6762 with its appendix G, RFC 8375,
-  /// and ICANN's `internal`.
+  /// The domains for which no public authority issues certificates. They come from RFC 6761, RFC 6762 with its appendix
+  /// G, RFC 8375, and ICANN's `internal`.
   package static let privateDomains = [
     "corp", "home", "home.arpa", "internal", "intranet", "lan", "local", "localdomain", "localhost", "private",
   ]

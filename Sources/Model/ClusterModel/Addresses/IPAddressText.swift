@@ -1,8 +1,8 @@
-/// The textual form of IP addresses: validation of input, and grouping of addresses for limits on each source.
+/// Validates IP addresses in text form, and groups them by source for per-client limits.
 package enum IPAddressText {
   package static func isValid(_ text: String) -> Bool { isIPv4(text) || isIPv6(text) }
 
-  /// The key under which a limit for each source counts this address. For IPv4 that is the address, also if it is
+  /// The key under which per-client limits count this address. For IPv4 it is the address itself, even if it is
   /// IPv4-mapped (`::ffff:10.0.0.1`). For IPv6 it is the /64, because one host can use every address in its /64.
   /// - Parameter address: an address as the kernel formats it. Any other text is returned unchanged.
   package static func source(of address: String) -> String {
@@ -18,7 +18,8 @@ package enum IPAddressText {
 
   private static func isIPv4(_ text: String) -> Bool { IPv4Address(text)?.description == text }
 
-  /// RFC 4291 section 2.2: eight groups, one run of zero groups as `::`, the last 32 bits optionally as IPv4. No zone.
+  /// Whether the text is an IPv6 address (RFC 4291 section 2.2): eight groups, where `::` may replace one run of zero
+  /// groups, and the last 32 bits may be written as IPv4. A zone suffix is not accepted.
   private static func isIPv6(_ text: String) -> Bool {
     guard text.contains(":") else { return false }
     var halves = [text[...]]

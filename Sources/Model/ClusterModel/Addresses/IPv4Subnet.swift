@@ -28,7 +28,7 @@ package struct IPv4Subnet: Hashable, Sendable, CustomStringConvertible {
     IPv4Address(rawValue: network.rawValue &+ UInt32(truncatingIfNeeded: offset))
   }
 
-  /// The first usable address, which the node takes.
+  /// The subnet's first usable address, which belongs to the node itself.
   package var gateway: IPv4Address { self[1] }
 
   package var description: String { "\(network)/\(prefixLength)" }

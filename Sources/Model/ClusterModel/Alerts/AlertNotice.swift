@@ -4,12 +4,12 @@ package struct AlertNotice: Hashable, Sendable {
   /// When the condition ended. Set only if the message reports the recovery.
   package var endedAt: Timestamp?
   package var isDelivered = false
-  /// How long a flapping condition must stay away before its recovery is sent. Zero if the condition does not flap.
+  /// How long a flapping condition must remain absent before its recovery is reported. Zero if it is not flapping.
   package var flapHold = Duration.zero
   /// The time at which this notice was last raised: for a new condition, an escalation or a reminder. Nil in notices
   /// stored by Warren 0.3.0.
   package var raisedAt: Timestamp?
-  /// The condition has ended only because its subject is gone.
+  /// Whether the condition ended only because its subject no longer exists.
   package var isWithdrawn = false
 
   package init(_ condition: Condition) { self.condition = condition }

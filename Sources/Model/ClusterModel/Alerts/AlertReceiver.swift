@@ -8,12 +8,12 @@ package struct AlertReceiver: Hashable, Sendable, Identifiable {
   package var format = Format.json
   /// How long a condition must last before it is sent.
   package var after = Duration.seconds(60)
-  /// Only conditions that affect this stack are sent. Empty means all.
+  /// The name of a stack. Only the conditions that affect it are sent. If empty, all conditions are sent.
   package var stack = ""
   package var sealedURL: [UInt8] = []
   /// The part of the URL that may be shown.
   package var redactedURL = ""
-  /// The messages that were sent or are due. They are stored so that the next leader neither repeats nor loses one.
+  /// The messages that were sent or are due. They are stored so that a new leader neither repeats nor loses a message.
   package var notices: [AlertNotice] = []
   /// Nil if the last delivery succeeded.
   package var failure: DeliveryFailure?

@@ -1,8 +1,8 @@
-/// Something that is wrong in the cluster now. Code decides by `kind`; the texts are only displayed.
+/// Something that is wrong in the cluster now. Code must branch on `kind`; the text fields are only for display.
 package struct Condition: Hashable, Sendable, Identifiable {
   package enum Severity: UInt8, Sendable, CaseIterable { case warning = 1, critical }
 
-  /// Stays the same for the whole incident, even if `kind` changes.
+  /// The incident's id. It stays the same for the whole incident, even if `kind` changes.
   package var id: String
   /// The kind of condition, such as `crash-loop`. A string and not an enum, so that an older version can store and show
   /// newer kinds.
@@ -10,8 +10,8 @@ package struct Condition: Hashable, Sendable, Identifiable {
   package var severity: Severity
   package var subject: ConditionSubject
   package var since: Timestamp
-  /// A description that names the subject. Alerts send it, so it never quotes the output of a container or another
-  /// program.
+  /// A description that names the subject. It is sent in alerts, so it must never quote the output of a container or
+  /// another program.
   package var summary: String
   package var nextStep: String
   /// Further details, which may quote a program's output. Only administrators see them, unless `sendsDetail` is set.
@@ -25,7 +25,7 @@ package struct Condition: Hashable, Sendable, Identifiable {
   package var stacks: [String] = []
   package var isSilenced = false
 
-  /// - Parameter incident: a name shared by the kinds that are stages of one incident. Defaults to `kind`.
+  /// - Parameter incident: a name shared by all kinds of condition that are stages of one incident. Defaults to `kind`.
   package init(
     _ kind: String, _ severity: Severity, _ subject: ConditionSubject, incident: String? = nil, since: Timestamp,
     summary: String, nextStep: String

@@ -1,6 +1,6 @@
 /// The object that a condition or a silence is about.
 package struct ConditionSubject: Hashable, Sendable, CustomStringConvertible {
-  /// The object's noun on the command line, such as `node`.
+  /// The kind of object, as the command line names it, such as `node`.
   package var kind: String
   package var name: String
 

@@ -1,9 +1,9 @@
-/// One message from a manager to a worker over its session. The first has the node's complete desired state, and later
-/// ones have changes. The complete state is sent again if the manager has lost track of the changes.
+/// One message from a manager to a worker over its session. The first message has the node's whole desired state, and
+/// later messages have only changes. A full assignment is sent again if the manager has lost track of the changes.
 ///
 /// There is one property for each kind of state. A worker applies dependencies before the tasks that need them.
 package struct Assignment: Sendable, Equatable {
-  /// Whether this is the complete state. If so, the worker removes everything that the assignment leaves out.
+  /// Whether this assignment has the node's whole desired state. If so, the worker removes everything that it omits.
   package var isComplete = false
   package var secrets = Changes<NodeSecret>()
   package var network = Changes<NetworkRecord>()

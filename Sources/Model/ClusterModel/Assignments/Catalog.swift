@@ -117,7 +117,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     if state == .running { state = !task.isMeantToRun ? .stopping : task.status.isServing ? .running : .starting }
     copy.status = TaskStatus(state: state, attempt: task.status.attempt, since: task.status.since)
     copy.status.exposedPorts = task.status.exposedPorts
-    // A one-off command has a slot too, and must not be taken for that replica.
+    // A one-off command has a slot number too, so mark it as a run to keep it from being mistaken for that replica.
     if task.isOneOff { copy.run = TaskRun() }
     return copy
   }

@@ -11,8 +11,8 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
   package var caCertificates = ""
 
   private static let s3Keys = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"]
-  /// An allowlist, because variables such as `RESTIC_PASSWORD_COMMAND` or `LD_PRELOAD` would run a program as root on
-  /// every node.
+  /// The environment variables that may be passed to restic. This is an allowlist, because variables such as
+  /// `RESTIC_PASSWORD_COMMAND` or `LD_PRELOAD` would run a program as root on every node.
   private static let allowedVariables =
     s3Keys + [
       "AWS_SESSION_TOKEN", "AWS_DEFAULT_REGION", "AWS_REGION", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY",
@@ -24,7 +24,7 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
     self.password = password
   }
 
-  /// Keeps the credentials out of logs.
+  /// Only the repository's address, so that the credentials stay out of logs.
   package var description: String { repository }
 
   /// - Throws: `invalidArgument`. The message never quotes a credential.
@@ -36,7 +36,7 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
         "make one with 'openssl rand -base64 32'")
     }
     if let name = environment.keys.sorted().first(where: { !Self.allowedVariables.contains($0) }) {
-      // A stray line of the file may be a secret key, so quote it only if it looks like a variable name.
+      // A malformed line of the env file may be a secret key, so quote `name` only if it looks like a variable name.
       let shown = name.wholeMatch(of: /[A-Za-z]+(_[A-Za-z0-9]+)+|[A-Z]{1,10}/) == nil ? "a variable" : name.quoted
       throw .invalid(
         "\(shown) is not allowed in the env file", "restic runs as root on every node",

@@ -9,16 +9,16 @@ package struct BackupDestination: Hashable, Sendable, Identifiable {
   package var schedule = JobSchedule("0 3 * * *")
   /// See `BackupRetention`.
   package var keep = "7d,4w,6m"
-  /// The only stack whose data is backed up here. Empty means all data.
+  /// The only stack whose data is backed up to this destination. If empty, all data is backed up.
   package var stack = ""
   package var maxFreeze = Duration.seconds(5)
-  /// The period within which the automatic checks read all data once. Zero turns that off.
+  /// The period within which the automatic checks read all backup data once. Zero disables that reading.
   package var verifyEvery = defaultVerifyEvery
   /// When restore drills run, as a cron expression in the time zone of `schedule`. Empty means never.
   package var drillSchedule = ""
   /// Each node's bandwidth limit in bytes per second; 0 for no limit. Restores are not limited.
   package var bandwidth: Int64 = 0
-  /// Sealed with the cluster's key. Never sent to a worker or a client.
+  /// The repository's credentials, sealed with the cluster's key. This field is never sent to a worker or a client.
   package var sealedCredentials: [UInt8] = []
   package var unknown = UnknownFields()
 
@@ -30,6 +30,7 @@ package struct BackupDestination: Hashable, Sendable, Identifiable {
     self.repository = repository
   }
 
-  /// False for a REST server, which is usually append-only so that no node can delete backups.
+  /// Whether Warren prunes the repository by itself. It does not prune a REST server, which is usually append-only so
+  /// that no node can delete backups.
   package var isPrunedAutomatically: Bool { !repository.hasPrefix("rest:") }
 }

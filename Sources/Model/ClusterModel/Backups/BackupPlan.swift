@@ -16,13 +16,13 @@ package struct BackupPlan: Hashable, Sendable, Identifiable {
   }
 
   package var destination: BackupDestination
-  /// The credentials with the nodes' password, which opens only the repository of volumes.
+  /// The nodes' credentials. Their password opens only the repository that holds the volumes.
   package var access: BackupAccess
   package var cluster: ClusterID
   /// See `BackupSnapshot.generation`.
   package var generation = ""
   package var items: [Item] = []
-  /// Reads every file even if it looks unchanged, so that all data which the repository has lost is saved again.
+  /// Whether the backup rereads files that look unchanged, so that data which the repository has lost is saved again.
   package var rereadsAll = false
 
   package init(destination: BackupDestination, access: BackupAccess, cluster: ClusterID) {

@@ -1,6 +1,6 @@
 /// The latest attempt and the latest success of one subject, such as a volume, at one backup destination.
 package struct BackupRecord: Hashable, Sendable, Identifiable {
-  /// This constant and the next ones name the subjects other than volumes. The leader does their work.
+  /// This constant and the next four name the subjects that are not volumes. The leader handles those subjects itself.
   package static let state = "cluster state"
   package static let pruning = "pruning"
   package static let check = "check"
@@ -12,11 +12,11 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
   /// A volume's id, one of the constants above, or one of the prefixes followed by the name of an image or a stack.
   package var subject: String
   package var attemptedAt: Timestamp?
-  /// An attempt is in progress. All fields except `attemptedAt` still describe the previous attempt.
+  /// Whether an attempt is in progress. If so, all fields except `attemptedAt` still describe the previous attempt.
   package var isRunning = false
   /// Why the latest attempt failed. Empty after a success.
   package var error = ""
-  /// The attempt left a snapshot that lacks files.
+  /// Whether the latest attempt produced a snapshot in which some files are missing.
   package var isIncomplete = false
   /// The number of failed attempts since the last success.
   package var failures = 0
@@ -26,11 +26,11 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
   package var snapshotID = ""
   package var sizeBytes: Int64 = 0
   package var frozenFor = Duration.zero
-  /// The repository is on the same file system as the data.
+  /// Whether the repository is on the same file system as the data.
   package var sharesDisk = false
   /// A warning for the user about an attempt that succeeded.
   package var warning = ""
-  /// The time of the volume's last backup that had data. Set only while its backups are empty.
+  /// When the volume's last non-empty backup was made. Set only while its current backups are empty.
   package var lastDataAt: Timestamp?
 
   // These fields are set only for the subject `check`.

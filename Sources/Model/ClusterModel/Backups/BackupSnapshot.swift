@@ -6,9 +6,9 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
 
   /// The id that restic gave the snapshot.
   package var id = ""
-  /// The point in time that the data shows, by the clock of the data's node.
+  /// The point in time that the snapshot captures, by the clock of the node that had the data.
   package var time: Timestamp
-  /// `ClusterVolume.backupName`, or `cluster`.
+  /// The volume's `backupName`, the image's reference, or `cluster` for a snapshot of the cluster's state.
   package var name: String
   /// The name of the snapshot's only top-level entry, which is a directory or a file.
   package var top = ""
@@ -16,27 +16,29 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
   package var cluster: ClusterID
   /// Distinguishes a restored cluster from the original, which has the same cluster id and may still be running.
   package var generation = ""
-  /// Enough of the volume's record to create it again: id, name, node, path, origin, owner, labels and users.
+  /// The fields that are needed to recreate the volume: id, name, node, path, origin, owner, labels and users.
   package var volume: ClusterVolume?
   package var stack = ""
   /// An id shared by the snapshots of volumes that were copied at the same moment.
   package var moment = ""
   /// The number of volumes that share `moment`.
   package var members = 1
-  /// The snapshot contains nothing but directories.
+  /// Whether the snapshot contains nothing but directories.
   package var isEmpty = false
-  /// The disk space that the files took, which is less than their size if they are sparse. Nil before Warren 0.5.0.
+  /// The disk space that the files occupied, which is less than their size if they are sparse. Nil in snapshots made
+  /// before Warren 0.5.0.
   package var allocatedBytes: Int64?
-  /// Some files could not be read.
+  /// Whether some files could not be read during the backup.
   package var isIncomplete = false
-  /// restic derived the snapshot from another one, as `restic repair` does when it cuts lost data out of files.
+  /// Whether restic derived this snapshot from another, as `restic repair` does when it cuts lost data out of files.
   package var isRewritten = false
   /// When a repair last failed to heal the snapshot. Nil unless the snapshot is marked as damaged.
   package var markedDamagedAt: Timestamp?
   /// The volume's `epochStart` at the time of the backup, or zero if it had none. Nil if Warren 0.3.0 made the
   /// snapshot.
   package var epochStart: Timestamp?
-  /// The snapshot was made after another node had taken over the volume. See `[BackupSnapshot].markingSuperseded`.
+  /// Whether the volume's former node made this snapshot after another node had taken the volume over. See
+  /// `[BackupSnapshot].markingSuperseded`.
   package var isSuperseded = false
   /// For a snapshot of the cluster's state: the short ids of the image snapshots that it needs.
   package var images: [String] = []

@@ -9,7 +9,7 @@ package struct CheckProgress: Hashable, Sendable {
   package init() {}
 }
 
-/// Records that a destination had unreadable data. It stays until all of the data has been read without an error.
+/// Records that a destination had unreadable data. The record is kept until all data has been read without an error.
 package struct BackupDamage: Hashable, Sendable {
   package var foundAt: Timestamp
   package var text: String

@@ -7,8 +7,8 @@ package struct UnknownFields: Hashable, Sendable {
 
 /// The metadata of every stored object.
 package struct Meta: Hashable, Sendable {
-  /// The index of the log entry that last changed the object; 0 before it is stored. A write names the version that it
-  /// read, and fails with a conflict if the stored version differs by then.
+  /// The index of the log entry that last changed the object; 0 before it is stored. A write carries the version that
+  /// was read, and fails with a conflict if the object has changed since.
   package var version: UInt64
   package var createdAt: Timestamp
   package var updatedAt: Timestamp

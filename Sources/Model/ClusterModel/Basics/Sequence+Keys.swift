@@ -6,7 +6,7 @@ extension Sequence {
     Dictionary(map { (key($0), $0) }) { first, _ in first }
   }
 
-  /// The elements in their original order, without those whose key has occurred before.
+  /// The elements in their original order, keeping only the first element with each key.
   package func distinct<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
     var seen: Set<Key> = []
     return filter { seen.insert(key($0)).inserted }

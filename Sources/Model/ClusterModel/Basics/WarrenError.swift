@@ -7,7 +7,7 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     case resourceExhausted, failedPrecondition, unimplemented, cancelled, dataLoss, internalError
   }
 
-  /// A machine-readable detail that distinguishes errors of one code, where a program has to act on the difference.
+  /// A machine-readable detail for callers that must distinguish errors with the same code.
   package enum Reason: String, Sendable {
     /// The caller's node was removed from the cluster.
     case nodeRemoved
@@ -16,7 +16,7 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     /// The call is a retry. The first attempt succeeded, and the object that it created or changed has since been
     /// deleted.
     case deletedSince
-    /// The cluster has definitely not admitted the machine that tried to join.
+    /// The join has definitely failed: the cluster did not admit the machine.
     case notTakenIn
     /// The manager forwarded the call to a node that is no longer the leader. The call can be retried at once.
     case leaderChanged
@@ -24,7 +24,7 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     case managersTooOld
     /// The caller's certificate was revoked.
     case certificateRevoked
-    /// A node has not answered since the cluster was restored, so the store's records of data may be wrong.
+    /// A node has not answered since the cluster was restored, so the stored records of where data is may be wrong.
     case restoreIncomplete
   }
 

@@ -2,11 +2,12 @@
 package struct DNSChallenge: Hashable, Sendable {
   /// lego's code for the DNS provider.
   package var provider: String
-  /// The name of a secret with the provider's variables; empty for none. Each order reads its current version.
+  /// The name of the secret that holds the DNS provider's variables; empty if there is none. Each certificate order
+  /// reads the secret's current version.
   package var secret = ""
-  /// The DNS resolvers to use, as `HOST:PORT`. Empty means the leader's own.
+  /// The DNS resolvers to use, as `HOST:PORT`. If empty, the resolvers of the leader's machine are used.
   package var resolvers: [String] = []
-  /// Do not wait until the zone's authoritative servers have the record.
+  /// Whether to skip waiting until the zone's authoritative servers have the challenge record.
   package var skipsPropagationCheck = false
 
   package init(provider: String) { self.provider = provider }

@@ -1,7 +1,7 @@
 /// A certificate for the ingress's proxies, and the state of its orders.
 package struct IngressCertificate: Hashable, Sendable, Identifiable {
   package enum Source: UInt8, Sendable, CaseIterable {
-    /// Ordered automatically for as long as a service publishes the name.
+    /// Ordered and renewed automatically for as long as a service publishes the host name.
     case automatic = 1
     /// Created by `certificate add`, and renewed until it is deleted.
     case added
@@ -22,7 +22,7 @@ package struct IngressCertificate: Hashable, Sendable, Identifiable {
   package var failure: OrderFailure?
   /// Whether an order is in progress. Set before it starts, and cleared when its result is stored.
   package var isOrdering = false
-  /// A user has asked for an immediate order.
+  /// Whether a user has asked for the certificate to be ordered immediately.
   package var isRequested = false
   package var unknown = UnknownFields()
 

@@ -7,7 +7,7 @@ package struct OrderFailure: Hashable, Sendable {
   package var count = 0
   package var since: Timestamp
   package var lastAt = Timestamp.epoch
-  /// A digest of the settings and the secret's version that the last order used. The backoff ends when they change.
+  /// A digest of the settings and the secret version that the last order used. A change of either ends the backoff.
   package var inputs = ""
   /// The addresses that the certificate's names resolved to before the order. Empty if they resolved to nothing, and
   /// nil if the lookup failed.

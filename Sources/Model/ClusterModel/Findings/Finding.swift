@@ -1,4 +1,4 @@
-/// One statement in a deploy's plan or in an operation's result. Code decides by `kind`; the text is only displayed.
+/// One statement in a deploy's plan or in an operation's result. Code branches on `kind`; `text` is only displayed.
 package struct Finding: Hashable, Sendable {
   package enum Kind: UInt8, Sendable {
     case created = 1
@@ -12,7 +12,7 @@ package struct Finding: Hashable, Sendable {
     case disowned
     case missingExternal
     case unplaceable
-    /// The file no longer has this service.
+    /// The service is no longer in the Compose file.
     case orphaned
     /// A directory could not be deleted from its node.
     case dataLeft
@@ -30,7 +30,7 @@ package struct Finding: Hashable, Sendable {
     case dataFound
     /// A partial restore could not read this file, or only a part of it.
     case fileUnreadable
-    /// Warren gives one of its own ports to the service.
+    /// Warren gives up one of its own default ports, so that the service can publish it.
     case portYielded = 30
     /// Warren itself holds the port on some node, so the port is not published on every node.
     case portTaken = 40
@@ -41,7 +41,7 @@ package struct Finding: Hashable, Sendable {
     case lifeCycleChanged
     /// In a drill, the service has passed its checks on restored data.
     case drillHealthy = 50
-    /// In a drill, the service has started, but it has no check or lacks its data.
+    /// In a drill, the service has started, but it has no check to pass or is running without its data.
     case drillStarted
     case drillSkipped
     /// Says which data a standby covers, or why a standby would not help.
@@ -55,23 +55,23 @@ package struct Finding: Hashable, Sendable {
     case warning
   }
 
-  /// A command that ends a task's wait for the finding's data.
+  /// A command with which the user can unblock a task that is waiting for the data in this finding.
   package enum Remedy: UInt8, Sendable {
     /// `volume adopt`: use this data, although a node that has not answered since a restore may have newer data.
     case adopt = 1
-    /// `volume create`: start empty, although such a node may have data.
+    /// `volume create`: start empty, although a node that has not answered since a restore may have data.
     case create
     /// `volume release`: start without this data.
     case release
     /// A deploy with `--use-local`: give a relative path another directory.
     case useLocal
-    /// `volume update --no-standby`, which has to precede a release.
+    /// `volume update --no-standby`: remove the standby, which must be done before the volume can be released.
     case removeStandby
-    /// `service update --constraint-rm`: run where the data is.
+    /// `service update --constraint-rm`: remove the constraint that keeps the task off the node with its data.
     case removeConstraint
-    /// `volume move`: bring the volume to the slot's other data.
+    /// `volume move`: move the volume to the node that has the slot's other data.
     case move
-    /// `service update --mount-rm`: run without this data, which other services keep.
+    /// `service update --mount-rm`: run without this data, which remains available to other services.
     case removeMount
   }
 
@@ -85,7 +85,7 @@ package struct Finding: Hashable, Sendable {
   package var text: String
   package var remedy: Remedy?
 
-  /// - Parameter text: nil for a default such as `network web is created`.
+  /// - Parameter text: the message. If nil, a default such as `network web is created` is used.
   package init(_ kind: Kind, _ object: ObjectName, on node: NodeID? = nil, text: String? = nil) {
     self.kind = kind
     self.object = object
@@ -114,6 +114,6 @@ package struct Finding: Hashable, Sendable {
     [.missingExternal, .unplaceable, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged].contains(kind)
   }
 
-  /// Whether the finding describes a change that the plan's own transaction makes.
+  /// Whether the finding describes a change made by the transaction that applies the plan.
   package var isChange: Bool { [.created, .updated, .deleted, .disowned].contains(kind) }
 }

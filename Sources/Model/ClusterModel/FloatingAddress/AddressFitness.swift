@@ -1,17 +1,17 @@
 /// Decides whether a node is fit to hold the floating address and serve the ingress's clients. It has no I/O and no
 /// clock. See docs/design/network.md.
 ///
-/// A node becomes unfit when, for `settlingTime`, it has lost a service and most of its peers. Without a session to a
-/// manager, at least two peers must be silent. An unfit node does not drop the address. It lowers its VRRP priority, so
-/// it loses the address only to a node that is fit.
+/// A node becomes unfit when two things hold for `settlingTime`: some service is unreachable from it, and most of its
+/// peers do not answer. If it has no session with a manager, at least two peers must also be silent. An unfit node does
+/// not drop the address. It lowers its VRRP priority, so it loses the address only to a node that is fit.
 package struct AddressFitness: Sendable {
   /// The node's connectivity, which it can observe without any manager.
   package struct Reach: Equatable, Sendable {
     package var hasSession: Bool
-    /// The number of other nodes that run tasks which this node may have to reach.
+    /// The number of other nodes that run tasks to which this node may have to send traffic.
     package var peers: Int
     package var silentPeers: Int
-    /// The number of services that have a serving task according to the managers, but none that this node can use.
+    /// The number of services that this node cannot reach, although the managers say that they have a serving task.
     package var lostServices: Int
 
     package init(hasSession: Bool = true, peers: Int = 0, silentPeers: Int = 0, lostServices: Int = 0) {
@@ -22,12 +22,12 @@ package struct AddressFitness: Sendable {
     }
   }
 
-  /// How long a verdict of "fit" stays valid. A restarting daemon renews it in time; a stopped or hung one does not.
+  /// How long a verdict of "fit" stays valid. A restarting daemon renews it in time; a stopped or hung daemon does not.
   package static let lifetime = Duration.seconds(15)
-  /// How long a node must be impaired before it is unfit. The mesh may find a relay within this time.
+  /// How long connectivity must be impaired before the node is unfit. This gives the mesh time to find a relay.
   package static let settlingTime = Duration.seconds(6)
-  /// The weights are added to a node's rank to give its VRRP priority. A fit node beats an unfit holder, and the holder
-  /// beats any node that is equally fit.
+  /// A node's VRRP priority is its rank plus the weights that apply to it. So a fit node beats an unfit holder of the
+  /// address, and the holder beats any node that is equally fit.
   package static let fitWeight = 100
   package static let holderWeight = 50
   package static let highestRank = 45
@@ -38,10 +38,11 @@ package struct AddressFitness: Sendable {
 
   package init() {}
 
-  /// Whether the rest of the cluster may be running without this node. That takes at least two silent peers.
+  /// Whether this node may be partitioned from the rest of the cluster: it has no session with a manager, and most of
+  /// its peers, at least two, are silent.
   package var isCutOff: Bool { !reach.hasSession && reach.silentPeers >= 2 && isInMinority }
 
-  /// Whether the node releases the address if another holder answers ARP but its VRRP packets do not arrive.
+  /// Whether this node releases the address if another holder answers ARP but that holder's VRRP packets do not arrive.
   package var yieldsToOtherHolder: Bool { !isFit || isCutOff }
 
   /// Whether most peers are silent. Without this test, one node's death would make all others unfit, one after another.

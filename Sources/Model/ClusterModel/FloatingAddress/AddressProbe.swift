@@ -4,9 +4,9 @@ package struct AddressProbe: Hashable, Sendable {
   package var subnet: IPv4Subnet?
   /// The MAC address that answers ARP requests for the address. Empty if none does.
   package var answeredBy = ""
-  /// The address is one of the node's own.
+  /// Whether the address is on one of the node's own interfaces.
   package var isLocal = false
-  /// The node still holds the address as this cluster's floating address.
+  /// Whether the node still holds the address as this cluster's floating address.
   package var isHeld = false
   package var hasKeepalived = false
 

@@ -1,4 +1,4 @@
-/// A node's report on its part in the floating address.
+/// A node's report on whether it holds the floating address, or could take it over.
 package struct AddressStatus: Hashable, Sendable {
   package enum State: UInt8, Sendable, CaseIterable {
     case holding = 1
@@ -9,7 +9,7 @@ package struct AddressStatus: Hashable, Sendable {
     case otherNetwork
     case keepalivedMissing
     case failed
-    /// The node leaves the address to a holder whose VRRP announcements it does not hear.
+    /// The node has yielded the address to another holder, whose VRRP announcements do not reach it.
     case cutOff
   }
 

@@ -1,4 +1,4 @@
-/// The registry's last answer about the image of one service, and what Warren has done about it.
+/// The result of the last registry check for one service's image, and the action that Warren has taken since.
 package struct ImageCheck: Hashable, Sendable {
   package enum State: UInt8, Sendable {
     case current = 1
@@ -7,14 +7,14 @@ package struct ImageCheck: Hashable, Sendable {
     /// The tag is unchanged, but a newer tag of the same major version exists.
     case newerTag
     case unknown
-    /// The service follows no tag of a registry.
+    /// The service's image does not track a tag in a registry.
     case untracked
   }
 
   package struct Failure: Hashable, Sendable {
     package var at: Timestamp
     package var reason: String
-    /// The new image has run on the live data.
+    /// Whether the new image was deployed, and so has run on the live data.
     package var wasDeployed: Bool
 
     package init(at: Timestamp, reason: String, wasDeployed: Bool) {
@@ -29,27 +29,29 @@ package struct ImageCheck: Hashable, Sendable {
   package var checkedAt = Timestamp.epoch
   package var runningDigest = ""
   package var tagDigest = ""
-  /// When `tagDigest` was first seen. Nil unless it differs from the running image on the service's platform.
+  /// When `tagDigest` was first seen. Nil unless that image differs from the running one on the service's platform.
   package var newSince: Timestamp?
   package var newerTag = ""
   package var newerMajorTag = ""
   /// Whether the tag's version was compared with the registry's other tags.
   package var hasComparedTags = false
-  /// Why the service follows no tag.
+  /// Why the service's image does not track a tag in a registry.
   package var note = ""
-  /// Whether the service's loaded image may be a copy of a registry's image. Only its owner can confirm that.
+  /// Whether the service's image, which was loaded from an archive, may be a copy of an image in a registry. Only the
+  /// user can confirm that.
   package var mayFollow = false
-  /// Why the tag could not be resolved. The digest and the tags then come from the last good answer.
+  /// Why the tag could not be resolved. If set, the digest and tag fields still come from the last successful check.
   package var problem = ""
   /// Why the repository's tags could not be listed.
   package var tagProblem = ""
   package var failingSince: Timestamp?
-  /// The digest and the tags that `notify` has reported.
+  /// The new digest and tags that have already been announced to the user under the `notify` policy.
   package var announced: [String] = []
   package var announcedAt: Timestamp?
-  /// When the service's schedule was last due, or first seen.
+  /// When the service's update schedule was last due, or when the leader first saw that schedule.
   package var scheduledAt: Timestamp?
-  /// The digests that updates tried or replaced. Scheduled updates skip them, so they never undo a rollback or update.
+  /// The digests that earlier updates tried or replaced. Scheduled updates skip these, so that they never undo a
+  /// rollback or a later update.
   package var triedDigests: [String] = []
   /// Why the last update to `tagDigest` failed.
   package var failure: Failure?

@@ -1,8 +1,8 @@
 /// An image that an administrator has loaded or built. Nodes may copy it from each other.
 package struct ImageRecord: Hashable, Sendable, Identifiable {
-  /// Whether the image's tag follows a registry. Only then may an update or a pull replace the image.
+  /// Where the image came from. An update or a pull may replace the image only if it came from a registry.
   package enum Origin: UInt8, Sendable {
-    /// The image predates 0.6.0, or Docker did not record its origin. The registry is asked whether it has the image.
+    /// The origin was not recorded (before 0.6.0, or by Docker). Warren asks the registry whether it has the image.
     case unknown
     case local
     case registry
@@ -18,14 +18,14 @@ package struct ImageRecord: Hashable, Sendable, Identifiable {
   package var archiveBytes: Int64
   /// The nodes that the image was loaded on or copied to.
   package var nodes: Set<NodeID> = []
-  /// The name of a service that has used the image. Empty if none has since the image was loaded.
+  /// The name of a service that has used the image. Empty if no service has used it since it was loaded.
   package var lastUser = ""
   /// When the leader found that nothing refers to the image any more.
   package var unusedSince: Timestamp?
   package var origin = Origin.unknown
   /// The image's digest in Docker, which differs from the digest of its `docker save` archive.
   package var originDigest = ""
-  /// Whether the tag now names another image. This image stays as `NAME:TAG@DIGEST` for the revisions that pin it.
+  /// Whether the tag now points to another image. This image is kept as `NAME:TAG@DIGEST` for revisions pinned to it.
   package var isReplaced = false
   package var unknown = UnknownFields()
 

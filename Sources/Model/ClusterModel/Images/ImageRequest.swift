@@ -1,6 +1,6 @@
 /// Asks a task's node to pull the image of the task's replacement in advance.
 package struct ImageRequest: Hashable, Sendable {
-  /// Distinguishes a retry from the earlier request that failed.
+  /// When the request was made. The time distinguishes a retry from an earlier request that failed.
   package var requestedAt: Timestamp
   package var revision: UInt64
   package var reference: String

@@ -2,29 +2,30 @@
 package enum IngressProxy {
   package static let stack = "warren-ingress"
   package static let service = "warren-ingress_proxy"
-  /// The proxy's default image. Its tag names a minor version, and so moves with each security fix.
+  /// The proxy's default image. The tag names a minor version, so it picks up each security fix.
   package static let defaultImage = "traefik:v3.7"
   /// The user and group id that the proxy runs as.
   package static let user: UInt32 = 65532
   /// The directory at which the node mounts the proxy's routes, certificates and Docker API socket.
   package static let directory = "/run/warren-ingress"
-  /// The path that answers 200 on port 80, for any host name, while the proxy has its configuration and is not
-  /// stopping.
+  /// The URL path of the proxy's health check. It answers 200 on port 80, for any host name, while the proxy is
+  /// configured and is not stopping.
   package static let healthPath = "/.well-known/warren/health"
-  /// The path at which the proxy asks its node's daemon for the `AddressFitness` verdict, which it reports at
-  /// `healthPath`.
+  /// The URL path at which the proxy asks its node's daemon for the `AddressFitness` verdict. The proxy includes that
+  /// verdict in its answer at `healthPath`.
   package static let fitnessPath = "/.well-known/warren/fitness"
   /// The port on the proxy's own loopback interface to which it forwards ACME challenges.
   package static let challengePort: UInt16 = 8402
   /// The source address of connections that the node relays from IPv6. Each of them begins with a PROXY header.
   package static let relaySource = "169.254.46.1"
-  /// The source address that the proxy sees for clients on its node's loopback interface, if the proxy's arguments name
-  /// this address. A container cannot see 127.0.0.1 as a source.
+  /// The source address that the proxy sees for clients on its node's loopback interface, because a container cannot
+  /// see 127.0.0.1 as a source. It is used only if the proxy's arguments contain it.
   package static let loopbackSource = "169.254.46.3"
   /// The argument that makes Traefik read the configuration files that its node writes.
   package static let fileProviderArgument = "--providers.file.directory=\(directory)/config"
 
-  /// The command that applies the update that the check found. It skips the rehearsal, whose copy would get no routes.
+  /// The command that applies the update found by `check`. It skips the rehearsal, because a test copy of the proxy
+  /// would get no routes.
   package static func updateCommand(after check: ImageCheck) -> String {
     if check.newSince != nil { return "warren stack update \(stack) --no-rehearsal" }
     let repository = check.image.prefix { $0 != "@" }.split(separator: ":").dropLast().joined(separator: ":")
@@ -36,9 +37,9 @@ package enum IngressProxy {
 extension ServiceSpec {
   /// Whether this is the ingress's proxy, which is given the keys of all certificates.
   ///
-  /// The security rests on the name: only an administrator can create a service with it, whereas any user can write
-  /// labels and arguments. Labels and arguments only distinguish the proxy from a user's service that had this name
-  /// before the ingress existed.
+  /// Security depends on the service name, which only an administrator may use; any user can set labels and arguments.
+  /// Those are checked only to distinguish the proxy from a user's service that had this name before the ingress
+  /// existed.
   package var isIngressProxy: Bool { name == IngressProxy.service && task.hasProxySettings }
 }
 
@@ -53,7 +54,7 @@ extension TaskSpec {
       && container.args.contains(IngressProxy.fileProviderArgument)
   }
 
-  /// Whether a proxy with this template lets the loopback clients of its node set forwarded headers.
+  /// Whether a proxy with this template accepts forwarded headers from clients on its node's loopback interface.
   package var trustsLoopback: Bool {
     container.args.contains { $0.split { $0 == "=" || $0 == "," }.contains("\(IngressProxy.loopbackSource)") }
   }

@@ -30,7 +30,8 @@ package struct IngressRoute: Hashable, Sendable, Identifiable {
   /// The names served on port 80.
   package var plainHosts: [HTTPSName] = []
   package var usesGRPC = false
-  /// A trusted proxy is in front of the ingress, so port 80 also serves the requests that it received over HTTPS.
+  /// Whether a trusted proxy is in front of the ingress. If so, port 80 also serves requests that reached that proxy
+  /// over HTTPS.
   package var isBehindProxy = false
   /// The service's Traefik labels, adapted to the ingress.
   package var labels: [String: String] = [:]
@@ -54,6 +55,6 @@ package struct ProxyCertificate: Hashable, Sendable, Identifiable, CustomStringC
     self.key = key
   }
 
-  /// Keeps the key out of logs.
+  /// Only the id, so that the private key stays out of logs.
   package var description: String { "certificate \(id)" }
 }

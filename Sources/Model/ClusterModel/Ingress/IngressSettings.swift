@@ -2,18 +2,18 @@
 package struct IngressSettings: Hashable, Sendable {
   package static let defaultACMEServer = "https://acme-v02.api.letsencrypt.org/directory"
 
-  /// The contact of the ACME account.
+  /// The contact address of the ACME account.
   package var email: String
   /// The URL of the ACME directory.
   package var acmeServer = defaultACMEServer
-  /// The root certificates of a private ACME server, as PEM; empty for the system's.
+  /// The root certificates of a private ACME server, in PEM. If empty, the system's trust store is used.
   package var acmeCA = ""
   /// The proxy's image and constraints as of the last `ingress enable`. The proxy's service may have been updated
   /// since.
   package var image = IngressProxy.defaultImage
   package var constraints: [String] = []
-  /// The networks whose requests may set the client's address and scheme in forwarded headers. They are passed to the
-  /// proxy in its arguments.
+  /// The networks whose requests may set the client's address and scheme in forwarded headers. The list is passed to
+  /// the proxy as a command-line argument.
   package var trustedProxies: [String] = []
   package var address: FloatingAddress?
   package var unknown = UnknownFields()

@@ -1,4 +1,4 @@
-/// A request to a grantor from the node that has a standby group's data. See docs/design/failover.md.
+/// A request that the primary of a standby group sends to a lease grantor. See docs/design/failover.md.
 package enum LeaseRequest: Hashable, Sendable {
   case lease(group: String, epoch: UInt64)
   /// Asks whether a task may use its data without a lease, now that no standby plan covers that data. Only the leader
@@ -8,8 +8,8 @@ package enum LeaseRequest: Hashable, Sendable {
 
 package enum LeaseAnswer: Hashable, Sendable {
   case granted
-  /// The refusal is not final: the other grantor may grant the request, and this one may do so later.
+  /// The request is refused for now. The other grantor may still grant it, and so may this grantor later.
   case refused
-  /// Another copy has replaced the data.
+  /// A failover has replaced the requesting node's data with another copy.
   case superseded
 }

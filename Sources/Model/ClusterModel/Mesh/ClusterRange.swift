@@ -27,8 +27,8 @@ package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
 
   package var description: String { subnet.description }
 
-  /// The blocks that nodes can get. Block 0 is left out, because its address in a lane would be the lane's network
-  /// address.
+  /// The /24 blocks that can be given to nodes. Block 0 is left out, because `address(of:inLane:)` would map it to the
+  /// lane's network address.
   package var blocks: [IPv4Subnet] {
     (1..<subnet.count / 256 / 8 * 7).map { IPv4Subnet(address: subnet[$0 * 256], prefixLength: 24) }
   }
@@ -40,7 +40,7 @@ package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
     IPv4Subnet(address: lanes[(number - 1) * lanes.count / 16], prefixLength: lanes.prefixLength + 4)
   }
 
-  /// A node's address in a relay's lane, which follows from the node's first block.
+  /// A node's address in a relay's lane. It is derived from the node's first block.
   package func address(of block: IPv4Subnet, inLane number: Int) -> IPv4Address {
     lane(number)[Int(block.network.rawValue &- subnet.network.rawValue) / 256]
   }

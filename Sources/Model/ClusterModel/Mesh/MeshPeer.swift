@@ -3,7 +3,7 @@ package struct MeshPeer: Hashable, Sendable, Identifiable {
   package var id: NodeID
   package var publicKey: [UInt8]
   package var port: UInt16
-  /// The node's IP addresses, preceded by the host that it advertises if it is a manager.
+  /// The node's IP addresses. For a manager, its advertised host comes first.
   package var hosts: [String]
   package var firstBlock: IPv4Subnet
   package var blocks: [IPv4Subnet]

@@ -12,11 +12,11 @@ package struct Underlay: Hashable, Sendable {
   package var addresses: [String] = []
   /// The subnets that the node has routes to. The cluster's range is chosen to avoid them.
   package var routes: [IPv4Subnet] = []
-  /// The DNS servers and connected peers that the node reaches through its default gateway. The cluster avoids handing
-  /// out their addresses.
+  /// The DNS servers and connected peers that the node reaches through its default gateway. The cluster avoids giving
+  /// these addresses to its own nodes and tasks.
   package var remoteHosts: [IPv4Address] = []
-  /// A message saying that a firewall admits containers on the bridge but would drop those of the cluster network;
-  /// empty otherwise.
+  /// Describes a firewall that admits containers on the node's bridge, but would drop packets of the cluster network.
+  /// Empty if there is no such problem.
   package var firewallProblem = ""
   package var unknown = UnknownFields()
 

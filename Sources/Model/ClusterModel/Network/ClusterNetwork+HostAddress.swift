@@ -1,6 +1,6 @@
 extension ClusterNetwork {
-  /// The label with the default host address of published ports. It is the name of Docker's driver option, and is
-  /// stored as a label so that it also applies to stacks that join the network later.
+  /// The network label that holds the default host address for published ports. Its key is the name of Docker's driver
+  /// option. Storing the option as a label makes it apply to stacks that join the network later, too.
   package static let hostAddressLabel = "com.docker.network.bridge.host_binding_ipv4"
 }
 

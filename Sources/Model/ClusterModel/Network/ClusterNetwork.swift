@@ -1,7 +1,7 @@
 /// A set of services that may reach and resolve each other. It is not a subnet: a task has one address, however many
 /// networks it is in.
 package struct ClusterNetwork: Hashable, Sendable, Identifiable {
-  /// The network of every service that names none. It is not stored.
+  /// The network of every service that names no network. It is not kept in the store.
   package static let `default` = ClusterNetwork(id: "default", name: "default")
 
   package var id: Identifier<ClusterNetwork>
@@ -22,7 +22,7 @@ package struct ClusterNetwork: Hashable, Sendable, Identifiable {
 }
 
 extension TaskSpec {
-  /// The networks that the tasks are in, with lower-case names, and each with all aliases that apply there.
+  /// The networks that the tasks join. Each has its name in lower case, and all aliases that apply in that network.
   package var memberships: [NetworkAttachment] {
     if network == .none { return [] }
     return (networks.isEmpty ? [NetworkAttachment(name: ClusterNetwork.default.name)] : networks).map {

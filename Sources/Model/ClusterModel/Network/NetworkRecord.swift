@@ -34,7 +34,7 @@ package struct ServiceRecord: Hashable, Sendable, Identifiable {
   package var name: String
   package var virtualIP: IPv4Address
   package var networks: [NetworkAttachment]
-  /// The service's names resolve to its ready tasks, and not to its virtual IP.
+  /// Whether the service's names resolve to its ready tasks, and not to its virtual IP.
   package var isRoundRobin = false
 
   package init(id: ServiceID, name: String, virtualIP: IPv4Address, networks: [NetworkAttachment]) {
@@ -54,7 +54,8 @@ package struct ServiceRecord: Hashable, Sendable, Identifiable {
 package struct TaskEndpoint: Hashable, Sendable, Identifiable {
   package enum State: UInt8, Sendable {
     case notReady = 1, serving, stopping
-    /// The container was started before the cluster network was on. The task's next container will have the address.
+    /// The container was started before the cluster network was turned on, so it is still on the node's bridge. The
+    /// task's next container will get the cluster address.
     case onBridge
   }
 
@@ -66,18 +67,18 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
   package var hostname = ""
   package var networks: [String] = []
   package var meshPorts: [PublishedPort] = []
-  /// The task has its own DNS servers for names outside the cluster.
+  /// Whether the task has its own DNS servers for names outside the cluster.
   package var hasOwnDNS = false
   /// The task's state as last reported to the managers.
   package var state = State.notReady
-  /// The task belongs to a stack. Its own names then resolve to its own address, and its service's name resolves to it
-  /// while no task is ready.
+  /// Whether the task belongs to a stack. If so, the task's own DNS names resolve to its own address, and the service's
+  /// name resolves to this task while no task is ready.
   package var isInStack = false
-  /// Whether the task was running at its last report. Like `isStandby`, it is set only for a task of a stack, so that
-  /// other tasks cause no updates when it changes.
+  /// Whether the task was running at its last report. Like `isStandby`, this is set only for tasks of a stack, so that
+  /// state changes of other tasks cause no extra updates.
   package var isRunning = false
   package var isStandby = false
-  /// The task's first fixed address, which its container sees as its own.
+  /// The task's first fixed address, which the container sees as its own IP address.
   package var fixedAddress: IPv4Address?
 
   package init(id: TaskID, service: ServiceID, node: NodeID, address: IPv4Address) {
@@ -97,12 +98,12 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
     isStandby = isInStack && task.isStandby
     fixedAddress = task.spec.fixedAddresses.first
     guard task.run != nil else { return }
-    // A run gets a service id of its own, which keeps it out of its service's DNS name and virtual IP, even on older
-    // nodes that do not know runs.
+    // Give a run its own service id. That keeps it out of its service's DNS name and virtual IP, even on older nodes
+    // that do not support runs.
     service = ServiceID(task.id.rawValue)
     if !task.spec.container.hostname.isEmpty { hostname = task.id.rawValue }
   }
 
-  /// Tasks with the host's network share their node's address.
+  /// Whether the task uses host networking, in which case it has its node's address.
   package var hasHostNetwork: Bool { address == IPv4Subnet(address: address, prefixLength: 24).gateway }
 }

@@ -4,7 +4,7 @@
 package struct RelayNetwork: Hashable, Sendable {
   /// The destination of the relayed connections. No interface has this address, so only published ports answer there.
   package static let gateway = IPv4Address(bytes: [169, 254, 46, 2])
-  /// The destination for clients at `::1`, which are relayed outside the namespace and count as loopback clients.
+  /// The destination for clients at `::1`. They are relayed outside the namespace, and count as loopback clients.
   package static let loopbackTarget = "127.0.46.1"
   private static let headerPrefix = "bridge "
 
@@ -25,15 +25,15 @@ package struct RelayNetwork: Hashable, Sendable {
   package var namespacePath: String { "/run/netns/\(namespace)" }
 
   /// The IPv4 source addresses that stand for IPv6 clients. They are in the reserved 240.0.0.0/4 (RFC 1112) and not in
-  /// a private range, because applications trust private addresses. The subnet depends on the bridge's name, because a
-  /// second daemon on the machine needs its own route.
+  /// a private range, because applications trust private addresses. The subnet depends on the bridge's name, so that a
+  /// second daemon on the same machine gets a separate route.
   package var clients: IPv4Subnet {
     let first = bridge == "warren0" ? 240 : 241 + UInt8(bridge.stableHash % 14)
     return IPv4Subnet(address: IPv4Address(bytes: [first, 0, 0, 0]), prefixLength: 8)
   }
 
-  /// The source address that stands for a client. It is the same on every node, and for a whole /64, because one client
-  /// can choose any address in its /64 to evade a ban.
+  /// The IPv4 source address that represents an IPv6 client. The result is the same on every node. It is also the same
+  /// for a whole /64, because a client could otherwise evade a ban by changing its address within that /64.
   /// - Parameter client: the 16 bytes of an IPv6 address.
   package func source(for client: [UInt8]) -> IPv4Address {
     let prefix = client.prefix(8).map { "\($0)" }.joined(separator: ".")

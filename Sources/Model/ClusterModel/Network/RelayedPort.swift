@@ -1,11 +1,11 @@
 /// A published port that the node's relay serves on IPv6. It is one line of the file that the daemon writes for the
 /// relay.
 package struct RelayedPort: Hashable, Sendable, CustomStringConvertible {
-  /// `::` for every address.
+  /// The IPv6 address to listen on; `::` means every address.
   package let address: String
   package let port: UInt16
   package let isUDP: Bool
-  /// The relay sends a PROXY header, from which the task learns the client's address.
+  /// Whether the relay sends a PROXY header, from which the task learns the client's address.
   package let sendsHeader: Bool
 
   /// Returns nil for a port that serves only IPv4.

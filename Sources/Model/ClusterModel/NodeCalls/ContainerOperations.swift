@@ -23,10 +23,11 @@ package struct CopySource: Sendable, Equatable {
 
 package struct CopyDestination: Sendable, Equatable {
   package var path: String
-  /// The name of the archive's only top-level member, which is stored as `path` unless that is a directory. Nil if the
-  /// archive may have any members; `path` must then be a directory.
+  /// The name of the archive's only top-level entry. That entry is stored as `path`, unless `path` is a directory. Nil
+  /// if the archive may have any entries; `path` must then be a directory.
   package var sourceName: String?
-  /// Gives the files to the container's user, unless that is root. Otherwise they keep the archive's owners.
+  /// Whether the container's user becomes the owner of the files. If this is false, or that user is root, the files
+  /// keep the owners recorded in the archive.
   package var chownsToUser: Bool
 
   package init(path: String, sourceName: String?, chownsToUser: Bool = false) {
@@ -37,7 +38,7 @@ package struct CopyDestination: Sendable, Equatable {
 }
 
 package struct TaskProcess: Sendable, Equatable {
-  /// The process id as the node sees it, not the container.
+  /// The process id in the node's PID namespace, not the one inside the container.
   package var pid: Int32
   package var parentPID: Int32 = 0
   package var user = ""

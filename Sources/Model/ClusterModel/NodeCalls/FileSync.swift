@@ -1,12 +1,12 @@
 import Synchronization
 
-/// A file, directory or link in a volume that holds a copy of a relative path.
+/// A file, directory or link inside a volume that holds a copy of a Compose file's relative path.
 package struct SyncedFile: Hashable, Sendable, Codable {
   package enum Kind: UInt8, Sendable, Codable {
     case file = 1
     case directory
     case link
-    /// An entry that equals no other: a socket, a device, or a path whose state in the base is unknown.
+    /// An entry that never compares equal: a socket, a device, or a path whose last-sent state is unknown.
     case other
   }
 
@@ -24,7 +24,8 @@ package struct SyncedFile: Hashable, Sendable, Codable {
     self.mode = mode
   }
 
-  /// Whether the two have the same content. Owners and modes are ignored, because entrypoints change them wholesale.
+  /// Whether both entries have the same content. Owners and modes are ignored, because container entrypoints often
+  /// change them for all files.
   package func hasContent(of other: SyncedFile) -> Bool {
     kind != .other && kind == other.kind && size == other.size && digest == other.digest
   }
@@ -40,7 +41,7 @@ package struct FileSync: Hashable, Sendable {
     /// Files that were changed in the cluster are kept.
     case merge = 1
     case overwrite
-    /// The client has no files at this subpath, as in a fresh checkout.
+    /// Leave this subpath alone, because the client has no files there, as in a fresh checkout.
     case skip
   }
 
@@ -51,19 +52,19 @@ package struct FileSync: Hashable, Sendable {
 
   /// The client's current files.
   package var files: FileTree = [:]
-  /// The rule for each subpath; the empty key is the root. The innermost rule applies, and a path without one is not
-  /// touched.
+  /// The rule for each subpath; the empty key stands for the root. The innermost rule applies to a path, and a path
+  /// that no rule covers is left unchanged.
   package var rules: [String: Rule] = [:]
   /// The files whose bytes follow the request, in this order.
   package var contents: [String] = []
   package var isDryRun = false
 
-  // The manager sets the fields below.
+  // The manager sets this field and the ones after it.
 
   package var dataID = ""
-  /// The services that use the volume have been stopped.
+  /// Whether the services that use the volume have been stopped.
   package var isExclusive = false
-  /// The directory that receives the cluster's versions of overwritten or removed files. It is created only if needed.
+  /// The directory that receives the volume's versions of overwritten or removed files. It is created on demand.
   package var displaced = VolumeCopy(dataID: "", name: "")
 
   package init() {}
@@ -106,8 +107,8 @@ package struct FileSync: Hashable, Sendable {
   }
 }
 
-/// The changes that a `FileSync` made, or would make. Except in `written`, a database appears only once, under the name
-/// of its file or directory.
+/// The changes that a `FileSync` made, or would make. In every list except `written`, a database is listed only once,
+/// under the name of its file or directory.
 package struct FileSyncReport: Hashable, Sendable {
   /// The files, links and directories that were written.
   package var written: [String] = []
@@ -120,9 +121,9 @@ package struct FileSyncReport: Hashable, Sendable {
   package var changedInCluster: [String] = []
   /// Paths that had changed in the cluster, and were overwritten or removed.
   package var displaced: [String] = []
-  /// The sync replaces a database, so no container may mount the volume while it runs.
+  /// Whether the sync replaces a database. If so, no container may mount the volume during the sync.
   package var replacesDatabase = false
-  /// The volume or its base changes.
+  /// Whether the sync changes the volume's files or the last-sent tree that the node keeps for comparison.
   package var changesAnything = false
 
   package init() {}

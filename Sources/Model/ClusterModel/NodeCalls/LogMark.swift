@@ -1,12 +1,12 @@
-/// A position in a log, for resuming without duplicates. A timestamp alone is not enough, because all lines that a
-/// container writes at once share one.
+/// A position in a log, from which reading can resume without duplicates. A timestamp alone is not enough, because all
+/// lines that a container writes at once have the same timestamp.
 package struct LogMark: Sendable, Equatable {
   package private(set) var at: Timestamp
   /// The number of lines with the timestamp `at` that have been read or skipped.
   private var count: Int
 
-  /// - Parameter isTail: whether earlier lines were skipped. Some may have the same timestamp, so all lines with it
-  ///   then count as read.
+  /// - Parameter isTail: whether earlier lines were skipped. Some skipped lines may have the same timestamp, so in that
+  ///   case every line with this timestamp counts as read.
   package init(at time: Timestamp, isTail: Bool = false) {
     at = time
     count = isTail ? .max : 1

@@ -5,8 +5,8 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOp
   /// Log lines of one task, oldest first; with `follow` the stream stays open until the task is gone or the reader
   /// stops.
   func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error>
-  /// Runs a command in a running task. The stream ends after `.exit`.
-  /// A command without arguments attaches to a run that waits for its client.
+  /// Runs a command in a running task. The stream ends after `.exit`. If the command has no arguments, the call instead
+  /// attaches to a run that is waiting for its client.
   func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<
     ExecOutput, any Error
   >
@@ -24,7 +24,7 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOp
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<
     PullProgress, any Error
   >
-  /// Whether the image exists for the node's platform. It pulls nothing, and needs `FeatureLevel.resilience`.
+  /// Whether the image exists for the node's platform. The call pulls nothing. Needs `FeatureLevel.resilience`.
   func hasPlatform(of reference: String, login: RegistryLogin?) async throws -> Bool
 
   /// Removes the images that no task of this node uses.
@@ -34,8 +34,8 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOp
 
   /// How the node reaches the other nodes of the mesh.
   func listPeers() async throws -> [MeshPeerStatus]
-  /// Checks that this node can reach other nodes on their fallback ports (`OwnPort.secondPort`). A mesh probe addressed
-  /// to this node itself instead makes it answer the other nodes' probes on that port for a while.
+  /// Checks that this node can reach other nodes on their fallback ports (`OwnPort.secondPort`). A mesh probe that
+  /// names this node itself is different: it makes the node answer other nodes' probes on that port for a while.
   /// - Returns: the probes that failed.
   func probePorts(_ probes: [PortProbe]) async throws -> [PortProbe]
   /// Looks for the address on the node's LANs, which takes up to three seconds.
@@ -83,7 +83,7 @@ package struct ExecCommand: Sendable, Equatable {
   package var user = ""
   package var tty = false
   package var size: TerminalSize?
-  /// The command's output is discarded, and the caller does not wait for it to end.
+  /// Whether the command runs detached: its output is discarded, and the caller does not wait for it to end.
   package var isDetached = false
 
   package init(arguments: [String]) { self.arguments = arguments }
@@ -117,7 +117,7 @@ package struct PullProgress: Sendable, Equatable {
   package var totalBytes: Int64
   /// The pulled image. Set only in the last progress message.
   package var image: NodeImage?
-  /// A request to the registry is being retried, and `message` says why. Not sent beyond the pulling node.
+  /// Whether a request to the registry is being retried; `message` says why. This field never leaves the pulling node.
   package var isRetry = false
 
   package init(message: String, doneBytes: Int64 = 0, totalBytes: Int64 = 0, image: NodeImage? = nil) {

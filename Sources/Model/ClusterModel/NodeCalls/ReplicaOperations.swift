@@ -3,12 +3,13 @@ package protocol ReplicaOperations: Sendable {
   /// One status for each standby plan that the node has, as primary or as standby. Does not wait for a running copy.
   func listReplicas() async throws -> [ReplicaStatus]
 
-  /// Called on the primary. When it returns, the standby's node has a copy on disk that was begun after the call.
+  /// Called on the primary. Sends a new copy, begun after this call, and returns once the standby's node has it on
+  /// disk.
   /// - Throws: `unavailable` when that node does not answer, and `unimplemented` when either node lacks rsync.
   func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws
 
-  /// Called on the standby's node. Turns the standby copy into volume directories. It is idempotent while the plan
-  /// exists.
+  /// Called on the standby's node. Turns the standby copy into volume directories. The call is idempotent while the
+  /// standby plan exists.
   /// - Returns: the copy that was promoted.
   /// - Throws: `failedPrecondition` if the node has no complete copy of that epoch and that data.
   func promoteReplica(_ promotion: ReplicaPromotion) async throws -> Replica
@@ -20,12 +21,12 @@ extension VolumeOperations {
 
 package struct ReplicaSync: Hashable, Sendable {
   package var group: String
-  /// The nodes wait a few seconds for a plan of at least this generation.
+  /// The minimum generation of the standby plan. The nodes wait a few seconds for such a plan to arrive.
   package var generation: UInt64
-  /// A final sync waits until no container writes to the data, so its copy is exact. Any other sync only shortens the
-  /// final one, and its copy may not be fit for promotion.
+  /// Whether this is the final sync, which waits until no container writes to the data and so makes an exact copy.
+  /// Earlier syncs only reduce the work of the final one, and their copies may not be safe to promote.
   package var isFinal: Bool
-  /// Compares all files, and repairs those that differ. The primary's `ReplicaStatus` then lists the differences.
+  /// Whether to compare all files and repair those that differ. The primary's `ReplicaStatus` lists the differences.
   package var verifies = false
 
   package init(group: String, generation: UInt64, isFinal: Bool) {

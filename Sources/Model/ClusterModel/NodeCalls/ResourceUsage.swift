@@ -26,11 +26,11 @@ package struct ResourceUsage: Sendable, Equatable {
   package var diskWrittenBytes: Int64 = 0
   package var processes = 0
 
-  // The part of `memoryBytes` that the kernel can drop. This field and those below serve only the node's own history,
-  // and are not sent to managers.
+  // The part of `memoryBytes` that is cache which the kernel can drop. This field and the next two are used only for
+  // the node's own usage history, and are not sent to managers.
   package var cacheBytes: Int64 = 0
   package var throttledSeconds = 0.0
-  /// The number of processes that the kernel has killed for memory.
+  /// The number of processes that the kernel has killed for lack of memory.
   package var memoryKills = 0
 
   package init() {}

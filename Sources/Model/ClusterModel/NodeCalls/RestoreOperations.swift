@@ -12,23 +12,24 @@ package protocol RestoreOperations: Sendable {
 package typealias FetchReport = @Sendable (_ doneBytes: Int64, _ totalBytes: Int64) async throws -> Void
 
 package struct SnapshotFetch: Hashable, Sendable {
-  /// The most unreadable files that a restore names for each snapshot. They are stored with its operation.
+  /// The maximum number of unreadable files that a restore lists in its operation, for each snapshot.
   package static let mostNamedFiles = 1000
 
   package var access: BackupAccess
   package var snapshot: BackupSnapshot
   /// The directory to create. If it has a `path`, the files are staged beside that path.
   package var volume: VolumeCopy
-  /// The file name that a snapshot of a single file gets in the volume. If it is empty, such a snapshot is refused.
+  /// The name that a single-file snapshot gets in the volume. If this is empty, such a snapshot is refused.
   package var fileName = ""
-  /// Fails if the path has content.
+  /// Whether the fetch fails if the target path already has content.
   package var requiresEmptyPath = false
-  /// Set for a drill. The fetch uses only spare disk space, and `fileName` also applies to a snapshot of a directory.
+  /// Whether the fetch is for a drill. Such a fetch uses only spare disk space, and applies `fileName` to a snapshot of
+  /// a directory too.
   package var isScratch = false
-  /// Unreadable data does not fail the fetch. Needs `FeatureLevel.resilience`.
+  /// Whether the fetch skips unreadable data instead of failing. Needs `FeatureLevel.resilience`.
   package var isPartial = false
   /// Whether the snapshot's id names a directory in the node's trash. The fetched files may be hard links into that
-  /// directory, so the caller deletes it once they are in use. Needs `FeatureLevel.operability`.
+  /// directory, so the caller must delete the directory once the files are in use. Needs `FeatureLevel.operability`.
   package var isInTrash = false
 
   package init(_ snapshot: BackupSnapshot, from access: BackupAccess, into volume: VolumeCopy) {

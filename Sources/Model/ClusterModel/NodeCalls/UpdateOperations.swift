@@ -1,33 +1,35 @@
 /// The calls that a manager makes to a node for an update. They need `FeatureLevel.resilience`.
 package protocol UpdateOperations: Sendable {
-  /// Asks the registry, through the node's mirrors, and pulls nothing.
+  /// Looks the tag up in the registry, through the node's mirrors, without pulling the image.
   func lookUpTag(_ query: TagQuery, login: RegistryLogin?) async throws -> TagAnswer
 
-  /// Points the node's own tag at the digest, so that a service that is created again does not get the older image.
-  /// The older image stays under its digest.
+  /// Points the tag in the node's image store at this digest, so that a recreated service does not get the older image.
+  /// The older image remains available by its digest.
   /// - Parameter reference: `NAME:TAG@DIGEST`.
   func moveTag(to reference: String) async throws
 
-  /// Copies data of one moment into new volumes, while its services run. The copies are on disk when this returns.
+  /// Copies data into new volumes as of a single point in time, while its services keep running. The copies are on disk
+  /// when this returns.
   func cloneData(_ clones: [DataClone], maxFreeze: Duration) async throws
 
   /// The TCP ports that the task's processes listen on, except ephemeral ones and those on a loopback address. Needs
   /// `FeatureLevel.operability`.
   func listeningPorts(of task: TaskID) async throws -> Set<UInt16>
 
-  /// Waits until the node's disk is down to its reserve, and then suspends the containers of a drill or a rehearsal.
-  /// Needs `FeatureLevel.operability`.
+  /// Waits until only the reserved space is left on the node's disk, and then suspends the containers of a drill or a
+  /// rehearsal. Needs `FeatureLevel.operability`.
   /// - Parameter stack: see `Drill.stack(of:)`.
   func guardReserve(from stack: String) async throws
 }
 
 package struct TagQuery: Hashable, Sendable {
-  /// The node's time limit for listing a repository's tags. One with 200,000 tags needs over two minutes.
+  /// The node's time limit for listing a repository's tags. A repository with 200,000 tags needs over two minutes.
   package static let listTimeout = Duration.seconds(240)
 
   package var reference: String
   package var runningDigests: [String] = []
-  /// A digest that the caller has compared already. A comparison needs a GET, which Docker Hub counts as a pull.
+  /// A digest that the caller has already compared with the running images, so that the node can skip the comparison.
+  /// Comparing needs a GET request, which Docker Hub counts as a pull.
   package var comparedDigest = ""
   /// Whether to ask only for the digest, because listing the tags may take minutes.
   package var skipsTags = false
@@ -35,7 +37,7 @@ package struct TagQuery: Hashable, Sendable {
   package var includesLoaded = false
   /// The running image's known digests. If any are given, the node checks whether the image came from the registry.
   package var originDigests: [String] = []
-  /// Tags whose images are known not to be older than the running one.
+  /// The tags whose images are already known to be at least as new as the running image.
   package var comparedTags: [String] = []
 
   package init(reference: String) { self.reference = reference }
@@ -52,12 +54,13 @@ package struct TagQuery: Hashable, Sendable {
 package struct TagAnswer: Hashable, Sendable {
   /// The tag's digest in the registry; empty if the node did not ask, because it loaded the image from an archive.
   package var digest = ""
-  /// The running digests that differ from the tag's image on this platform. Empty if `digest` is `comparedDigest`.
+  /// The running images' digests that differ from the tag's image on this platform. Empty if `digest` equals the
+  /// query's `comparedDigest`.
   package var outdatedDigests: [String] = []
   package var newerTag = ""
   package var newerMajorTag = ""
   package var tagProblem = ""
-  /// Whether the registry has the image of `TagQuery.originDigests`.
+  /// Whether the registry has the image that `TagQuery.originDigests` identifies.
   package var isOrigin = false
   package var hasComparedTags = false
 
@@ -70,8 +73,8 @@ package struct DataClone: Hashable, Sendable {
   /// The name of the copy inside the target. If it is empty, a directory becomes the target's top directory, and a
   /// single file keeps its name.
   package var fileName: String
-  /// Whether a directory is mounted through an overlay that takes the writes, and not copied. A node before
-  /// `FeatureLevel.operability` copies it anyway.
+  /// Whether a directory is mounted through an overlay, which receives all writes, instead of being copied. A node
+  /// below `FeatureLevel.operability` copies the directory anyway.
   package var isOverlay = false
 
   package init(of source: ClusterVolume, as target: VolumeCopy, fileName: String) {

@@ -42,8 +42,8 @@ package struct UsagePeriod: Hashable, Sendable {
     adding(other, seconds: seconds + other.seconds, peak: { $1.value > $0.value ? $1 : $0 })
   }
 
-  /// The sum of two periods that may overlap, such as those of two replicas. If they do, their peaks are added,
-  /// although the peaks need not have coincided.
+  /// The sum of two periods that may overlap, such as those of two replicas. The peaks of overlapping periods are
+  /// added, even though they may have occurred at different times.
   package func beside(_ other: UsagePeriod) -> UsagePeriod {
     guard from < other.to, other.from < to else { return followed(by: other) }
     let span = (max(to, other.to) - min(from, other.from)) / .seconds(1)

@@ -10,8 +10,8 @@ package protocol VolumeOperations: RestoreOperations {
   /// - Parameter data: the only data id to list; nil for all.
   func listVolumes(_ data: String?, withSizes: Bool) async throws -> [VolumeCopy]
   /// Writes the volume as a tar archive.
-  /// - Parameter exclusive: waits until no container uses the volume, and fails if it changes anyway. Otherwise the
-  ///   node reads a point-in-time copy if it can make one.
+  /// - Parameter exclusive: if true, waits until no container uses the volume, and fails if the files change anyway. If
+  ///   false, the node reads a point-in-time copy if it can make one.
   @discardableResult
   func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws -> ExportConsistency
   /// Creates a new directory from a tar archive, atomically: on return it is either complete and on disk, or absent.
@@ -19,14 +19,14 @@ package protocol VolumeOperations: RestoreOperations {
   func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String]
   /// A checksum of the volume's names, owners, modes, links and contents. It does not depend on the file system.
   func checksum(ofVolume data: String) async throws -> String
-  /// Waits until no container uses the directory, and deletes it, also from the trash. For a path, the node only
-  /// forgets it. Succeeds if the directory does not exist.
+  /// Waits until no container uses the directory, and deletes it, even if it is in the trash. A host path is not
+  /// deleted; the node only forgets it. Succeeds if the directory does not exist.
   func deleteVolume(_ data: String) async throws
 
   // The methods below need `FeatureLevel.dataRecords`.
 
   /// Waits until no container uses the directory, and moves it to the trash. Succeeds if it is there already.
-  /// - Throws: `notFound` when the node has the directory neither in use nor in the trash.
+  /// - Throws: `notFound` if the directory is neither among the node's volumes nor in its trash.
   func trashVolume(_ volume: VolumeCopy) async throws
   /// Takes a directory out of the trash. Succeeds if it is out already.
   /// - Throws: `notFound`.

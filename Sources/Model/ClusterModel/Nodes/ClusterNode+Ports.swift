@@ -1,6 +1,6 @@
 extension ClusterNode {
   /// Warren's own ports that the node would yield to a task that publishes them.
-  /// - Parameter isMixed: the cluster's `hasNodeWithoutSecondPorts`.
+  /// - Parameter isMixed: whether some node is too old to use fallback ports (`hasNodeWithoutSecondPorts`).
   package func yieldablePorts(isMixed: Bool) -> [OwnPort] {
     guard isWorker else { return [] }
     return description.ownPorts.filter { !isMixed || !$0.isClusterPort || $0.isYielded }

@@ -5,8 +5,8 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   /// Whether the scheduler may place tasks on the node. `drain` also moves its running tasks away.
   package enum Availability: UInt8, Sendable { case active = 1, drain }
 
-  /// The most tasks that the scheduler places on one node. A bridge takes 1,023 ports, and by default the kernel keeps
-  /// 1,024 neighbours.
+  /// The maximum number of tasks that the scheduler places on one node. A Linux bridge has at most 1,023 ports, and the
+  /// kernel's neighbour table holds 1,024 entries by default.
   package static let mostTasks = 1000
 
   package var id: NodeID
@@ -18,7 +18,7 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   /// During a drain, a task may keep running until its replacement runs, but not past this deadline. Nil means that
   /// tasks stop at once.
   package var drainDeadline: Timestamp?
-  /// An administrator ordered the current drain, so the node cannot end it by itself.
+  /// Whether an administrator ordered the current drain. If so, the node cannot end the drain by itself.
   package var drainedByAdministrator = false
   package var description: NodeDescription
   package var state = State.down
@@ -38,25 +38,26 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   /// The fingerprints of the public keys that identify this node: the key of its newest certificate, and the key with
   /// which it requested that renewal.
   package var keys: [String] = []
-  /// The cutoff for certificates whose keys a restore has lost. A worker's certificate that was issued between the
-  /// backup and the restore is accepted without its key in `keys`, but only if it is newer than this time, or this is
-  /// nil. Writing `keys` sets it to the time of the latest restore, which ends that exception for the node.
-  /// `Refounding` moves it to the backup's time at the next restore.
+  /// Limits an exception that applies after a restore. A worker's certificate that was issued between the backup and
+  /// the restore has a key that the store lacks. It is accepted anyway if it is newer than this time, or if this is
+  /// nil.
+  /// Each write of `keys` sets this to the time of the latest restore, which ends the exception for the node. If the
+  /// cluster is then restored again, `Refounding` changes it to the time of that restore's backup.
   package var keysSince: Timestamp?
   /// A manager's Raft member id, which is never reused. 0 for other nodes.
   package var memberID: UInt64 = 0
-  /// The pin of the newest certificate authority from which the node has presented a certificate. Empty if unknown.
+  /// The pin of the newest certificate authority that signed a certificate which this node presented. Empty if unknown.
   package var authority = ""
-  /// The node is to be removed as soon as it is no longer a Raft member.
+  /// Whether the node is to be removed as soon as it is no longer a Raft member.
   package var leaving = false
-  /// The node may leave the Raft group even if the remaining members then lose their quorum.
+  /// Whether the node may leave the Raft group even if the remaining members then lose their quorum.
   package var forced = false
   /// The address blocks from which the node and its tasks get their addresses. Empty outside the cluster network.
   package var blocks: [IPv4Subnet] = []
   /// The node's lane (see `ClusterRange`), if it relays traffic between nodes that cannot reach each other directly.
   package var relayLane: Int?
   /// Whether each image, by name, exists for the node's platform. The leader fills it in while the workers have
-  /// different architectures. An image without an entry is tried.
+  /// different architectures. An image without an entry is assumed to work.
   package var imageSupport: [String: Bool] = [:]
   package var unknown = UnknownFields()
 
@@ -71,7 +72,7 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
 
   package func lacksPlatform(of container: ContainerSpec) -> Bool { imageSupport[container.image] == false }
 
-  /// Whether the node has the container's devices, and a processor for its image.
+  /// Whether the node has the container's devices, and a processor architecture that can run its image.
   package func hasHardware(for container: ContainerSpec) -> Bool {
     !lacksPlatform(of: container) && missingDevice(of: container) == nil
   }
@@ -94,7 +95,7 @@ package struct NodeDescription: Hashable, Sendable {
   package var ownPorts: [OwnPort] = []
   /// Nil unless the node has been sent an `AddressPlan` for the floating address.
   package var floatingAddress: AddressStatus?
-  /// Empty if the node runs no tasks, or runs an older version that does not report it.
+  /// The node's data directory. Empty if the node runs no tasks, or has an older version that does not report it.
   package var dataDirectory = ""
   /// Nil if the node runs no tasks, or runs an older version that does not report its devices.
   package var devices: NodeDevices?
@@ -124,7 +125,7 @@ extension NodeDescription {
   }
 }
 
-/// CPU and memory: a node's total, a task's reservation or limit. Zero means "none given".
+/// An amount of CPU and memory: a node's total, or a task's reservation or limit. Zero means that no amount is set.
 package struct Resources: Hashable, Sendable {
   /// Billionths of a core.
   package var nanoCPUs: Int64

@@ -17,7 +17,7 @@ package struct DiskItem: Hashable, Sendable {
 
   package var kind: Kind
   package var name: String
-  /// The id of a container's or log's task, or the data id of a volume, a path or a trash entry.
+  /// For a container or a log, the id of its task. For a volume, a path or a trash entry, its data id.
   package var id = ""
   /// The `NodeDisk.directory` of the disk that holds the item.
   package var disk = ""
@@ -73,7 +73,7 @@ package struct DiskQuery: Hashable, Sendable {
   package var timeLimit: Duration
   /// Whether to measure only the files of containers.
   package var containersOnly: Bool
-  /// Report only the size and the free space of each disk, which reads no file.
+  /// Whether to report only the size and free space of each disk, which requires reading no files.
   package var disksOnly = false
 
   package init(timeLimit: Duration = defaultTimeLimit, containersOnly: Bool = false) {

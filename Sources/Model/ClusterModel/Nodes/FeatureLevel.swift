@@ -1,7 +1,7 @@
 /// The set of features that a version of Warren supports. Two rules keep a cluster of mixed versions safe:
 ///
-/// * An object that needs a level is stored only once every manager has that level. From then on, a node below it
-///   cannot be a manager.
+/// * An object that needs a level is stored only once every manager has that level. From then on, a node below that
+///   level cannot be a manager.
 /// * A task is placed only on a worker that has the level which the task needs.
 package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package let rawValue: UInt32

@@ -1,5 +1,5 @@
-/// Builds an object's feature level from those of its parts. The body lists the parts in any order, and the result is
-/// their maximum, so that no part can hide another that needs more.
+/// Computes an object's feature level as the maximum of its parts' levels. The body may list the parts in any order,
+/// because the part that needs the highest level always decides.
 @resultBuilder
 package enum HighestLevel {
   package static func buildExpression(_ level: FeatureLevel) -> FeatureLevel { level }

@@ -9,7 +9,7 @@ package struct NodeDevices: Hashable, Sendable {
   /// Device paths below `/dev`. A trailing `*` matches any suffix.
   package var paths: [String] = []
   package var cdiNames: [String] = []
-  /// Why files of the Container Device Interface cannot be used.
+  /// The reasons why some Container Device Interface (CDI) files on the node cannot be used.
   package var problems: [String] = []
 
   package init() {}
@@ -20,7 +20,8 @@ package struct NodeDevices: Hashable, Sendable {
     path.hasPrefix("/dev/") && !unlistedPrefixes.contains(where: path.hasPrefix)
   }
 
-  /// A path that nodes do not list counts as present. The container's start checks it.
+  /// Whether the node has the device. A path that nodes never list counts as present, and is checked only when the
+  /// container starts.
   fileprivate func has(_ source: String) -> Bool {
     guard source.hasPrefix("/") else { return cdiNames.contains(source) }
     return !Self.isListed(source)
@@ -44,7 +45,7 @@ extension ClusterNode {
     description.featureLevel >= .operability && container.isOptional(device: device)
   }
 
-  /// The devices that the node lacks. A node before 0.5.0 reports none, and is assumed to have every path.
+  /// The devices that the node lacks. A node older than 0.5.0 reports no devices, and is assumed to have every path.
   private func lacking(_ devices: [String]) -> [String] {
     let sources = devices.map { $0.hasPrefix("/") ? String($0.prefix { $0 != ":" }).normalisedPath : $0 }
     return sources.filter { !(description.devices?.has($0) ?? $0.hasPrefix("/")) }
@@ -52,8 +53,8 @@ extension ClusterNode {
 }
 
 extension ContainerSpec {
-  /// Whether the container can do without the device. A privileged one gets all of the node's devices anyway, so, as in
-  /// Docker, only an entry that maps a device to another path or names a CDI device is required.
+  /// Whether the container can start without the device. A privileged container gets all of the node's devices anyway.
+  /// So, as in Docker, it requires only the entries that map a device to another path or name a CDI device.
   package func isOptional(device: String) -> Bool {
     options.isPrivileged && Set(device.split(separator: ":").filter { $0.hasPrefix("/") }).count == 1
   }

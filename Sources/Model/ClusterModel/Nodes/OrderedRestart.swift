@@ -1,19 +1,22 @@
 /// A planned absence of a node's daemon. It is stored, because the restarting node may be the leader itself.
 ///
 /// If the cluster ordered the restart, the containers keep running, and the leader waits up to `limit` before it counts
-/// missed heartbeats. In a reboot they stop and the node goes down as usual, but tasks with data wait for it.
+/// missed heartbeats. In a reboot the containers stop and the node goes down as usual, but tasks with data wait for the
+/// node to return.
 package struct OrderedRestart: Hashable, Sendable {
   package enum Reason: Sendable {
-    /// The order ends when a daemon of the new role opens a session.
+    /// The daemon restarts to change its role. The restart ends when the daemon opens a session in the new role.
     case roleChange
-    /// The client renews the order while it installs the package, and ends it once the node is healthy.
+    /// The daemon is being upgraded. The client extends the deadline while it installs the package, and ends the
+    /// restart once the node is healthy.
     case upgrade
     /// The daemon has announced that its machine is shutting down. The reboot ends when the next daemon registers, or
     /// when the deadline has passed.
     case reboot
   }
 
-  /// Long enough for a busy machine. The cost is that a failover is delayed too if the node dies during its restart.
+  /// How long the leader waits for a restarting daemon; enough for a busy machine. The cost is that a failover is
+  /// delayed by this time if the node dies during its restart.
   package static let limit = Duration.seconds(120)
   package static let rebootLimit = Duration.seconds(600)
 

@@ -8,7 +8,7 @@ package struct OwnPort: Hashable, Sendable, Codable {
     case mesh
   }
 
-  // The second ports are below the ranges of assigned and of ephemeral ports.
+  // The fallback ports are below the range from which managers assign ports, and below the ephemeral range.
   package static let api = OwnPort(.api, port: 8080, secondPort: 24781)
   package static let raft = OwnPort(.raft, port: 7946, secondPort: 24782)
   package static let metrics = OwnPort(.metrics, port: 9090, secondPort: 24783)
@@ -25,8 +25,8 @@ package struct OwnPort: Hashable, Sendable, Codable {
     self.secondPort = secondPort
   }
 
-  /// Each additional daemon on a host takes the next mesh port, and with it the next second port. Returns nil for a
-  /// port outside the range that the mesh chooses from by itself.
+  /// The mesh port and its fallback. Each additional daemon on a host takes the next mesh port and the next fallback
+  /// port. Returns nil for a port outside the range from which mesh ports are chosen automatically.
   package init?(meshPort: UInt16) {
     guard (Self.mesh.port..<Self.mesh.port + 100).contains(meshPort) else { return nil }
     self.init(.mesh, port: meshPort, secondPort: Self.mesh.secondPort + (meshPort - Self.mesh.port))

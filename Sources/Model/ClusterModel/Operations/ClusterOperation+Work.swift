@@ -8,7 +8,7 @@ extension ClusterOperation {
     case exportVolume(Step = .waiting)
     /// If `volumes` is nil, the stack's volumes are kept.
     case deleteStack(services: [ServiceID], volumes: ClusterVolume.Disposal?, StackStage = .waiting)
-    /// The resources are networks, secrets and configs.
+    /// Deletes objects that are no longer in the stack. `resources` lists its networks, secrets and configs to delete.
     case pruneStack(services: [ServiceID], resources: [ObjectName], StackStage = .waiting)
     case restoreBackup(RestoreRequest, RestoredPaths = RestoredPaths(), Step = .waiting)
     case failOver(FailoverRequest, FailoverStage = .waiting)
@@ -21,7 +21,7 @@ extension ClusterOperation {
     case updateStack(StackUpdate, Step = .waiting)
   }
 
-  /// The cases of `Work`, by their numbers on the wire.
+  /// The cases of `Work` without their payloads. The raw values are the numbers used on the wire.
   package enum Kind: UInt8, Sendable {
     case moveVolume = 1
     case drainNode, exportVolume, deleteStack, pruneStack, restoreBackup, failOver
@@ -48,11 +48,13 @@ extension ClusterOperation {
     case cleaningUp = 4
   }
 
-  /// A switchover has the stages of a move. A promotion waits for the primary's lease to end, and then promotes.
+  /// A switchover (a planned failover) has the same stages as a move. A promotion (a failover without the primary)
+  /// waits for the primary's lease to end, and then promotes the standby.
   package enum FailoverStage: UInt8, Sendable {
     case waiting = 1
     case stopping, copying, cleaningUp
-    /// The primary is fenced, and the standby's node may already have consumed its copy. Stored as `Step.copying`.
+    /// The primary is fenced, and the standby's node may already have turned its copy into volumes. This stage is
+    /// stored as `Step.copying`.
     case promoting
 
     package init(_ step: Step, of request: FailoverRequest) {
@@ -63,7 +65,7 @@ extension ClusterOperation {
   package struct RestoredPaths: Hashable, Sendable {
     /// The paths whose files are being fetched or replaced. These changes are undone unless the restore commits.
     package var staged: [DataLocation]
-    /// The paths that have been switched, and whose old files still have to go to the trash.
+    /// The paths whose files have been replaced, and whose old files still have to be moved to the trash.
     package var switched: [DataLocation]
 
     package init(staged: [DataLocation] = [], switched: [DataLocation] = []) {
@@ -133,7 +135,8 @@ extension ClusterOperation {
     get { if case .updateStack(let update, _) = work { update } else { nil } }
     set { if let newValue, kind == .updateStack { work = .updateStack(newValue, step) } }
   }
-  /// Whether this is a failover without the primary. Its copies cannot be made again, so they are kept across attempts.
+  /// Whether this is a failover without the primary. Its copies of the data cannot be made again, so they are kept when
+  /// the operation is retried.
   package var isPromotion: Bool { failover?.isSwitchover == false }
 
   /// Whether the RPC that starts the operation waits for its end, and returns its result.

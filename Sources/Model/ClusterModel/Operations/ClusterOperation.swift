@@ -35,11 +35,11 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
   package var targetNode: NodeID?
   /// The names of the volumes of the current or last copy.
   package var volumes: [String] = []
-  /// The number of times that copy has been started.
+  /// How many times the current or last copy has been started.
   package var attempts = 0
   /// The directories being written. An uncommitted transaction may still switch a volume to one of them.
   package var copies: [DataLocation] = []
-  /// The directories that a committed transaction no longer refers to, and that are still to be deleted.
+  /// The directories that the committed state no longer refers to, and that still have to be deleted.
   package var garbage: [DataLocation] = []
   package var unknown = UnknownFields()
 

@@ -1,5 +1,5 @@
-/// Local copies of the data that a stack writes, which `stack rollback --with-data` returns to. The copies on one node
-/// show one moment. They are in that node's trash, and so may have been deleted.
+/// Local copies of the data that a stack writes, which `stack rollback --with-data` restores. All copies on one node
+/// are from the same moment. They are kept in that node's trash, so they may have been deleted since.
 package struct DataCheckpoint: Hashable, Sendable {
   package var takenAt: Timestamp
   package var copies: [DataLocation]
@@ -12,7 +12,7 @@ package struct DataCheckpoint: Hashable, Sendable {
     self.uncovered = uncovered
   }
 
-  /// The command that returns a stack to the checkpoint of a deploy.
+  /// The command that rolls a stack and its data back to a deploy's checkpoint.
   package static func command(forStack stack: String, deploy: UInt64) -> String {
     "warren stack rollback \(stack) --to \(deploy) --with-data"
   }

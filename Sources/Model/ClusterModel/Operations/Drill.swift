@@ -15,13 +15,13 @@ package struct Drill: Hashable, Sendable {
   /// The stack name of the test copy that this operation creates.
   package static func stack(of operation: OperationID) -> String { stackPrefix + operation.rawValue.prefix(6) }
 
-  /// The test copy's stack that an object with these labels belongs to. Nil if the object is not part of a drill.
+  /// The name of the drill's stack that an object with these labels belongs to. Nil for objects outside a drill.
   package static func stack(labelled labels: [String: String]) -> String? {
     labels[label].flatMap { $0 == labels[ServiceSpec.stackLabel] ? $0 : nil }
   }
 }
 
 extension ClusterOperation {
-  /// Whether this drill left some of the stack's backups untested, because no service with a check used them.
+  /// Whether this drill left some of the stack's backups untested, because no service that has a check used that data.
   package var hasUntestedData: Bool { findings.contains { $0.kind == .drillSkipped && $0.object.kind == .volume } }
 }

@@ -1,4 +1,4 @@
-/// The limits within which a failover must stay. The failover fails rather than exceed them.
+/// The parameters of a failover, including limits on data loss. The failover fails rather than exceed those limits.
 package struct FailoverRequest: Hashable, Sendable {
   /// The id of the standby group.
   package var group: String
@@ -6,7 +6,7 @@ package struct FailoverRequest: Hashable, Sendable {
   package var epoch: UInt64
   /// The promoted copy must have all writes up to this time. Nil for a switchover, which may lose none.
   package var dataTime: Timestamp?
-  /// The leader started the failover by itself, and not on a user's command.
+  /// Whether the leader started the failover by itself, and not on a user's command.
   package var isAutomatic = false
   /// The names of the group's volumes that have not been copied yet, and therefore start empty.
   package var emptyVolumes: [String] = []

@@ -10,7 +10,7 @@ package struct RestoreRequest: Hashable, Sendable {
   /// A restore from a deploy's checkpoint, which also returns the stack to that deploy in the same transaction.
   package struct Rollback: Hashable, Sendable {
     package var to: UInt64
-    /// The deploy that must still be the current one.
+    /// The number of the deploy that is being rolled back. It must still be the stack's current deploy.
     package var from: UInt64
     /// Who requested the rollback, in the format of `AuditRecord.caller`.
     package var caller = ""
@@ -33,13 +33,13 @@ package struct RestoreRequest: Hashable, Sendable {
   /// If set, the restore creates a new volume with this name, and replaces nothing.
   package var newName = ""
   package var node: NodeID?
-  /// Restores only this volume, without the other data that its services write to.
+  /// Whether to restore only this volume, without the other data that its services write to.
   package var isAlone = false
-  /// See `BackupSnapshot.isRewritten`.
+  /// Whether a snapshot that restic has rewritten may be restored; see `BackupSnapshot.isRewritten`.
   package var acceptsRewritten = false
-  /// Restores the readable part of a damaged snapshot.
+  /// Whether to restore the readable part of a damaged snapshot.
   package var isPartial = false
-  /// The plan that the user confirmed: the target node for each snapshot id. Empty lets the leader choose.
+  /// The plan that the user confirmed: the target node for each snapshot id. If empty, the leader chooses.
   package var choices: [String: NodeID] = [:]
   package var rollback: Rollback?
 
@@ -65,8 +65,8 @@ package struct RestoreRequest: Hashable, Sendable {
 }
 
 extension BackupSnapshot {
-  /// Whether the snapshot is complete, and not later than `limit`. A limit in whole seconds includes that whole second,
-  /// because lists show whole seconds and `--at` with a listed time must find that snapshot.
+  /// Whether the snapshot is complete, and not later than `limit`. A limit without a fraction includes the rest of that
+  /// second: lists show times in whole seconds, and passing a listed time to `--at` must find that snapshot.
   package func isUsable(at limit: Timestamp?) -> Bool {
     guard let limit else { return !isIncomplete }
     let isWholeSecond = limit.nanosecondsSinceEpoch.isMultiple(of: 1_000_000_000)

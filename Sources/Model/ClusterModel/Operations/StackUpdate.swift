@@ -3,8 +3,8 @@ package struct StackUpdate: Hashable, Sendable {
   package enum Source: UInt8, Sendable {
     /// Updates to the images that the services' tags point to now.
     case tags = 1
-    /// A client's Compose file. One operation rehearses it; the client's deploy then starts a second one, which
-    /// begins at the stage `deploying`.
+    /// Updates to a client's Compose file. One operation rehearses the change. The client's deploy then starts a second
+    /// operation, which begins at the stage `deploying`.
     case file
   }
 
@@ -41,17 +41,18 @@ package struct StackUpdate: Hashable, Sendable {
   package var rehearses = true
   /// The caller that started the update, in the format of `AuditRecord.caller`.
   package var caller = ""
-  /// Stored before the pull, so that every step and every leader uses the same digests.
+  /// The image changes. They are stored before the pull, so that every step and every leader uses the same digests.
   package var changes: [Change] = []
-  /// The services that were up before the deploy. They have to be up afterwards, also if they are not changed.
+  /// The services that were up before the deploy. They must be up afterwards, even if the update does not change them.
   package var serving: [String] = []
-  /// The time that the copy needed to start in the rehearsal. Nil without a rehearsal.
+  /// How long the stack's test copy took to start in the rehearsal. Nil without a rehearsal.
   package var startTime: Duration?
   package var backupDestination = ""
   package var backupTime: Timestamp?
   /// The deploy that a rollback returns to. 0 if the stack was not deployed.
   package var previousDeploy: UInt64 = 0
-  /// How a new container failed; empty if the images are not at fault. Alerts send this text, so it quotes no output.
+  /// How a new container failed; empty if the images are not at fault. This text is sent in alerts, so it never quotes
+  /// a container's output.
   package var fault = ""
   /// The last output of the failed container, or of its health check.
   package var lastLines: [String] = []
@@ -60,6 +61,6 @@ package struct StackUpdate: Hashable, Sendable {
 }
 
 extension ClusterOperation {
-  /// The update, if it ran new containers on the live data and has not succeeded, so that its backup may be needed.
+  /// The stack update, if it has run new containers on the live data without succeeding. Its backup may then be needed.
   package var unprovenUpdate: StackUpdate? { state == .succeeded || update?.stage == .preparing ? nil : update }
 }

@@ -2,10 +2,10 @@
 package struct UndeleteRequest: Hashable, Sendable {
   package var node: NodeID
   package var copy: VolumeCopy
-  /// Nil keeps the name that the volume had.
+  /// The new name of the volume. If nil, the volume gets the name that it had before.
   package var newName: String?
   package var replaces: Bool
-  /// The existing volume of this name has no files, so it is replaced without an error or a note.
+  /// Whether the existing volume of this name is empty, in which case it is replaced without an error or a note.
   package var replacesEmpty = false
 
   package init(_ copy: VolumeCopy, on node: NodeID, newName: String, replaces: Bool) {

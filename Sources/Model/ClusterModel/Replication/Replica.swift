@@ -2,19 +2,20 @@
 package struct Replica: Hashable, Sendable {
   package var epoch: UInt64
   package var generation: UInt64
-  /// When this copy was made or last confirmed, the primary was fenced: it could write only while it held a lease.
+  /// Whether the primary was fenced when this copy was made or last confirmed. A fenced primary can write only while it
+  /// holds a lease.
   package var isFenced = false
   /// The data ids that the copied volumes have on the primary.
   package var dataIDs: Set<String> = []
-  /// The data ids that are single files. A promotion turns each into a directory that holds the file under its base
-  /// name.
+  /// The data ids whose data is a single file. A promotion turns each into a directory that holds the file under its
+  /// base name.
   package var fileDataIDs: Set<String> = []
   package var sizeBytes: Int64 = 0
-  /// The last time at which the copy is known to have equalled the data, by the clock of the standby's node.
+  /// The last time at which the copy is known to have matched the primary's data, by the clock of the standby's node.
   package var confirmedAt = Timestamp.epoch
-  /// The time from `confirmedAt` until the node sent this report, by a clock that cannot be set.
+  /// The time from `confirmedAt` until the node sent this report, measured by a monotonic clock.
   package var age = Duration.zero
-  /// The node has rebooted since `confirmedAt`, so `age` is based on its wall clock.
+  /// Whether `age` is based on the node's wall clock, because the node has rebooted since `confirmedAt`.
   package var isAgeEstimated = false
 
   package init(epoch: UInt64, generation: UInt64) {
@@ -22,7 +23,7 @@ package struct Replica: Hashable, Sendable {
     self.generation = generation
   }
 
-  /// The age, but at least the age by the caller's clock if it is an estimate. A node without a battery for its clock
-  /// boots with an old date, and would underestimate it.
+  /// The copy's age. If the node could only estimate it, the result is at least the age by the caller's clock: a node
+  /// whose clock has no battery boots with an old date, and would underestimate the age.
   package func age(now: Timestamp) -> Duration { isAgeEstimated ? max(age, now - confirmedAt) : age }
 }

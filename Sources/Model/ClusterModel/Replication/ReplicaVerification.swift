@@ -4,7 +4,7 @@ package struct ReplicaVerification: Hashable, Sendable {
 
   /// The start of the last full comparison that found no difference, by the primary's clock.
   package var verifiedAt: Timestamp?
-  /// The first `mostDifferences` files that have differed since then, each as `VOLUME/PATH`.
+  /// The first `mostDifferences` files that were found to differ since `verifiedAt`, each as `VOLUME/PATH`.
   package var differences: [String] = []
   package var differenceCount = 0
 

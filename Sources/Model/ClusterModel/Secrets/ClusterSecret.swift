@@ -1,6 +1,6 @@
 package typealias SecretID = Identifier<ClusterSecret>
 
-/// A secret, config or registry login. Its values are separate objects (`SecretValue`), so that this one stays small.
+/// A secret, config or registry login. Its values are separate `SecretValue` objects, to keep this record small.
 package struct ClusterSecret: Hashable, Sendable, Identifiable {
   package enum Kind: UInt8, Sendable, CaseIterable {
     case secret = 1
@@ -35,8 +35,8 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
   package var isMemoryOnly = false
   /// The user name of a registry login.
   package var username = ""
-  /// Incremented whenever a service starts to use the secret, so that a concurrent update or deletion conflicts and is
-  /// retried. It would otherwise miss that service.
+  /// Incremented whenever a service starts to use the secret. A concurrent update or deletion of the secret then
+  /// conflicts and is retried, instead of overlooking that service.
   package var bindings: UInt64 = 0
   package var unknown = UnknownFields()
 
@@ -46,7 +46,7 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
     self.name = name
   }
 
-  /// A version number is never reused, because workers cache values by their ids.
+  /// The next version number. Numbers are never reused, because workers cache values by secret id and version.
   package var nextVersion: UInt64 { max(version, highestVersion) + 1 }
 
   package var currentValue: SecretValue.ID { SecretValue.id(of: id, version: version) }

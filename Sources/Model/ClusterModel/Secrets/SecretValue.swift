@@ -5,7 +5,7 @@ package struct SecretValue: Hashable, Sendable, Identifiable {
   package let secret: SecretID
   package let version: UInt64
   package var sealedData: [UInt8]
-  /// Whether the value is valid for an environment variable. It is recorded here so that no check has to unseal it.
+  /// Whether the value is valid for an environment variable. It is stored so that validation need not unseal the value.
   package var fitsEnvironment = false
   package var unknown = UnknownFields()
 
@@ -18,7 +18,8 @@ package struct SecretValue: Hashable, Sendable, Identifiable {
 
   package static func id(of secret: SecretID, version: UInt64) -> ID { ID("\(secret).\(version)") }
 
-  /// Leaves room for the variable's name within the kernel's limit, `ContainerSpec.longestArgument`.
+  /// The size limit of a value in an environment variable. It leaves room for the variable's name within the kernel's
+  /// limit, `ContainerSpec.longestArgument`.
   package static let maximumEnvironmentBytes = 127 << 10
 
   package static func fitsEnvironment(_ data: [UInt8]) -> Bool {

@@ -1,7 +1,8 @@
 /// A dependency of one service revision on one job revision, such as a database migration. The service revision starts
 /// no task until that job revision has completed.
 ///
-/// Checking the job's current revision would not be enough: after a rollback of the job, that is the earlier migration.
+/// Checking the job's current revision would not be enough: after a rollback of the job, its current revision is the
+/// earlier migration.
 package struct AwaitedJob: Hashable, Sendable {
   package var revision: UInt64
   /// The job's name. If the job has been deleted, it counts as not having run.

@@ -18,7 +18,7 @@ extension ClusterService {
     number == revision ? spec.task : revisions.first { $0.number == number }?.task
   }
 
-  /// Starts a rollout to another template. It replaces any rollout that is under way.
+  /// Starts a rollout to another template. The new rollout replaces any rollout that is under way.
   ///
   /// A template that the service had before gets its old revision number back, so that tasks of that revision can stay.
   /// The image's tag is resolved again if the image changes; otherwise the new revision keeps the digest.
@@ -42,13 +42,14 @@ extension ClusterService {
     }
   }
 
-  /// Rolls out `pulledDigest`. If the template has also changed since `old`, both changes go into one revision.
+  /// Starts a rollout of the image in `pulledDigest`. If the template has also changed since `old`, both changes go
+  /// into one revision.
   package mutating func takePulledImage(since old: ClusterService, at time: Timestamp) {
     let digest = exchange(&pulledDigest, with: "")
     if digest.isEmpty || digest == imageDigests[revision] { return }
     // An existing revision must keep its digest for rollbacks, so the pulled image gets a new revision.
     if old.template(of: revision) != nil { update(to: spec.task, force: true, at: time) }
-    // Workers before 0.6.0 find a loaded image only by name, so pin the digest only if the old revision was pinned.
+    // Workers older than 0.6.0 find a loaded image only by name, so pin the digest only if the old revision was pinned.
     if old.imageDigests[old.revision] != nil { imageDigests[revision] = digest }
   }
 
@@ -115,8 +116,8 @@ extension ClusterService {
     rollout?.isPausedByFailure = false
   }
 
-  /// Continues a staged rollout: a canary goes on to its next share, and blue-green switches the traffic from the old
-  /// tasks to the new ones.
+  /// Continues a staged rollout: a canary advances to its next percentage of the slots, and blue-green switches the
+  /// traffic from the old tasks to the new ones.
   /// - Throws: `failedPrecondition` when the rollout is not staged.
   package mutating func promoteRollout(at time: Timestamp) throws(WarrenError) {
     guard let rollout, rollout.state == .staged else {
@@ -139,7 +140,7 @@ extension ClusterService {
 
   private mutating func change(to number: UInt64, _ template: TaskSpec, _ kind: Rollout.Kind, at time: Timestamp) {
     // `from` is the target of a later rollback. An unfinished update never ran in all slots, so skip its revision and
-    // use that rollout's own `from`. An unfinished rollback is not skipped: its target has run in all slots before.
+    // keep that rollout's `from`. Do not skip an unfinished rollback, whose target has run in all slots before.
     var from = revision
     if let rollout, rollout.from != number {
       let wasWhole = rollout.isOver || rollout.state == .promoted || rollout.kind == .rollback && !awaitsJobs

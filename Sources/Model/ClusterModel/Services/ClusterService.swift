@@ -9,16 +9,16 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   /// The number of the current task template. A new template gets the next number, and each task carries the revision
   /// that it was created from.
   package var revision: UInt64 = 1
-  /// Deletion has been requested. The service is removed once its last task is gone.
+  /// Whether deletion has been requested. The service is removed once its last task is gone.
   package var deleting = false
   /// The service's earlier templates, with the most recently used one last.
   package var revisions: [ServiceRevision] = []
   /// The latest rollout, finished or not. Nil if the template has never changed.
   package var rollout: Rollout?
-  /// The service was created with `startsAfter` and has not started yet. It gets its first tasks once those services
-  /// are up.
+  /// Whether the service was created with `startsAfter` and has not started yet. It gets its first tasks once the
+  /// services listed there are up.
   package var waitsToStart = false
-  /// For each revision, the digest of the pulled or loaded image that its first task ran. Later tasks run it too.
+  /// For each revision, the digest of the image that its first task ran. The revision's later tasks use the same image.
   package var imageDigests: [UInt64: String] = [:]
   /// The address that the service's name resolves to. It never changes. Nil until the cluster network is on.
   package var virtualIP: IPv4Address?
@@ -27,13 +27,14 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   /// The jobs that the service's revisions still wait for.
   package var awaitedJobs: [AwaitedJob] = []
   package var control = ServiceControl()
-  /// The control passed to the tasks. It is set to `control` when the start order reaches this service.
+  /// The stop, start or restart request that the tasks follow. `control` is copied here once the start order says that
+  /// it is this service's turn.
   package var appliedControl = ServiceControl()
-  /// The digest that the last pull or load gave the image's tag, if it differs from the running one. The next deploy
-  /// rolls it out.
+  /// The digest that the image's tag got at the last pull or load, if it differs from the running digest. The next
+  /// deploy rolls that image out.
   package var pulledDigest = ""
   package var scheduleState = ScheduleState()
-  /// The node that the first replica prefers, because clients reach the service at an address of that machine.
+  /// The preferred node for the first replica, because clients reach the service at an address of that machine.
   package var portNode: NodeID?
   package var unknown = UnknownFields()
 

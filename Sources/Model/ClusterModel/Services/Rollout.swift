@@ -4,7 +4,7 @@ package struct Rollout: Hashable, Sendable {
   package enum Kind: UInt8, Sendable { case update = 1, rollback }
   package enum State: UInt8, Sendable {
     case running = 1, paused, completed
-    /// A canary or blue-green rollout has gone as far as it can until a user promotes it.
+    /// A canary or blue-green rollout is waiting for a user to promote it.
     case staged
     /// Blue-green only: the new tasks serve, and the old ones are kept idle.
     case promoted
@@ -14,19 +14,19 @@ package struct Rollout: Hashable, Sendable {
   package var state = State.running
   /// The policy's strategy at the start of the rollout. A rollback is always rolling.
   package var strategy = UpdatePolicy.Strategy.rolling
-  /// The revision that a rollback returns to: the last one that was rolled out completely, or the service's first, or
-  /// the target of a rollback that this rollout interrupted.
+  /// The revision that a rollback returns to. Usually it is the last revision that was rolled out completely, or the
+  /// service's first. If this rollout interrupted a rollback, it is that rollback's target.
   package var from: UInt64
   package var to: UInt64
   package var startedAt: Timestamp
   package var endedAt: Timestamp?
   /// Why the rollout is paused or staged, or why it is a rollback. For display.
   package var message = ""
-  /// A failure paused the rollout, and not a user. The next deploy of the service's stack resumes it.
+  /// Whether a failure, and not a user, paused the rollout. If so, the next deploy of the service's stack resumes it.
   package var isPausedByFailure = false
-  /// A failed update started this rollback, and not a user.
+  /// Whether a failed update, and not a user, started this rollback.
   package var isRolledBackByFailure = false
-  /// The rollout moves tasks between nodes, and changes no template. It keeps the previous rollout's `from`.
+  /// Whether the rollout only moves tasks between nodes. Such a rollout keeps the previous rollout's `from`.
   package var isRebalance = false
   /// The number of new tasks that have failed since the rollout began or was last resumed.
   package var failures = 0

@@ -1,6 +1,6 @@
 /// The outcome of a rollout that a client waits for.
 package struct RolloutOutcome {
-  /// A rollback has replaced the awaited update.
+  /// Whether a rollback has replaced the awaited update.
   package let isUndone: Bool
   /// Why waiting longer cannot help, and what to do. Nil if the rollout has succeeded or still can.
   package private(set) var failure: String?
@@ -8,7 +8,7 @@ package struct RolloutOutcome {
   /// - Parameter wayBack: the command that undoes the whole deploy, if there is one.
   package init(of awaited: Rollout, current: Rollout, service name: String, wayBack: String? = nil) {
     isUndone = awaited.kind == .update && current.kind == .rollback && current.from == awaited.to
-    // Use `<=`, not `==`: a leader moves the start time back if that time is ahead of the leader's clock.
+    // Compare with `<=`, not `==`: the leader moves a rollout's start time back if it lies in the future.
     let isSame = current.to == awaited.to && current.startedAt <= awaited.startedAt
     let paused = "\(name) is paused; \(current.message); resume with 'warren service resume \(name)'"
     if !isUndone, !isSame {
@@ -26,6 +26,6 @@ package struct RolloutOutcome {
 }
 
 extension Rollout {
-  /// The name of the task that `lastLines` are from. A failure's `message` begins with it.
+  /// The name of the task whose log is in `lastLines`. It is the first word of a failure's `message`.
   package var failedTaskName: String { String(message.prefix { $0 != " " }) }
 }

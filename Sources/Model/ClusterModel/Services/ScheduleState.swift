@@ -5,10 +5,10 @@ package struct ScheduleState: Hashable, Sendable {
   package var nextRunAt: Timestamp?
   /// The expression and time zone from which `nextRunAt` was computed.
   package var basis = ""
-  /// When the schedule took effect. No earlier time is run, even if a clock is wrong after a boot.
+  /// When the schedule took effect. No run is started for an earlier time, even if the clock is wrong after a boot.
   package var since = Timestamp.epoch
-  /// Sorted, disjoint ranges that contain every scheduled time which has been run. Keeping only the latest time would
-  /// not do: after a clock had been years ahead, the job would wait for years.
+  /// Sorted, disjoint ranges that cover every scheduled time that has been run. Storing only the latest time is not
+  /// enough: if the clock had once been years ahead, the job would then wait for years.
   package var used: [ClosedRange<Timestamp>] = []
 
   package init() {}

@@ -6,9 +6,9 @@ package struct ServiceControl: Hashable, Sendable {
   package var isStopped = false
   /// Incremented by each stop and restart. A container that was created under another generation has to stop.
   package var generation: UInt64 = 0
-  /// The grace period of the latest stop or restart. Nil means the service's own.
+  /// The grace period of the latest stop or restart. If nil, the service's own grace period applies.
   package var grace: Duration?
-  /// The latest stop uses SIGKILL.
+  /// Whether the latest stop uses SIGKILL.
   package var kills = false
 
   package init() {}
@@ -22,7 +22,7 @@ extension ClusterService {
       control.generation += 1
       control.grace = grace
     }
-    // A kill ignores the start order, and a service that has never started has no order to keep.
+    // Apply the request at once for a kill, which ignores the start order, and for a service that has never started.
     if waitsToStart || action == .kill { appliedControl = control }
   }
 }

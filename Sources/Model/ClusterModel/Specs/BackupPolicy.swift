@@ -16,7 +16,8 @@ package struct BackupPolicy: Hashable, Sendable {
   package var command: [String]
   /// The user's command that checks restored data during a drill. Empty if there is none.
   package var verify: [String] = []
-  /// The policy sets only `verify`. Its `method` is ignored, and the next policy in order of precedence decides.
+  /// Whether the policy sets only `verify`. If so, `method` is ignored, and the next policy in order of precedence
+  /// decides how the data is backed up.
   package var isVerifyOnly = false
 
   package init(_ method: Method, command: [String] = []) {

@@ -29,8 +29,8 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
     description = left + op.rawValue + right
   }
 
-  /// Whether the node satisfies the constraint. A label that the node lacks is unequal to every value, and a role is
-  /// equal if it is one of the node's roles.
+  /// Whether the node satisfies the constraint. A missing label is unequal to every value. A role counts as equal if it
+  /// is any one of the node's roles.
   package func matches(_ node: ClusterNode) -> Bool {
     let isEqual =
       switch key {
@@ -92,7 +92,7 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension Placement {
-  /// The first constraint that the node does not meet. One that cannot be parsed is never met.
+  /// The first constraint that the node does not meet. A constraint that cannot be parsed is never met.
   package func brokenConstraint(on node: ClusterNode, ignoring ignored: [String] = []) -> String? {
     constraints.first { !ignored.contains($0) && (try? Constraint(parsing: $0).matches(node)) != true }
   }

@@ -9,10 +9,10 @@ package struct ContainerOptions: Hashable, Sendable {
   /// Where a container's output goes in addition to the task's log files.
   package enum LogDriver: String, Sendable, CaseIterable, Codable { case local, journald }
 
-  /// Stands for the node's own address in `extraHosts`.
+  /// The placeholder for the node's own address in `extraHosts`.
   package static let hostGateway = "host-gateway"
 
-  /// All capabilities and devices, and no seccomp, AppArmor or masked paths.
+  /// Whether the container gets all capabilities and devices, and runs without seccomp, AppArmor or masked paths.
   package var isPrivileged = false
   /// Kernel parameters, each as `KEY=VALUE`.
   package var sysctls: [String] = []
@@ -23,7 +23,7 @@ package struct ContainerOptions: Hashable, Sendable {
   package var dnsSearch: [String] = []
   package var dnsOptions: [String] = []
   package var groups: [String] = []
-  /// 0 means 64 MiB.
+  /// The size of `/dev/shm`. 0 means 64 MiB.
   package var shmBytes: Int64 = 0
   package var hasTTY = false
   package var keepsStdinOpen = false
@@ -34,7 +34,7 @@ package struct ContainerOptions: Hashable, Sendable {
   /// Device cgroup rules, such as `c 189:* rmw`.
   package var deviceCgroupRules: [String] = []
   package var pullPolicy = PullPolicy.always
-  /// 0 means the default.
+  /// The size limit of one log file. 0 means the default.
   package var logMaxBytes: Int64 = 0
   package var logMaxFiles = 0
   /// Nil means the node's default.
@@ -43,18 +43,18 @@ package struct ContainerOptions: Hashable, Sendable {
   package var logTag = ""
   /// Where the socket of the read-only Docker API is mounted.
   package var dockerAPIPaths: [String] = []
-  /// The Docker API also shows the containers of the task's node, with their logs and statistics.
+  /// Whether the Docker API also shows the containers on the task's node, with their logs and statistics.
   package var readsDockerLogs = false
-  /// Exposed ports in addition to the image's, such as `80/tcp`. They publish nothing, and only tell clients of the
-  /// Docker API where the container listens.
+  /// Ports that the container exposes in addition to those of its image, such as `80/tcp`. They are not published; they
+  /// only tell clients of the Docker API where the container listens.
   package var exposedPorts: [String] = []
-  /// The container's writable layer lasts until its task is replaced. Otherwise each attempt starts from the image.
+  /// Whether the writable layer is kept until the task is replaced. If not, each attempt starts from the image.
   package var keepsFiles = false
-  /// The names of the image's environment variables that are removed.
+  /// The names of the environment variables to remove from those that the image sets.
   package var unsetEnv: [String] = []
   /// The CPU weight, relative to 1024. 0 means that the weight is derived from the CPU reservation.
   package var cpuShares = 0
-  /// Memory and swap together; 0 means no swap, and -1 unlimited swap.
+  /// The limit on memory and swap together. 0 means no swap, and -1 means unlimited swap.
   package var memorySwapBytes: Int64 = 0
   package var oomScoreAdjust = 0
   package var postStart: [LifecycleHook] = []
@@ -73,7 +73,7 @@ package struct ContainerOptions: Hashable, Sendable {
       + livePaths.map { [$0.nodeID.rawValue, $0.source, $0.target] + $0.copyTargets }
   }
 
-  /// Whether the container needs a terminal. With a log driver, containerd can keep stdin open only through one.
+  /// Whether the container needs a terminal. With a log driver, containerd can keep stdin open only through a terminal.
   package var needsTerminal: Bool { hasTTY || keepsStdinOpen }
 
   package func isUnconfined(by mechanism: String) -> Bool {

@@ -5,12 +5,13 @@ package struct ContainerSpec: Hashable, Sendable {
   package var entrypoint: [String]?
   /// Replaces the image's command when not empty.
   package var args: [String] = []
-  /// `KEY=VALUE`, added to the image's; later ones win.
+  /// Environment variables as `KEY=VALUE`, added to those of the image. If a key occurs twice, the later entry wins.
   package var env: [String] = []
   /// `user[:group]`, each a name or a number.
   package var user = ""
   package var workingDirectory = ""
-  /// Default: `<service>-<slot>`.
+  /// The container's host name. If empty, `ClusterTask.hostname(on:)` derives one: `<service>-<slot>` for a replica,
+  /// `<service>-<node>` for a global service's task, and a name ending in `-run-<id>` for a run.
   package var hostname = ""
   package var labels: [String: String] = [:]
   package var mounts: [Mount] = []
@@ -31,7 +32,7 @@ package struct ContainerSpec: Hashable, Sendable {
   /// Secrets as files, which are mounted read-only from memory.
   package var secrets: [SecretReference] = []
   package var configs: [SecretReference] = []
-  /// Secrets as environment variables. They win over `env`.
+  /// Secrets as environment variables. They override entries of `env` with the same name.
   package var secretEnv: [SecretReference] = []
   package var options = ContainerOptions()
   package var unknown = UnknownFields()
@@ -48,9 +49,9 @@ package struct Mount: Hashable, Sendable {
   /// Absolute path in the container.
   package var target: String
   package var readOnly: Bool
-  /// 0 means the kernel's default, half of memory.
+  /// The size of a tmpfs. 0 means the kernel's default, which is half of the node's memory.
   package var tmpfsSizeBytes: UInt64
-  /// An empty volume is not filled from the image.
+  /// Whether an empty volume stays empty, instead of being filled with the image's files at the target.
   package var noCopy = false
   /// Creates a bind mount's source directory if it is missing. A writable mount of this kind pins the slot to its node.
   package var createsSource = false
@@ -89,7 +90,8 @@ package struct Ulimit: Hashable, Sendable {
 }
 
 extension ContainerSpec {
-  /// The image pinned to a digest. It always gets a tag, because nodes store `NAME:TAG` or `NAME:TAG@DIGEST`.
+  /// The image pinned to a digest. The result always has a tag, because nodes store images as `NAME:TAG` or
+  /// `NAME:TAG@DIGEST`.
   /// - Parameter digest: if empty, the reference is returned unchanged.
   package func image(pinnedTo digest: String) -> String {
     if digest.isEmpty || image.contains("@") { return image }

@@ -6,7 +6,7 @@ package struct CronExpression: Equatable, Sendable {
   private let months: Set<Int>
   /// Sunday is 0.
   private let weekdays: Set<Int>
-  /// As in cron, a date has to match only one of the two day fields if neither begins with `*`.
+  /// Whether a date has to match only one of the two day fields. As in cron, that is so if neither begins with `*`.
   private let takesEitherDay: Bool
 
   private static let shorthands = [

@@ -34,8 +34,8 @@ package struct HTTPSName: Hashable, Sendable, CustomStringConvertible {
     return "HostRegexp(`^[^.]+\(host.dropFirst().replacing(".", with: "[.]"))$`)"
   }
 
-  /// The router's priority. It is lower than that of routers from labels, so that a label can take over a path of the
-  /// host. A wildcard has the lowest priority.
+  /// The router's priority. It is lower than that of routers defined by labels, so that such a router can take over a
+  /// URL path of the host. A wildcard has the lowest priority.
   package var priority: Int { HostName.isWildcard(host) ? -2 : -1 }
 }
 

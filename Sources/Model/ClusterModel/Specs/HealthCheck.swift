@@ -22,10 +22,11 @@ package struct HealthCheck: Hashable, Sendable {
   package var retries = 3
   /// The time after the container's start in which failures do not count, unless the check has already succeeded.
   package var startPeriod: Duration = .zero
-  /// Replaces `interval` until the first success. It can safely be short, because until then at most one failure is
-  /// counted per `interval`.
+  /// The interval that is used until the first success. It can safely be short, because during that time at most one
+  /// failure is counted per `interval`.
   package var startInterval: Duration = .seconds(1)
-  /// A liveness check restarts only a container that has passed it once, because a first start may be importing data.
+  /// Whether a liveness check restarts the container only after the check has passed once. This protects a first start
+  /// that is slow because it imports data.
   package var waitsForFirstSuccess = false
   package var unknown = UnknownFields()
 
@@ -40,7 +41,7 @@ package struct ProbeOutcome: Hashable, Sendable {
   package var output: String
   /// The last lines of the container's log, if the probe failed.
   package var lastLines: [String] = []
-  /// False if the node could not start the check's command. That says nothing about the container.
+  /// False if the node could not start the check's command. Such a result says nothing about the container's health.
   package var hasStarted = true
 
   package static let longestOutput = 1024

@@ -6,7 +6,7 @@ package struct LifecycleHook: Hashable, Sendable {
   package var workingDirectory = ""
   /// Environment variables as `KEY=VALUE`, which are added to the container's.
   package var env: [String] = []
-  /// The command gets all capabilities.
+  /// Whether the command gets all capabilities.
   package var isPrivileged = false
 
   package init(command: [String]) { self.command = command }

@@ -1,13 +1,13 @@
-/// The original of a read-only path whose contents are distributed as configs. The node that has the original mounts it
-/// instead of that copy, so tasks there see later edits. A live path does not affect placement.
+/// A read-only host path whose contents are copied to other nodes as configs. The node that has the original path
+/// mounts it instead of the copy, so tasks on that node see later edits. A live path does not affect placement.
 package struct LivePath: Hashable, Sendable {
   package var nodeID: NodeID
   package var source: String
   package var target: String
   /// The targets of the configs and tmpfs mounts that make up the copy.
   package var copyTargets: [String]
-  /// The inode of `source`, if that is a directory. A bind mount keeps showing a directory after it has been replaced,
-  /// so a new directory has to change the spec, and thereby replace the tasks.
+  /// The inode of `source`, if that is a directory. A bind mount keeps showing the old directory after it is replaced.
+  /// Recording the inode makes a replacement change the spec, so that the tasks are recreated.
   package var inode: UInt64 = 0
 
   package init(nodeID: NodeID, source: String, target: String, copyTargets: [String]) {
@@ -23,7 +23,7 @@ package struct LivePath: Hashable, Sendable {
   }
 
   /// The paths that must exist on the node: the source, and a mount point for each mount directly inside it, because
-  /// none can be created in a read-only mount.
+  /// mount points cannot be created in a read-only mount.
   /// - Parameter targets: the targets of all of the container's mounts.
   package func requiredPaths(among targets: [String]) -> [String] {
     let inner = targets.filter { $0.hasPrefix(target + "/") && !copyTargets.contains($0) }
@@ -33,7 +33,8 @@ package struct LivePath: Hashable, Sendable {
 }
 
 extension ContainerSpec {
-  /// The live paths of this node, without any whose copy `service update` has removed or replaced.
+  /// The live paths whose original is on this node. A path is left out if `service update` has removed or replaced part
+  /// of its copy.
   package func livePaths(on node: NodeID?) -> [LivePath] {
     let copies = Set(configs.map(\.target) + mounts.filter { $0.kind == .tmpfs && $0.readOnly }.map(\.target))
     return options.livePaths.filter { $0.nodeID == node && copies.isSuperset(of: $0.copyTargets) }

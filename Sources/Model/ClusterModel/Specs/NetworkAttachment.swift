@@ -3,7 +3,7 @@ package struct NetworkAttachment: Hashable, Sendable, Codable {
   package var name: String
   /// Further names of the service in this network.
   package var aliases: [String]
-  /// A fixed address of the service's one task in this network.
+  /// The fixed address that the service's only task has in this network.
   package var address: IPv4Address?
 
   package init(name: String, aliases: [String] = [], address: IPv4Address? = nil) {

@@ -1,4 +1,4 @@
-/// Published ports by host port, so that comparing two large ranges takes linear time.
+/// An index of published ports by host port, so that checking two large port ranges for conflicts takes linear time.
 package struct PortIndex: Sendable {
   private var ports: [UInt16: [PublishedPort]] = [:]
 

@@ -6,9 +6,9 @@ package struct PublishedPort: Hashable, Sendable {
   package var hostPort: UInt16
   package var containerPort: UInt16
   package var transport: TransportProtocol
-  /// The port is open on every node (routing mesh), not only on the nodes that run a task.
+  /// Whether the port is open on every node (routing mesh), and not only on the nodes that run a task.
   package var isMesh = false
-  /// A manager chooses `hostPort`, which is 0 until then, and keeps it across updates.
+  /// Whether a manager chooses `hostPort`. The port is 0 until it is chosen, and then stays the same across updates.
   package var isAssigned = false
   /// Whether the port is also served on IPv6. A manager sets this only for newly published ports, so that an upgrade
   /// alone opens no port on IPv6.

@@ -14,11 +14,12 @@ package struct SecretReference: Hashable, Sendable {
   package var uid: UInt32 = 0
   package var gid: UInt32 = 0
   package var mode: UInt32
-  /// The file is owned by the container's user instead of `uid`. A flag, because only the node can resolve a user name.
+  /// Whether the container's user owns the file, instead of `uid`. This is a flag because only the node can resolve a
+  /// user name to a uid.
   package var isOwnedByUser = false
-  /// The secret's id. The manager sets it with `version`, so that a rollback restores a template's old values.
+  /// The secret's id. The manager pins it together with `version`, so that a rollback restores the old secret values.
   package var secretID = SecretID("")
-  /// 0 until the reference is pinned.
+  /// The secret's version; 0 until a manager pins the reference.
   package var version: UInt64 = 0
   package var unknown = UnknownFields()
 

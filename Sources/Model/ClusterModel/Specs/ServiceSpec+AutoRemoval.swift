@@ -1,7 +1,8 @@
 extension ServiceSpec {
-  /// Marks a service of `docker run --rm -d`, which the leader deletes once its container has exited.
+  /// The label on a service created by `docker run --rm -d`. The leader deletes the service once its container exits.
   package static let autoRemoveLabel = "io.warren.auto-remove"
 
-  /// The label has no effect in a stack, whose file decides which services exist.
+  /// Whether the service is deleted when its container exits. The label is ignored in a stack, because there the
+  /// Compose file decides which services exist.
   package var isRemovedOnExit: Bool { labels[Self.autoRemoveLabel] != nil && stack == nil }
 }

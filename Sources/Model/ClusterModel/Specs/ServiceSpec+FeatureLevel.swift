@@ -33,8 +33,8 @@ extension ContainerSpec {
   @HighestLevel fileprivate var requiredFeatureLevel: FeatureLevel {
     for mount in mounts { mount.requiredFeatureLevel }
     if usesSecrets { .secrets }
-    // Options that an unchanged 0.2.0 file now sets, such as `keepsFiles`, must not need a newer level: that file has
-    // to stay deployable during an upgrade.
+    // Some options, such as `keepsFiles`, are now set even for a Compose file written for 0.2.0. They must not require
+    // a newer level, because that file has to stay deployable during an upgrade.
     if options != ContainerOptions() || hostname.contains("{") { .stacks }
     if !options.postStart.isEmpty || !options.preStop.isEmpty { .compose }
     if options.logDriver == .journald || options.readsDockerLogs { .verification }

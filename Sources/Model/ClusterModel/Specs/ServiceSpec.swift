@@ -20,7 +20,7 @@ package struct ServiceSpec: Hashable, Sendable {
   package var rollback = UpdatePolicy()
   /// The services that must be up before this one gets its first tasks. A service that does not exist is ignored.
   package var startsAfter: [String] = []
-  /// The services in `startsAfter` that must complete successfully first, and again before each update of this one.
+  /// The services in `startsAfter` that must complete successfully before this service starts, and before each update.
   package var startsAfterCompletion: [String] = []
   /// The services in `startsAfter` that only have to be running, whether or not they are healthy.
   package var startsAfterStart: [String] = []
@@ -30,7 +30,7 @@ package struct ServiceSpec: Hashable, Sendable {
   package var https: [HTTPSName] = []
   /// The host names that the ingress serves on port 80, without a certificate.
   package var http: [HTTPSName] = []
-  /// The ingress speaks HTTP/2 without TLS (h2c) to the service's containers.
+  /// Whether the ingress speaks HTTP/2 without TLS (h2c) to the service's containers.
   package var usesGRPC = false
   /// The backup policies of the data that the service writes, by mount target or `BackupPolicy.everyTarget`. Changing
   /// them restarts no task.

@@ -25,21 +25,23 @@ package struct TaskSpec: Hashable, Sendable {
   package var readiness: HealthCheck?
   /// When this check fails, the container is restarted according to the restart policy.
   package var liveness: HealthCheck?
-  /// Disables the image's own health check, which otherwise serves as both checks if neither is set.
+  /// Whether to ignore the image's own health check. That check otherwise serves as both the readiness and the liveness
+  /// check if the spec sets neither.
   package var ignoresImageHealth = false
   package var imageCheckTimings: HealthTimings?
-  /// Each slot stays on the node where it first ran.
+  /// Whether each slot stays on the node where it first ran.
   package var pin = false
-  /// The service's name resolves to its ready tasks, not to its virtual IP.
+  /// Whether the service's name resolves to its ready tasks, and not to its virtual IP.
   package var isRoundRobin = false
-  /// The service whose network namespace this task joins, on the node of that service's task. If it is set, `network`
-  /// is `none`.
+  /// The service whose network namespace this task joins. The task runs on the same node as that service's task. If
+  /// this is set, `network` is `none`.
   package var networkOf = ""
   package var unknown = UnknownFields()
 
   package init(container: ContainerSpec) { self.container = container }
 
-  /// Whether the service has Compose's life cycle rather than Swarm's. Only then do its containers keep their files.
+  /// Whether the service has Compose's life cycle rather than Swarm's. With Compose's life cycle, a container keeps its
+  /// files across restarts.
   package var followsCompose: Bool { container.options.keepsFiles }
 }
 
@@ -48,7 +50,8 @@ package struct Placement: Hashable, Sendable {
   package var constraints: [String] = []
   /// The most tasks of the service on one node; 0 means no limit.
   package var maxPerNode = 0
-  /// Labels such as `node.labels.zone`. Tasks are spread evenly over the values of the first, then of the next.
+  /// Node labels such as `node.labels.zone`. Tasks are spread evenly over the values of the first label, and within
+  /// each of those over the values of the next label.
   package var spread: [String] = []
   package var unknown = UnknownFields()
 
@@ -63,8 +66,8 @@ package struct RestartPolicy: Hashable, Sendable {
   package var delay: Duration = .seconds(1)
   /// How many restarts are tried before the task is given up; 0 means no limit.
   package var maxAttempts = 0
-  /// Restarts older than this no longer count towards `maxAttempts`. Restart delays are not part of their age. Zero
-  /// means that every restart counts.
+  /// Restarts older than this no longer count towards `maxAttempts`. Time spent in restart delays does not add to a
+  /// restart's age. Zero means that every restart counts.
   package var window: Duration = .zero
   package var unknown = UnknownFields()
 

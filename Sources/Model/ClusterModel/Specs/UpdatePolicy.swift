@@ -57,8 +57,8 @@ package struct UpdatePolicy: Hashable, Sendable {
 }
 
 extension ServiceSpec {
-  /// The order in which a slot's old and new task run. If stop-first is forced and not set by the policy, `reason` says
-  /// why.
+  /// The order in which a slot's old and new task run. If the policy sets no order but the spec forces stop-first,
+  /// `reason` says why.
   /// - Parameters:
   ///   - old: the templates of the tasks that are replaced, if known.
   ///   - anonymousVolume: a path at which those tasks have an anonymous volume.
@@ -84,6 +84,6 @@ extension ServiceSpec {
 }
 
 extension Mount {
-  /// Whether a second container on the node would write where the first does.
+  /// Whether two containers with this mount on one node would write to the same files.
   fileprivate var isShared: Bool { kind != .tmpfs && !readOnly }
 }

@@ -11,9 +11,10 @@ package struct ClusterStack: Hashable, Sendable, Identifiable {
   package var deploys: [UInt64] = []
   /// The deploys that had failed, or were still staged, when the next deploy replaced them.
   package var failedDeploys: [UInt64] = []
-  /// Former members that the Compose file now declares as external. They become members again if it redeclares them.
+  /// Objects that the stack used to own, and that the Compose file now declares as external. The stack owns them again
+  /// if the file later defines them.
   package var disowned: [ObjectName] = []
-  /// An operation is deleting the stack, so it cannot be deployed.
+  /// Whether an operation is deleting the stack, in which case the stack cannot be deployed.
   package var deleting = false
   /// The digest that each pruned service ran, by image name. A rollback needs it to create the service again.
   package var prunedImages: [String: String] = [:]
@@ -26,7 +27,7 @@ package struct ClusterStack: Hashable, Sendable, Identifiable {
   package var unknown = UnknownFields()
 
   package static let mostDeploys = 10
-  /// The size limit of the source files. A deploy's log entry has to hold them as well as its services and secrets.
+  /// The size limit of the source files, which must fit into one Raft entry with the deploy's services and secrets.
   package static let mostFileBytes = 128 << 10
 
   package init(name: String) { id = Identifier(name) }

@@ -1,15 +1,15 @@
-/// A record of a stack's contents after one deploy. Only its checkpoint ever changes. It is stored separately from its
-/// stack, so that a log entry holds one deploy and not the whole history.
+/// A record of a stack's contents after one deploy. Only the `checkpoint` field ever changes. Each deploy is stored
+/// separately from its stack, so that a Raft entry holds one deploy and not the whole history.
 package struct StackDeploy: Hashable, Sendable, Identifiable {
   package let id: Identifier<StackDeploy>
   package var meta = Meta()
   package let stack: String
   package let number: UInt64
-  /// The deploy that a rollback from this one returns to.
+  /// The number of the deploy to return to if this deploy is rolled back.
   package var previous: UInt64?
-  /// The deploy that this one returned to, if this one is a rollback.
+  /// If this deploy is a rollback, the number of the deploy that it restored.
   package var restores: UInt64?
-  /// The record was derived from the labels of existing objects, and not from a deploy.
+  /// Whether the record was derived from the labels of existing objects, and not created by a deploy.
   package var isAdopted = false
   /// The caller that deployed, in the format of `AuditRecord.caller`. Empty if unknown.
   package var caller = ""
@@ -19,14 +19,16 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
   package var changes: [ObjectName] = []
   /// The image of each service, by service name.
   package var images: [String: String] = [:]
-  /// The digest of each service's image. A tag that this deploy introduced was not resolved yet, and is missing.
+  /// The digest of each service's image. A service has no entry if this deploy introduced its tag, because the tag had
+  /// not been resolved yet.
   package var digests: [String: String] = [:]
-  /// The digests that the previous deploy was running when it was replaced. They fill the gaps in its `digests`.
+  /// The digests that the previous deploy was running when it was replaced. They supply the entries that are missing
+  /// from that deploy's `digests`.
   package var previousDigests: [String: String] = [:]
-  /// The services' specs, without secret versions: `secrets` has the stack's own secrets, and external secrets are not
-  /// rolled back. Empty if the specs exceed `mostSpecBytes`.
+  /// The services' specs, without secret versions. The stack's own secrets are recorded in `secrets`, and external
+  /// secrets are never rolled back. Empty if the specs exceed `mostSpecBytes`.
   package var services: [ServiceSpec] = []
-  /// `networks`, `secrets` and `volumes` list the stack's members that its services use.
+  /// `networks`, `secrets` and `volumes` list the objects that the stack owns and its services use.
   package var networks: [ClusterNetwork] = []
   package var secrets: [ClusterSecret] = []
   package var volumes: [String] = []

@@ -16,9 +16,9 @@ package struct PrimaryFault: Hashable, Sendable {
 
   /// How long the fault must last before an automatic failover, which loses writes, may begin.
   ///
-  /// A disk fault needs no wait, because a file system stays read-only until it is repaired. A runtime fault needs the
-  /// longest, because containers outlive a restart of containerd. A mesh fault is reported only after the path has
-  /// already been down for a while.
+  /// A disk fault needs no wait, because a file system stays read-only until it is repaired. A runtime fault has the
+  /// longest wait, because containers keep running while containerd restarts. A mesh fault is reported only after the
+  /// path has already been down for a while.
   package var grace: Duration {
     switch kind {
     case .disk: .zero
@@ -27,7 +27,7 @@ package struct PrimaryFault: Hashable, Sendable {
     }
   }
 
-  /// The fault as a predicate that follows the node's name in a message.
+  /// The fault in words that follow the node's name in a message, such as `is cut off from the mesh`.
   package var text: String {
     switch kind {
     case .disk: "cannot write to the data's file system"

@@ -26,7 +26,8 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var meta = Meta()
   /// The data id of each volume on the primary.
   package var members: [VolumeID: String] = [:]
-  /// The effective policy: the strictest of the volumes' policies, but `manual` while a writer cannot be fenced.
+  /// The effective policy, which is the strictest of the volumes' policies. Its failover mode is `manual` while any
+  /// writer cannot be fenced.
   package var policy = StandbyPolicy()
   package var primary: NodeID
   /// Nil while no node can hold the standby.
@@ -39,16 +40,17 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var sealedKey: [UInt8] = []
   package var promotion: Promotion?
   package var lastFailover: Failover?
-  /// Set if the group is temporary, and exists only to transfer the data of this move operation.
+  /// The move operation that this group serves, if the group is temporary and exists only to transfer data for a move.
   package var move: ClusterOperation.ID?
-  /// The node that had the standby before. It keeps its copy until `standbyNode` has a complete one.
+  /// The node that held the standby before. It keeps its copy until `standbyNode` has a complete copy.
   package var formerStandby: NodeID?
-  /// The data ids from before the primary changed. A node that still has that data seeds its standby copy from it.
+  /// The volumes' data ids from before the primary changed. A node that still has those directories uses them as the
+  /// starting point of its standby copy.
   package var formerMembers: [VolumeID: String] = [:]
-  /// The first generation that began after the writers were healthy; nil until then. An earlier copy may hold a
-  /// half-initialized database, which would never start.
+  /// The first generation that began after the writers were healthy; nil until then. A copy from an earlier generation
+  /// may hold a half-initialized database, which would never start.
   package var readyGeneration: UInt64? = 0
-  /// The group became ready while its writers were not running, so they may still have to create their data.
+  /// Whether the group became ready while its writers were not running. They may then still have to create their data.
   package var isReadyAtRest = false
   package var fault: PrimaryFault?
   package var unknown = UnknownFields()
@@ -65,7 +67,7 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
     replica.epoch == epoch && replica.dataIDs.isSuperset(of: members.values)
   }
 
-  /// Whether the copy is from after the writers were first healthy.
+  /// Whether the copy was made after the group's writers first became healthy.
   package func isReady(_ replica: Replica) -> Bool { readyGeneration.map { replica.generation >= $0 } ?? false }
 }
 

@@ -1,5 +1,5 @@
 extension ClusterTask {
-  /// The labels that Compose gives a container. They are computed and not stored, so that they change no template.
+  /// The labels that Compose gives a container. They are computed and not stored, so the template stays unchanged.
   package func composeLabels(project: String) -> [String: String] {
     [
       ServiceSpec.projectLabel: project,

@@ -34,8 +34,8 @@ extension TaskStatus {
     status.lastExit?.reason = lastExit?.reason.clipped(toBytes: Self.longestText) ?? ""
     status.lastExit?.lastLines = Self.bounded(lastExit?.lastLines)
     status.health?.lastLines = Self.bounded(health?.lastLines)
-    // A correct worker never reports an invalid check. It is dropped because rollouts wait for as long as a check's
-    // timings say.
+    // A correct worker never reports an invalid health check. Drop such a check, because its timings would decide how
+    // long a rollout waits.
     if let imageCheck, (try? imageCheck.validate("image")) == nil { status.imageCheck = nil }
     let isDigest =
       imageDigest.utf8.count == 71 && imageDigest.hasPrefix("sha256:")
@@ -70,7 +70,8 @@ extension TaskStatus {
 }
 
 extension UnknownFields {
-  /// Drops the unknown fields if they are larger than a future version could need. Truncated bytes would not decode.
+  /// Drops the unknown fields if they are larger than any future version could need. They are dropped whole, because
+  /// truncated bytes could not be decoded.
   fileprivate mutating func bound() {
     if bytes.count > TaskStatus.longestText { bytes = [] }
   }

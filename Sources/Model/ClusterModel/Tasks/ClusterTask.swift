@@ -15,7 +15,7 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var meta = Meta()
   package var serviceID: ServiceID
   package var serviceName: String
-  /// 1…replicas; 0 for the task of a global service.
+  /// The slot number, from 1 to the number of replicas. 0 for the task of a global service.
   package var slot: Int
   /// The task's node. The scheduler sets it once.
   package var nodeID: NodeID?
@@ -28,12 +28,12 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   /// When the managers learned that the current attempt is running. It uses their clock, because the node's may differ.
   package var runningSince: Timestamp?
   package var crashes: CrashStreak?
-  /// The task is idle in a blue-green rollout: it runs beside the serving tasks, and gets no traffic. This is unrelated
-  /// to the standby copies of data.
+  /// Whether the task is idle in a blue-green rollout: it runs beside the serving tasks, and gets no traffic. This is
+  /// unrelated to the standby copies of data.
   package var isStandby = false
   /// When the task was retired, which means that its desired state left `running`.
   package var retiredAt: Timestamp?
-  /// The revision for whose rollout the task was stopped. 0 if it was not stopped for one.
+  /// The target revision of the rollout that stopped this task. 0 if no rollout stopped it.
   package var supersededBy: UInt64 = 0
   /// The digest that the task's revision was pinned to when the task was created. Empty if it was not pinned yet.
   package var imageDigest = ""
@@ -46,21 +46,21 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var address: IPv4Address?
   /// The task's volumes. The scheduler sets them when it places the task.
   package var volumes: [VolumeBinding] = []
-  /// The records of the task's bind mounts. The scheduler sets them when it places the task.
+  /// The bindings of the task's bind mounts to their path records. The scheduler sets them when it places the task.
   package var paths: [VolumeBinding] = []
-  /// The task comes from a restored store, so its bindings may be outdated. Its node does not start it yet, but keeps
-  /// it if it is already running.
+  /// Whether the task comes from a restored store, so that its data bindings may be outdated. The node does not start
+  /// such a task yet, but keeps it running if it already is.
   package var awaitsVerification = false
-  /// A note for the user on where the data of the slot's earlier tasks is, if this task does not have that data.
+  /// A note that tells the user where the slot's earlier data is, if this task started without that data.
   package var volumeNote = ""
-  /// The data that the task waits for while it is pending, or that it left behind when it was placed.
+  /// Findings about data: what the task is waiting for while it is pending, or what was left behind when it was placed.
   package var dataFindings: [Finding] = []
   /// The spec's host name with its placeholders filled in at placement. Empty if it has no placeholders.
   package var expandedHostname = ""
-  /// The task keeps serving for a moment before it stops, because a proxy may have discovered it through the Docker
-  /// API. Set only in assignments, never in the store.
+  /// Whether the task keeps serving for a moment before it stops, because a proxy may have discovered it through the
+  /// Docker API. Set only in assignments, never in the store.
   package var lingers = false
-  /// The image of the task's replacement. A rollout lets this task run until its node has pulled that image.
+  /// The image for the task's replacement. A rollout keeps this task running until its node has pulled that image.
   package var nextImage: ImageRequest?
   package var control = ServiceControl()
   package var run: TaskRun?
@@ -101,7 +101,7 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
     return name + end
   }
 
-  /// `web.1`; for a global service's task `web.<node>`.
+  /// The task's name for users: `web.1` for a replica, `web.<node>` for a global service, and `web.run-<id>` for a run.
   package var displayName: String {
     if run != nil { return "\(serviceName).run-\(id.rawValue.prefix(6))" }
     return slot > 0 ? "\(serviceName).\(slot)" : "\(serviceName).\(nodeID?.rawValue ?? id.rawValue)"
@@ -124,7 +124,7 @@ package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
   case stopping
   /// Exited with 0 and will not be restarted.
   case complete
-  /// Given up: the restart policy allows no further attempt.
+  /// The task has failed, and the restart policy allows no further attempt.
   case failed
   /// The image has no variant for the node's platform, so a retry cannot help. A node of another platform may be able
   /// to run it.
@@ -142,7 +142,7 @@ package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
 /// A worker's report on a task.
 package struct TaskStatus: Hashable, Sendable {
   package static let mostWarnings = 8
-  /// Managers and clients recognise this warning by its text, which workers of 0.4.0 send too.
+  /// Do not change this text: managers and clients recognise the warning by it, and 0.4.0 workers send it too.
   package static let noJournalWarning =
     "its node had no journald when it started; without one, its output is only in its log files"
 
@@ -164,13 +164,13 @@ package struct TaskStatus: Hashable, Sendable {
   package var health: TaskHealth?
   /// The health check that the image declares.
   package var imageCheck: HealthCheck?
-  /// The digest of the task's image. A worker before 0.6.0 reports none for an image from an archive.
+  /// The digest of the task's image. Workers older than 0.6.0 report no digest for an image loaded from an archive.
   package var imageDigest = ""
-  /// Whether the node loaded the image from an archive, in which case no registry may know its digest.
+  /// Whether the node loaded the image from an archive, in which case its digest may be unknown to every registry.
   package var isImageLoaded = false
-  /// The worker has taken the task out of its published ports, as `ClusterTask.isStandby` asks.
+  /// Whether the worker has stopped sending published-port traffic to the task, as `ClusterTask.isStandby` requests.
   package var isStandby = false
-  /// The task's volumes and paths exist on its node.
+  /// Whether the task's volumes and paths exist on its node.
   package var hasMountedVolumes = false
   /// The paths in the container at which an anonymous volume is mounted.
   package var anonymousVolumes: [String] = []
@@ -178,12 +178,12 @@ package struct TaskStatus: Hashable, Sendable {
   package var exposedPorts: [String] = []
   /// The result of the pull that `ClusterTask.nextImage` asked for.
   package var nextImage: ImageFetch?
-  /// The container's `postStart` hooks have succeeded.
+  /// Whether the container's `postStart` hooks have succeeded.
   package var isPostStartDone = false
   package var postStartFailure = ""
   /// Problems that did not stop the container: at most `mostWarnings`, the oldest first.
   package var warnings: [String] = []
-  /// The service has been stopped on request, and the task waits for it to be started again.
+  /// Whether the service has been stopped on request, so that the task is waiting to be started again.
   package var isStopped = false
   /// The `ServiceControl.generation` under which the container was created.
   package var controlGeneration: UInt64 = 0

@@ -1,7 +1,7 @@
 /// A task's recent consecutive crashes, timed by the managers' clock. `TaskStatus.attempt` alone cannot distinguish a
 /// crash loop from one crash a month.
 package struct CrashStreak: Hashable, Sendable {
-  /// A crash after a run of this length starts a new streak.
+  /// If a container runs for at least this long before it crashes, the crash starts a new streak.
   package static let window = Duration.seconds(600)
 
   package var count = 0
@@ -9,7 +9,7 @@ package struct CrashStreak: Hashable, Sendable {
   package var lastAt: Timestamp
   /// How long the container ran between the last two crashes.
   package var lastRun = Duration.zero
-  /// The time of the last crash in each of up to two earlier streaks within a day, oldest first.
+  /// When the earlier streaks of the past day had their last crash. At most two are kept, oldest first.
   package var earlier: [Timestamp] = []
 
   package init(since: Timestamp) {
@@ -22,8 +22,8 @@ extension ClusterTask {
   func crashes(after report: TaskStatus, at now: Timestamp) -> CrashStreak? {
     guard report.attempt > status.attempt, let exit = report.lastExit else { return crashes }
     let ran = runningSince.map { max(.zero, now - $0) } ?? .zero
-    // Some programs do their work, exit with 0 and rely on being restarted, which is no crash. The exit code alone does
-    // not show that: a container that is stopped by its liveness check may exit with 0 too.
+    // Some programs do their work, exit with 0 and rely on being restarted; that is not a crash. The exit code alone is
+    // not enough to recognise them, because a container stopped by its liveness check may exit with 0 too.
     let hasFinished = exit.isClean && ran >= .seconds(10)
     guard exit.isOwnFault, !hasFinished else { return nil }
     var streak = CrashStreak(since: now)

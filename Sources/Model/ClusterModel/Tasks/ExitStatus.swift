@@ -6,7 +6,7 @@ package struct ExitStatus: Hashable, Sendable {
     case exited, outOfMemory, couldNotStart, unhealthy, timedOut, stoppedOnRequest, lostLease, lostWithMachine
   }
 
-  /// The reason for the cause `stoppedOnRequest`. It is also the status message of a stopped task.
+  /// The `reason` text for the cause `stoppedOnRequest`. It is also the status message of a stopped task.
   package static let stoppedOnRequest = "stopped on request"
 
   package static let mostLastLines = 10
@@ -49,7 +49,7 @@ extension ExitStatus.Cause {
       case "stopped on request": .stoppedOnRequest
       case "stopped because its node lost the lease on its data": .lostLease
       case "lost when its machine went down": .lostWithMachine
-      // The next two reasons quote other programs and may end in any text, so they are tested before the suffix.
+      // The next two reasons quote other programs and may end in any text, so match them before `out of memory`.
       case _ where reason.hasPrefix("could not start: "): .couldNotStart
       case _ where reason.hasPrefix("unhealthy"): .unhealthy
       case _ where reason.hasPrefix("timed out"): .timedOut

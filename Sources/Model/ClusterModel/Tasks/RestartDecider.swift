@@ -22,10 +22,10 @@ package struct RestartDecider: Hashable, Sendable, Codable {
   package static let longestDelay: Duration = .seconds(60)
   package static let healthyAfter: Duration = .seconds(60)
 
-  /// Restarts in a row without a healthy attempt between them: the exponent of the back-off.
+  /// The exponent of the backoff: the number of consecutive restarts without a healthy attempt between them.
   private var step = 0
-  /// The times of recent restarts in nanoseconds since the epoch, oldest first. Each is moved later by the restart
-  /// delays that followed it. Kept only if the policy counts restarts within a window.
+  /// The times of recent restarts in nanoseconds since the epoch, oldest first. Every restart delay is added to all of
+  /// them, so that delays do not count towards the window. Kept only if the policy counts restarts within a window.
   private var recent: [Int64] = []
   /// The total number of restarts granted.
   private var granted = 0
@@ -62,16 +62,16 @@ package struct RestartDecider: Hashable, Sendable, Codable {
     return .restart(after: delay)
   }
 
-  /// The number of restarts that count towards `maxAttempts`. Forgets those that are older than the window. No restart
-  /// expires because the clock was set back.
+  /// The number of restarts that count towards `maxAttempts`, after forgetting those older than the window. Setting the
+  /// clock back never makes a restart expire.
   private mutating func restartsCounted(_ window: Duration, now: Timestamp) -> Int {
     guard window > .zero else { return granted }
     recent.removeAll { now - Timestamp(nanosecondsSinceEpoch: $0) > window }
     return recent.count
   }
 
-  /// A first delay of zero restarts at once, then backs off from a second, so that a crashing container never spins.
-  /// A first delay above a minute stays as it is.
+  /// The delay before a restart. If `first` is zero, the first restart is immediate and later ones back off from one
+  /// second, so that a crashing container never spins. If `first` is above a minute, it is used unchanged.
   private static func delay(first: Duration, step: Int) -> Duration {
     if first >= longestDelay { return first }
     if first <= .zero { return step == 0 ? .zero : delay(first: .seconds(1), step: step - 1) }

@@ -5,7 +5,7 @@ package struct TaskRun: Hashable, Sendable {
   package var isJob = false
   /// The scheduled time that the run belongs to. Nil if it was started manually.
   package var scheduledAt: Timestamp?
-  /// The process starts only once a client has attached, and is stopped when that client disconnects.
+  /// Whether the process starts only once a client has attached, and is stopped when that client disconnects.
   package var isAttached = false
   package var isRemovedAfterwards = false
   /// The run's time limit. Zero means no limit.
@@ -25,8 +25,8 @@ extension ClusterTask {
     if run != nil { .commands }
   }
 
-  /// The name that owns the task's anonymous volumes. As in Compose, a one-off command has its own volumes, so that a
-  /// second database server never opens the files of the first.
+  /// The owner name recorded in the task's anonymous volumes. As in Compose, a one-off command gets its own volumes, so
+  /// that a second database server never opens the files of the service's server.
   package var volumeOwnerName: String { isOneOff ? displayName : serviceName }
 
   /// Creates a pending run from the service's template.
@@ -49,7 +49,7 @@ extension ClusterTask {
     if run.isJob {
       self.run?.timeout = service.spec.schedule?.timeout ?? .zero
     } else {
-      // A one-off command reserves nothing, because the node with its data may not have room for the service twice.
+      // A one-off command reserves no resources: the node with its data may have no room for a second reservation.
       spec.reservations = Resources()
       spec.container.options.postStart = []
       spec.container.options.preStop = []

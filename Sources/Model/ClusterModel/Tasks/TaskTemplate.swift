@@ -33,7 +33,7 @@ package struct TaskTemplate {
 
   package func expand(_ text: String) -> String {
     guard text.utf8.contains(UInt8(ascii: "{")) else { return text }
-    // Not a regular expression, which would be compiled for each mount of each slot that is placed.
+    // Scan by hand, because a regular expression would be compiled again for each mount of each slot that is placed.
     var expanded = ""
     var rest = text[...]
     while let close = rest.firstRange(of: "}}") {

@@ -1,7 +1,7 @@
 /// Formats amounts of memory for display.
 package enum ByteCount {
-  /// `512MiB`, `1.5GiB`, `100B`: in the largest unit that keeps the number at 1 or more, with at most one decimal
-  /// (rounded down).
+  /// Formats a size as `512MiB`, `1.5GiB` or `100B`. It uses the largest unit that keeps the number at 1 or more, and
+  /// rounds down to at most one decimal.
   package static func text(_ bytes: Int64) -> String {
     let magnitude = bytes.magnitude
     let units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"]

@@ -1,5 +1,5 @@
 extension StringProtocol {
-  /// Unlike `split`, it keeps empty parts, so that a parser notices a missing field.
+  /// Splits the text at the separator. Unlike `split`, it keeps empty parts, so that a parser notices a missing field.
   package func fields(separator: Character, maxSplits: Int = .max) -> [SubSequence] {
     split(separator: separator, maxSplits: maxSplits, omittingEmptySubsequences: false)
   }

@@ -10,7 +10,7 @@ extension String {
   /// The string quoted as one word for a POSIX shell.
   package var shellQuoted: String { "'\(replacing("'", with: #"'\''"#))'" }
 
-  /// Quoted only if a shell could interpret it, for commands that the user reads and pastes.
+  /// The string as one shell word, quoted only if necessary. It is meant for commands that the user reads and pastes.
   package var shellWord: String {
     let isPlain = allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-=".contains($0)) }
     return isPlain && !isEmpty ? self : shellQuoted

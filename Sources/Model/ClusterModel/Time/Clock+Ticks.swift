@@ -1,5 +1,5 @@
 /// The moments at which the periodic checks of this process run. Waking an idle processor costs more than most checks
-/// do, so they share their wake-ups.
+/// do, so all checks wake at the same moments.
 enum SharedTicks {
   static let start = ContinuousClock.now
   static let spacing = Duration.milliseconds(500)
@@ -13,8 +13,8 @@ enum SharedTicks {
 }
 
 extension Clock where Duration == Swift.Duration {
-  /// The pause between two runs of a periodic check. A loop keeps the period `interval`, but a single pause can be up
-  /// to 0.5 s shorter, so do not use this for a timeout. A test's clock sleeps for exactly `interval`.
+  /// Sleeps between two runs of a periodic check. The average period is `interval`, but a single sleep can be up to 0.5
+  /// s shorter, so do not use this for a timeout. A test clock sleeps for exactly `interval`.
   package func tick(every interval: Duration) async throws {
     guard Self.self == ContinuousClock.self else { return try await sleep(for: interval) }
     let start = SharedTicks.start

@@ -2,7 +2,8 @@ extension ServiceSpec {
   /// The prefix of Warren's own labels.
   package static let ownLabelPrefix = "io.warren."
 
-  /// Refuses container labels that nodes would mistake for Warren's own, such as that of another stack or of a drill.
+  /// Refuses container labels that nodes would take to be set by Warren, such as another stack's label or a drill's
+  /// label.
   /// - Parameter previous: the container's existing labels, which are allowed to stay.
   package func refuseOwnContainerLabels(besides previous: [String: String] = [:]) throws(WarrenError) {
     for (key, value) in task.container.labels.sorted(by: <) where previous[key] != value {

@@ -1,11 +1,11 @@
 extension TaskSpec {
   package static let leastMemoryBytes: Int64 = 4 << 20
-  /// A hundredth of a core: the kernel's shortest CPU quota, 1 ms in 100 ms.
+  /// The smallest CPU limit, a hundredth of a core. It is the kernel's shortest quota: 1 ms in 100 ms.
   package static let leastNanoCPUs: Int64 = 10_000_000
   private static let mostNanoCPUs: Int64 = 4096 * 1_000_000_000
   private static let mostMemoryBytes: Int64 = 1 << 50
   package static let mostPids = 4_194_304
-  /// Fits the usual RTP range, 10000-20000, beside a server's other ports.
+  /// The limit on published ports. It is enough for the usual RTP range, 10000-20000, plus a server's other ports.
   package static let mostPorts = 10_240
 
   /// - Throws: `invalidArgument` naming the value that is wrong.

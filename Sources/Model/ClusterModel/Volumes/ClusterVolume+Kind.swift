@@ -31,7 +31,7 @@ extension ClusterVolume {
     return (backup ?? inheritedBackup)?.method ?? (kind == .absolutePath || kind == .superseded ? .off : .copy)
   }
 
-  /// Whether this record's host path is the other's, or is below it, on the same node.
+  /// Whether both records are on the same node, and this record's host path equals or is below the path of `other`.
   package func isInside(_ other: ClusterVolume) -> Bool {
     guard nodeID == other.nodeID, let inner = hostPath, let outer = other.hostPath else { return false }
     return inner.isWithin(outer)
@@ -39,9 +39,10 @@ extension ClusterVolume {
 }
 
 extension ClusterVolume {
-  /// Checks whether a mount of another Compose project shares data with this record. Only a path that leaves its
-  /// project (`..` or `~`) can. It is compared with the record's host directory if that is on `node`, and then with the
-  /// record's path as a sibling project would write it: `../PROJECT/PATH`.
+  /// Checks whether a mount of another Compose project shares data with this record. That is possible only if the
+  /// mount's path leaves its project (`..` or `~`). The mount is first compared with the record's host directory, if
+  /// that is on `node`. It is then compared with `../PROJECT/PATH`, which is how a sibling project would refer to the
+  /// record.
   /// - Returns: both paths in comparable form if one contains the other, and nil otherwise.
   package func overlap(with use: Origin, source: String, on node: NodeID?) -> (record: String, mount: String)? {
     guard let origin, origin.project != use.project, use.path.hasPrefix("..") || use.path.hasPrefix("~") else {

@@ -7,9 +7,9 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     package var serviceName: String
     package var slot: Int
     package var target: String
-    /// The slot has since run on another node, with another volume at this target.
+    /// Whether the slot has since run on another node, with another volume at this target.
     package var isSuperseded = false
-    /// A user asked for a fresh anonymous volume, so this one is not mounted again.
+    /// Whether a user has asked for a fresh anonymous volume, so that this volume is not mounted again.
     package var isRenewed = false
 
     package init(serviceID: ServiceID, serviceName: String, slot: Int, target: String) {
@@ -25,7 +25,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     package var action: String
     /// The directory that is being written.
     package var dataID: String
-    /// The Raft term of the leader that is copying. The next leader removes the lock.
+    /// The Raft term of the leader that is copying the data. A leader of a later term removes the lock.
     package var term: UInt64
 
     package init(action: String, dataID: String, term: UInt64) {
@@ -33,13 +33,13 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     }
   }
 
-  /// A service that mounts the data, or did so last. The entry has the service's name and not its id, so that it
-  /// outlives the service.
+  /// A service that mounts the data, or was the last to mount it. The entry holds the service's name and not its id, so
+  /// that it stays meaningful after the service is deleted.
   package struct User: Hashable, Sendable {
     package var service: String
     /// Empty if the service belongs to no stack.
     package var stack: String
-    /// 0 for every slot.
+    /// The slot that mounts the data; 0 means all slots.
     package var slot: Int
 
     package init(service: String, stack: String, slot: Int = 0) {
@@ -52,7 +52,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   /// The relative path in a Compose file that the record stands for.
   package struct Origin: Hashable, Sendable {
     package var project: String
-    /// A path such as `./data` or `../media`. Empty if Warren 0.2.0, which did not record it, made the deploy.
+    /// A path such as `./data` or `../media`. Empty for a deploy made by Warren 0.2.0, which did not record the path.
     package var path: String
 
     package init(project: String, path: String) {
@@ -61,7 +61,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     }
   }
 
-  /// Marks the data that a failover left on the former primary. That data contains the writes that the failover lost.
+  /// Marks the data that a failover left on the former primary. It still contains the writes that the standby lacked.
   package struct Superseded: Hashable, Sendable {
     /// The name of the volume that the data belonged to.
     package var volume: String
@@ -91,7 +91,8 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
 
   package var id: Identifier<ClusterVolume>
   package var meta = Meta()
-  /// Unique in the cluster, ignoring case. The name of an absolute path is the path, which is unique only on its node.
+  /// The name, which is unique in the cluster, ignoring case. The record of an absolute path uses the path as its name,
+  /// and that is unique only on its node.
   package var name: String
   package var labels: [String: String] = [:]
   package var driver: String
@@ -101,20 +102,21 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   /// The name of the volume's directory on its node. Each copy gets a new data id, so changing `dataID` and `nodeID`
   /// switches the volume to the copy.
   package var dataID: String
-  /// The directory has been created. From then on, a node that lacks it does not create an empty one in its place.
+  /// Whether the directory has been created. If so, a node that finds it missing does not create an empty one instead.
   package var hasData = false
   package var owner: Owner?
   package var transfer: Transfer?
   package var hold: Hold?
   /// Incremented whenever a task is placed with the volume, so that a concurrent move or deletion conflicts.
   package var bindings: UInt64 = 0
-  /// The services that mount the data or did so last, oldest first.
+  /// The services that mount the data or were the last to mount it, oldest first.
   package var lastUsers: [User] = []
-  /// The absolute-path keys bound to this directory, with their counters. Nil for a volume, and for a record of 0.4.0
-  /// or earlier, whose keys are derived from `lastUsers`. Only `DataBindings` changes this field.
+  /// The absolute-path keys bound to this directory, with their counters (see `KeyNote.counter`). Only `DataBindings`
+  /// changes this field. Nil for a volume, and for a record written by 0.4.0 or earlier, whose keys are derived from
+  /// `lastUsers`.
   package var keys: [DataKey: Timestamp]?
-  /// When a task that mounts the data was last placed, or the record last got another directory. It is the counter of
-  /// the record's own key.
+  /// When a task that mounts the data was last placed, or when the record last switched to another directory. This time
+  /// also serves as the counter of the record's `ownKey` (see `KeyNote.counter`).
   package var usedAt: Timestamp?
   /// The user's own directory or file on the node, which Warren never deletes. Empty for a volume.
   package var path = ""
@@ -125,7 +127,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   /// down.
   package var inheritedBackup: BackupPolicy?
   package var standby: StandbyPolicy?
-  /// The standby policy that the volume's services last declared. Whenever that changes, it replaces `standby`.
+  /// The standby policy that the volume's services last declared. Each new declaration also overwrites `standby`.
   package var declaredStandby: StandbyPolicy?
   package var superseded: Superseded?
   /// When the data was last taken over from an unreachable node. That node may have continued to make backups of its

@@ -1,5 +1,5 @@
-/// The name of data as the user wrote it, together with the scope in which that name means one directory.
-/// See docs/design/data.md.
+/// Identifies data as the user named it: a volume name or a path, plus the scope (cluster, project, stack or slot)
+/// within which that name refers to one directory. See docs/design/data.md.
 package struct DataKey: Hashable, Sendable, Comparable {
   package enum Kind: UInt8, Sendable {
     case volume = 1
@@ -7,7 +7,7 @@ package struct DataKey: Hashable, Sendable, Comparable {
     case relativePath
     /// An absolute path that the services of a stack share.
     case stackPath
-    /// An absolute path of one slot. It overrides the path of the slot's stack.
+    /// An absolute path of one slot. This key takes precedence over the stack's key for the same path.
     case slotPath
   }
 
@@ -58,10 +58,10 @@ package struct DataKey: Hashable, Sendable, Comparable {
 /// A node's note that a slot has mounted a directory under a key.
 package struct KeyNote: Hashable, Sendable {
   package var key: DataKey
-  /// Orders the directories that the key has been bound to. The value is the leader's time, but never less than the
-  /// key's last counter, so no value repeats after a restore or after the clock is set back.
+  /// A timestamp that orders the directories to which the key has been bound. It is the leader's time, but never less
+  /// than the key's previous counter, so no value repeats after a restore or after the clock is set back.
   package var counter: Timestamp
-  /// Slot 0 stands for a global service.
+  /// The service and slot that mounted the directory. Slot 0 stands for a global service.
   package var user: ClusterVolume.User
   /// The mounted path, relative to the key's directory. Empty if that directory itself was mounted.
   package var subpath = ""
@@ -76,7 +76,8 @@ package struct KeyNote: Hashable, Sendable {
 extension [KeyNote] {
   private static let limit = 128
 
-  /// Keeps the highest counter of each key and user. Beyond the limit, the lowest counters are dropped.
+  /// Adds a note, keeping only the highest counter for each key and user. Beyond `limit` notes, those with the lowest
+  /// counters are dropped.
   package func adding(_ note: KeyNote?) -> [KeyNote] {
     guard let note else { return self }
     let isSame = { (other: KeyNote) in other.key == note.key && other.user == note.user }

@@ -1,12 +1,12 @@
-/// How far a restored store has caught up with the nodes' notes. See docs/design/data.md.
+/// The progress of comparing a restored store with the nodes' own notes about their data. See docs/design/data.md.
 package struct DataRecovery: Hashable, Sendable {
-  /// The time of the restored state. The store knows everything that the nodes noted before it.
+  /// The time of the restored state. Everything that the nodes noted before this time is already in the store.
   package var since: Timestamp
   /// The workers that may have newer data, and have not answered yet. The restore is over when none is left.
   package var awaited: Set<NodeID> = []
-  /// The workers that are not asked again.
+  /// The workers that have answered, and are not asked again.
   package var answered: Set<NodeID> = []
-  /// The keys whose directory the operator has chosen while workers were awaited.
+  /// The keys for which the operator has chosen a directory without waiting for the remaining workers.
   package var chosen: Set<DataKey> = []
 
   package init(since: Timestamp) { self.since = since }

@@ -1,4 +1,5 @@
-// Which bind mounts hold data, and how paths relate. Symbolic links are not resolved, since only a node can read them.
+// Helpers that compare paths and decide which bind mounts hold data. They do not resolve symbolic links, because only
+// the node can read those.
 
 extension String {
   /// Whether this path is the directory, or below it. Both must be normalised.
@@ -32,8 +33,8 @@ extension TaskSpec {
 extension ClusterVolume {
   package var isPath: Bool { !path.isEmpty }
 
-  /// The host directory that the user manages, and not Warren: the record's path, or the device of a volume with
-  /// `o=bind`.
+  /// The host directory that the user manages instead of Warren: the record's path, or the device of a volume with
+  /// `o=bind`. Nil for any other volume.
   package var hostPath: String? { isPath ? path : options.boundPath }
 
   /// A new record of an absolute path.

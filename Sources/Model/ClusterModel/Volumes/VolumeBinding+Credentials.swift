@@ -1,12 +1,12 @@
 private let volumePrefix = "volume/"
 
 extension VolumeBinding {
-  /// The id of the secret in which a node receives the volume's options with their credentials.
+  /// The id of the secret that delivers the volume's options, including their credentials, to a node.
   package var credentialsID: SecretValue.ID { SecretValue.ID("\(volumePrefix)\(volumeID)") }
 }
 
 extension Identifier<SecretValue> {
-  /// The volume whose `credentialsID` this is; nil for the value of a stored secret.
+  /// If this id is a volume's `credentialsID`, the id of that volume. Nil for the value of a stored secret.
   package var volumeID: VolumeID? {
     rawValue.hasPrefix(volumePrefix) ? VolumeID(String(rawValue.dropFirst(volumePrefix.count))) : nil
   }

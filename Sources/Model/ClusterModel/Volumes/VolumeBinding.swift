@@ -5,21 +5,21 @@ package struct VolumeBinding: Hashable, Sendable {
   package var name: String
   package var dataID: String
   package var options: VolumeOptions
-  /// The node may create the volume's directory.
+  /// Whether the node may create the volume's directory.
   package var isNew: Bool
-  /// The binding pins the task's slot to this node.
+  /// Whether the binding pins the task's slot to this node.
   package var pins: Bool
   package var isAnonymous: Bool
   /// The host path, if the record is a path. Empty for a volume.
   package var path: String
-  /// When the task was placed, by the leader's clock. The node stores this beside the data, which identifies the newest
-  /// copy after a restore.
+  /// When the task was placed, by the leader's clock. The node stores this time beside the data, so that the newest
+  /// copy can be identified after a restore.
   package var boundAt: Timestamp?
   /// The key note that the node stores beside the data. Nil for a read-only path and for a new anonymous volume.
   package var note: KeyNote?
-  /// The node creates a missing subpath, as it would create the directory of a relative path.
+  /// Whether the node creates a missing subpath, just as it would create the directory of a relative path.
   package var createsSubpath: Bool
-  /// The credentials in `options` are masked. The node receives them as the secret `credentialsID`.
+  /// Whether the credentials in `options` are masked. If so, the node receives them in the secret `credentialsID`.
   package var isSealed: Bool
 
   package init(_ volume: ClusterVolume, at target: String, pins: Bool) {
@@ -38,8 +38,8 @@ extension ClusterTask {
   /// Whether the slot's data keeps the task on its node, even when that node is down or draining.
   package var isPinned: Bool { slot > 0 && (spec.pinsSlots || (volumes + paths).contains(where: \.pins)) }
 
-  /// The task's data that holds it on its node during a drain, but is left behind if the node is lost: its anonymous
-  /// volumes, and the paths that it writes to.
+  /// The data that keeps the task on its node during a drain, but is left behind if the node is lost: the task's
+  /// anonymous volumes, and the paths that it writes to.
   package var unpinnedData: [VolumeBinding] {
     guard slot > 0, run == nil else { return [] }
     let unbound = status.anonymousVolumes.filter { path in !volumes.contains { $0.target == path } }
@@ -49,8 +49,8 @@ extension ClusterTask {
 
   package var staysDuringDrain: Bool { isPinned || !unpinnedData.isEmpty }
 
-  /// The anonymous volume for a target that has no binding. The node and the managers derive the same record, so the
-  /// node does not have to wait for them.
+  /// The anonymous volume for a target that has no binding. The node and the managers derive the same record,
+  /// independently, so the node does not have to wait for a manager.
   package func newAnonymousVolume(at target: String) -> ClusterVolume {
     // FNV-1a.
     let hash = String(

@@ -4,7 +4,7 @@ package struct VolumeCopy: Hashable, Sendable {
   package var dataID: String
   package var name: String
   package var sizeBytes: Int64?
-  /// The directory has no entries.
+  /// Whether the directory has no entries.
   package var isEmpty = false
   /// The host path. Empty for a volume.
   package var path = ""
@@ -21,8 +21,8 @@ package struct VolumeCopy: Hashable, Sendable {
   /// How long the trash keeps a directory, unless the disk runs short.
   package static let trashPeriod = Duration.seconds(7 * 24 * 3600)
 
-  /// A volume's first directory has the same id as the volume. Appending this suffix makes an id refer to the
-  /// directory, and never to the volume, which may have other data by now.
+  /// The suffix that makes an id refer to a directory and never to a volume. It is needed because a volume's first
+  /// directory has the same id as the volume, which may have switched to other data since.
   package static let idSuffix = ".data"
 
   package init(dataID: String, name: String, sizeBytes: Int64? = nil) {
@@ -52,15 +52,16 @@ package struct NodeData: Hashable, Sendable {
     case hasContent
   }
 
-  /// Helps an operator to tell the directories of several nodes apart, and the leader to tell a copy from its original.
+  /// A summary of a path's contents. It helps an operator to distinguish the directories on several nodes, and the
+  /// leader to distinguish a copy from its original.
   package struct PathUsage: Hashable, Sendable {
     package var bytes: Int64 = 0
     package var modifiedAt = Timestamp.epoch
-    /// The tree was too large to read whole.
+    /// Whether the tree was too large to be read completely.
     package var isPartial = false
     /// The number of regular files.
     package var files = 0
-    /// The `stableHash` of a file that is small enough to be sent as a config. Nil from a node before 0.6.0.
+    /// The `stableHash` of a file that is small enough to be sent as a config. Nodes older than 0.6.0 do not report it.
     package var contentHash: UInt32?
 
     package init() {}
@@ -68,7 +69,7 @@ package struct NodeData: Hashable, Sendable {
 
   /// The node's volume directories, including those in the trash, and the paths that it has mounted.
   package var copies: [VolumeCopy] = []
-  /// The state of each path that the node was asked about. A path whose file system does not respond is absent.
+  /// The state of each path that the node was asked about. A path whose file system does not respond has no entry.
   package var paths: [String: PathState] = [:]
   /// The usage of each path that has content.
   package var usage: [String: PathUsage] = [:]

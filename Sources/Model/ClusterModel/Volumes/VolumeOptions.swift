@@ -1,7 +1,7 @@
 /// A volume's mount options, with the keys of Docker's `local` driver: `type`, `device` and `o`.
 package struct VolumeOptions: Hashable, Sendable {
   package var values: [String: String]
-  /// The values including their credentials, sealed with the cluster's key. If this is set, `values` has them masked.
+  /// All values with their credentials, sealed with the cluster's key. If set, the credentials in `values` are masked.
   package var sealed: [UInt8] = []
 
   package init(_ values: [String: String] = [:]) { self.values = values }
@@ -14,7 +14,7 @@ package struct VolumeOptions: Hashable, Sendable {
   /// Whether this is a network file system, on which every node reaches the same data.
   package var isShared: Bool { ["nfs", "nfs4", "cifs", "smb3"].contains(type) }
 
-  /// The directory on the node that `o=bind` mounts. The kernel ignores the type then.
+  /// The directory on the node that `o=bind` mounts. The kernel ignores `type` for such a mount.
   package var boundPath: String? { isBind ? device.normalisedPath : nil }
   private var isBind: Bool { mountOptions.contains { $0 == "bind" || $0 == "rbind" } }
 

@@ -70,7 +70,7 @@ extension ImageConfig: Decodable {
     volumes = (execution.Volumes ?? [:]).keys.sorted()
     labels = execution.Labels ?? [:]
     healthcheck = execution.Healthcheck
-    // Only the health check needs a built image's shell, so expand it here and keep no `Shell` field.
+    // Only the health check uses the image's `Shell`, so insert the shell into the check here instead of storing it.
     if let shell = execution.Shell, !shell.isEmpty, let test = healthcheck?.test, test.first == "CMD-SHELL" {
       healthcheck?.test = ["CMD"] + shell + Array(test.dropFirst())
     }

@@ -1,7 +1,8 @@
 /// An image's health check, which is Docker's extension to the image configuration. Durations are in nanoseconds, and 0
 /// or nil means the default.
 package struct ImageHealthcheck: Hashable, Sendable, Codable {
-  /// The check: `["NONE"]`, `["CMD", args…]`, or `["CMD-SHELL", line]` for `/bin/sh`. Empty inherits the base image's.
+  /// The check: `["NONE"]`, `["CMD", args…]`, or `["CMD-SHELL", line]` for `/bin/sh`. If empty, the check is inherited
+  /// from the base image.
   package var test: [String]?
   package var interval: Int64?
   package var timeout: Int64?

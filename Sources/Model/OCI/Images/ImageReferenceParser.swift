@@ -40,7 +40,7 @@ struct ImageReferenceParser {
     return (registry, repository, tag ?? (digest == nil ? ImageReference.defaultTag : nil), digest)
   }
 
-  /// A colon after the last slash starts the tag; one before it belongs to the registry's port.
+  /// Removes and returns the tag. Only a colon after the last slash starts a tag; an earlier one starts a port.
   private func takeTag(from rest: inout Substring) throws(OCIError) -> String? {
     let nameStart = rest.lastIndex(of: "/").map { rest.index(after: $0) } ?? rest.startIndex
     guard let colon = rest[nameStart...].firstIndex(of: ":") else { return nil }

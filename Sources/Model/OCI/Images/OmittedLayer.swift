@@ -1,4 +1,5 @@
-/// A placeholder in an archive for a layer that the receiving node already has. It is a hard link's target.
+/// A placeholder in an image archive for a layer that the receiving node already has. It is encoded as the target name
+/// of a hard link in the tar file.
 package struct OmittedLayer: Sendable {
   package static let magicBytes = 4
 

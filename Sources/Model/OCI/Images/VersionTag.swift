@@ -5,8 +5,8 @@ package struct VersionTag: Sendable {
     var prefix: Substring
     var numberCount: Int
     var isDate: Bool
-    /// The parts after the version, with build numbers and commit ids masked. Any other text names a variant, even if
-    /// it has digits, as `pg16` does.
+    /// The parts after the version, with build numbers and commit ids masked. Any other text names a variant of the
+    /// image, even if it has digits, such as `pg16`.
     var suffix: [Substring] = []
   }
 
@@ -25,7 +25,7 @@ package struct VersionTag: Sendable {
     let numbers = fields.compactMap { Int($0) }
     guard numbers.count == fields.count, let first = numbers.first else { return nil }
     let isDate = numbers.count > 1 ? (2000...2099).contains(first) : Self.isDay(version)
-    // One number after a word is more often a pull request or a commit than a version.
+    // A single number after a word is more often a pull request or a commit than a version.
     guard numbers.count > 1 || isDate || ["", "v"].contains(prefix) else { return nil }
     self.text = text
     self.numbers = numbers
@@ -45,12 +45,12 @@ package struct VersionTag: Sendable {
     }
   }
 
-  /// Dates have no major versions: a new year is an ordinary release.
+  /// The major version. It is always 0 for a date, because a new year is an ordinary release.
   private var major: Int { shape.isDate ? 0 : numbers[0] }
 
   package func hasMajor(of other: Self) -> Bool { major == other.major }
 
-  /// The highest newer tag of the same shape in each major version, the highest first.
+  /// For each major version, the highest tag that is newer than this tag and has the same shape. Sorted highest first.
   /// - Returns: nil if nothing could be compared, because all other versions have other shapes.
   package func successors(among tags: [String]) -> [Self]? {
     let others = tags.filter { $0 != text }.compactMap(Self.init)

@@ -5,7 +5,7 @@ package struct AddressAllocator {
   private let range: ClusterRange
   private var takenBlocks: Set<IPv4Subnet>
   private var takenLanes: Set<Int>
-  /// The parts of the range that some node already uses for something else. They are handed out last.
+  /// The parts of the range that some node already uses outside the cluster. They are allocated last.
   private let avoided: Set<IPv4Subnet>
 
   package init(range: ClusterRange, nodes: some Collection<ClusterNode>) {
@@ -105,8 +105,8 @@ package struct AddressAllocator {
     return true
   }
 
-  /// Finds a free address, starting at a hash (FNV-1a) of the owner's id. An address that was just freed, and may still
-  /// be cached, is therefore seldom reused at once, and concurrent transactions seldom choose the same one. A counter
+  /// Finds a free address, searching from a hash (FNV-1a) of the owner's id. So an address that was just freed, and may
+  /// still be cached, is seldom reused at once, and concurrent transactions seldom choose the same address. A counter
   /// would need an extra write to the store.
   private static func firstFree(in subnet: IPv4Subnet, from first: Int, for id: String, isTaken: (IPv4Address) -> Bool)
     -> IPv4Address?

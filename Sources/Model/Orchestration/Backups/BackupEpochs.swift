@@ -1,10 +1,11 @@
 package import ClusterModel
 
 extension [BackupSnapshot] {
-  /// Sets `isSuperseded` on the snapshots that an old node made of a volume after another node had taken it over.
+  /// Sets `isSuperseded` on each snapshot that a volume's former node made after another node had taken the volume
+  /// over.
   /// - Parameter record: looks up a volume's record, whose current epoch may have no snapshot yet.
   package func markingSuperseded(record: (VolumeID) -> ClusterVolume?) -> Self {
-    // Epochs are compared only within one generation: a restored cluster does not know the original's later epochs.
+    // Compare epochs only within one generation: a restored cluster does not know the original cluster's later epochs.
     let key = { (snapshot: BackupSnapshot) in "\(snapshot.volumeID ?? "") \(snapshot.generation)" }
     let starts = Dictionary(grouping: self, by: key).mapValues { Set($0.compactMap(\.epochStart)) }
     return map { snapshot in

@@ -37,15 +37,15 @@ package struct BackupRetention {
     }
   }
 
-  /// The snapshots that the policy no longer keeps. None expires if `lastGood` is not among them.
+  /// The snapshots that the policy no longer keeps. Nothing expires unless `snapshots` contains `lastGood`.
   /// - Parameters:
   ///   - snapshots: the snapshots of one volume, or of one cluster's state.
   ///   - lastGood: the id of the last successful snapshot. It is always kept: a wrong clock may have dated it too
   ///     early.
   package func expired(of snapshots: [BackupSnapshot], lastGood: String, now: Timestamp) -> [BackupSnapshot] {
     guard snapshots.contains(where: { $0.id == lastGood }) else { return [] }
-    // Empty or flawed snapshots are counted in series of their own, and future ones not at all, so that neither kind
-    // pushes out a good snapshot.
+    // Count empty or flawed snapshots in separate series, and ignore snapshots dated in the future, so that neither
+    // kind can make a good snapshot expire.
     let past = snapshots.filter { $0.time <= now }.sorted { ($0.time, $0.id) > ($1.time, $1.id) }
     let series = Dictionary(grouping: past) {
       Series(
@@ -57,8 +57,8 @@ package struct BackupRetention {
 
   private func kept(of newestFirst: [BackupSnapshot]) -> [BackupSnapshot] {
     var kept: [BackupSnapshot] = []
-    // Without a finer rule, all snapshots within 23 hours of the newest are kept: a backup after a mistake must not
-    // replace the backup of the night before.
+    // If the policy has no hourly or keep-last rule, keep all snapshots within 23 hours of the newest. A backup made
+    // just after a mistake must not displace the backup of the night before.
     if counts[.last] == nil, counts[.hour] == nil, let newest = newestFirst.first {
       kept = newestFirst.filter { newest.time - $0.time < .seconds(23 * 3600) }
     }

@@ -2,9 +2,9 @@ package import ClusterModel
 
 /// Computes from a schedule when a backup is due, and when it is overdue.
 package struct BackupTiming {
-  /// The delays between retries of a failed backup. Retries are limited because each may freeze the service; after the
-  /// last, the backup waits for its next scheduled time. The delays add up to more than 30 minutes, so that a lock left
-  /// by a failed attempt becomes stale for restic.
+  /// The delays between retries of a failed backup. Their number is limited because each retry may freeze the service.
+  /// After the last retry, the backup waits for its next scheduled time. The delays add up to more than 30 minutes, so
+  /// that a lock left by a failed attempt becomes stale for restic.
   private static let retryDelays: [Duration] = [.seconds(120), .seconds(600), .seconds(1800), .seconds(7200)]
   private let timetable: Timetable
 
@@ -16,7 +16,7 @@ package struct BackupTiming {
     self.timetable = timetable
   }
 
-  /// Whether a backup is due. Any number of missed times result in one immediate backup.
+  /// Whether a backup is due. However many scheduled times were missed, only one backup is made for them.
   /// - Parameter since: when the destination began to cover the subject.
   package func isDue(_ record: BackupRecord?, since: Timestamp, now: Timestamp) -> Bool {
     let last = record?.attemptedAt ?? since
@@ -31,8 +31,8 @@ package struct BackupTiming {
     return now - last >= retryDelays[record.failures - 1]
   }
 
-  /// When the backup after this success becomes overdue: its scheduled time plus one period of the schedule. That
-  /// allowance is at least 10 minutes and at most 6 hours.
+  /// When the next backup after this success counts as overdue: its scheduled time plus a grace period. The grace
+  /// period is one interval of the schedule, but at least 10 minutes and at most 6 hours.
   package func deadline(after success: Timestamp) -> Timestamp? {
     guard let due = timetable.next(after: success), let following = timetable.next(after: due) else { return nil }
     return due + min(max(following - due, .seconds(600)), .seconds(6 * 3600))

@@ -1,7 +1,7 @@
 package import ClusterModel
 
 extension Sequence<ClusterNode> {
-  /// The managers whose loss alone would cost the quorum. All Raft members count, including those that are down now.
+  /// The managers that are each essential for the quorum. All Raft members are counted, including those that are down.
   package var vitalManagers: Set<NodeID> {
     let managers = filter(\.holdsLog).map(\.id)
     return managers.count >= 3 ? [] : Set(managers)

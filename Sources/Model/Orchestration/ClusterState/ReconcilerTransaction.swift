@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// The store transaction that the `Reconciler` works in. Reads see earlier writes. It has value semantics, so assigning
-/// an earlier copy undoes the writes since then.
+/// The store transaction that the `Reconciler` works in. Reads see earlier writes. A transaction is a value, so
+/// restoring an earlier copy undoes all writes made since that copy.
 package protocol ReconcilerTransaction {
   associatedtype Nodes: Sequence<ClusterNode>
   associatedtype Tasks: Sequence<ClusterTask>
@@ -15,7 +15,7 @@ package protocol ReconcilerTransaction {
   /// True after a restore, until the volume records have been compared with the nodes' disks.
   var isVerifyingData: Bool { get }
   var dataRecovery: DataRecovery? { get }
-  /// Whether the services that have to stop before this one are gone.
+  /// Whether the service may be deleted now, because the services that must stop before it are gone.
   func mayDelete(_ service: ClusterService) -> Bool
   func service(_ id: ServiceID) -> ClusterService?
   func tasks(ofService id: ServiceID) -> [ClusterTask]

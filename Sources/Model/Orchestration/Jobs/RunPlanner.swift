@@ -1,22 +1,23 @@
 import ClusterModel
 
 /// Plans a service's runs (tasks that start at most once): it creates the scheduled ones, and cleans up those that have
-/// ended. A run that a node may have started is never replaced. It has no I/O and no clock.
+/// ended. A run that a node may have started is never replaced. The planner has no I/O and no clock.
 struct RunPlanner {
   /// How long a manually started run waits for a node. It must not start hours later, when the user has forgotten it.
   static let placementLimit = Duration.seconds(15)
   /// How long a finished run with `isRemovedAfterwards` is kept, so that a client can read its result.
   static let removalDelay = Duration.seconds(60)
-  /// How often a scheduled job is planned again. Timers are monotonic, and would miss a change of the wall clock.
+  /// How often a scheduled job is planned again. This is needed because timers are monotonic, and do not notice a
+  /// change of the wall clock.
   static let clockCheckInterval = Duration.seconds(30)
 
-  /// A planner that holds the runs as its only tasks.
+  /// A `ServicePlanner` whose only tasks are the service's runs.
   private var planner: ServicePlanner
 
   private var service: ClusterService { planner.service }
   private var now: Timestamp { planner.now }
 
-  /// - Parameter isHeld: a scheduled run that is due must not start yet.
+  /// - Parameter isHeld: whether a scheduled run must wait even if it is due.
   static func plan(
     service: ClusterService, runs: [ClusterTask], nodes: NodeDirectory, isHeld: Bool, now: Timestamp,
     newID: @escaping () -> TaskID
@@ -42,7 +43,7 @@ struct RunPlanner {
     if !task.isMeantToRun || task.status.state.isTerminal || hasToEnd(task, run) {
       planner.retire(task, as: .shutdown)
     } else if !task.isPlaced, run.scheduledAt != nil, task.revision != service.revision {
-      // The pending run is recreated from the new template, which may be what lets it find a node.
+      // Recreate the pending run from the new template, which may fit a node where the old template did not.
       planner.retire(task, as: .remove)
       create(run)
     }
@@ -58,8 +59,8 @@ struct RunPlanner {
     guard let node = planner.node(of: task), !planner.hasToGo(task) else { return true }
     if let deadline = node.drainDeadline, deadline > now { wake(at: deadline) }
     guard node.state == .down else { return false }
-    // The run may still be going on the unreachable node. Only its timeout, which the node enforces, tells when the
-    // next run can no longer overlap with it.
+    // The run may still be active on the unreachable node. The next run is sure not to overlap with it only after its
+    // timeout, which that node enforces.
     let limit = run.timeout + task.spec.container.stopGrace
     return run.isAttached || run.timeout > .zero && hasPassed(limit, since: node.meta.updatedAt)
   }
@@ -75,7 +76,8 @@ struct RunPlanner {
       run.isJob = true
       run.scheduledAt = due
       if active.isEmpty { create(run) }
-      // A scheduled run that has not started on its node yet also stands in for this time.
+      // Advance the schedule if a run was just created, or if an earlier scheduled run has not started on its node yet.
+      // That earlier run then counts for this scheduled time too.
       if active.allSatisfy({ $0.status.state <= .assigned && $0.run?.scheduledAt != nil }) {
         state.advance(by: schedule, now: now)
       }
@@ -89,8 +91,8 @@ struct RunPlanner {
     planner.tasks[task.id] = task
   }
 
-  /// Whether `duration` has passed since `start`; if not, schedules a wake-up. A start far in the future came from a
-  /// wrong clock, and counts as passed.
+  /// Whether `duration` has passed since `start`. If not, schedules a wake-up. A start far in the future must have come
+  /// from a wrong clock, so the duration then counts as passed.
   private mutating func hasPassed(_ duration: Duration, since start: Timestamp) -> Bool {
     if start + duration <= now || start > now + duration { return true }
     wake(at: start + duration)

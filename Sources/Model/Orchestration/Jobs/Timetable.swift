@@ -3,8 +3,8 @@ import Foundation
 
 /// Computes the times at which a cron schedule fires in its time zone.
 ///
-/// A time of day that daylight saving time skips is run as if the clocks had not changed yet. A time that occurs twice
-/// is run only the first time, unless the job runs in every hour.
+/// If a daylight saving change skips a scheduled time, the job runs as if the clocks had not changed yet. If a time
+/// occurs twice, the job runs only at the first occurrence. Neither rule applies to a job that runs in every hour.
 package struct Timetable {
   private let expression: CronExpression
   /// Returns the zone's offset from UTC at a time. Both are in seconds, and the time counts from 1970.
@@ -36,7 +36,7 @@ package struct Timetable {
 
   package func next(after time: Timestamp) -> Timestamp? {
     let start = Int(time.seconds)
-    // The search starts a day early, because daylight saving time may have moved one of yesterday's times into today.
+    // Start a day early, because a daylight saving change may have moved one of yesterday's scheduled times into today.
     let first = (start + offset(at: start)) / Self.day - 1
     for midnight in (first...first + Self.mostDays).lazy.map({ $0 * Self.day }) {
       // `Calendar` would be too slow when a rare date is looked up for each of hundreds of backups.

@@ -5,8 +5,8 @@ package import ClusterModel
 /// There are two grantors, the leader and the standby's node, and a grant from either is enough. A grantor grants only
 /// to the current epoch's primary, and only while no promotion is committed.
 ///
-/// The state is kept in memory: for one term on the leader, and for one life of the daemon on a node. All times count
-/// from the start of that term or daemon.
+/// The state is kept in memory: on the leader for one term, and on the standby's node until its daemon restarts. All
+/// times count from the start of that term or daemon.
 package struct LeaseGrantor: Sendable {
   package enum Role: Hashable, Sendable {
     case leader
@@ -21,7 +21,8 @@ package struct LeaseGrantor: Sendable {
 
   package init(_ role: Role) { self.role = role }
 
-  /// - Parameter terms: on the leader, they must be read after a read barrier that began after the request arrived.
+  /// - Parameter terms: the group's lease terms. The leader must read them after a read barrier that began after the
+  ///   request arrived.
   package mutating func answer(_ node: NodeID, epoch: UInt64, terms: LeaseTerms, now: Duration) -> LeaseAnswer {
     if epoch < terms.epoch { return .superseded }
     guard epoch == terms.epoch, node == terms.primary else { return .refused }

@@ -15,7 +15,7 @@ package struct LeaseHolder: Sendable {
   private var grantedGeneration: UInt64?
   private var supersededAt: Duration?
   private var hasRunInThisBoot = false
-  /// Since when this holder has required a lease for running writers.
+  /// The time from which running writers have needed a lease, as far as this holder is concerned.
   private var enforcedSince: Duration
 
   package init(_ terms: LeaseTerms, now: Duration) {
@@ -31,11 +31,13 @@ package struct LeaseHolder: Sendable {
     terms = new
   }
 
-  /// Records that an earlier daemon left a writer running, so the machine has not rebooted since the writer started.
+  /// Records that a writer from before this daemon started is still running. This proves that the machine has not
+  /// rebooted since that writer started.
   package mutating func adoptWriter() { hasRunInThisBoot = true }
 
   /// Processes a grantor's answer.
-  /// - Parameter asked: the terms at `askedAt`, which must be no later than when the request was sent.
+  /// - Parameter asked: the terms that applied at `askedAt`. That time must be no later than the sending of the
+  ///   request.
   package mutating func take(
     _ answer: LeaseAnswer, from role: LeaseGrantor.Role, asked: LeaseTerms, askedAt: Duration
   ) {
@@ -57,20 +59,20 @@ package struct LeaseHolder: Sendable {
     return leaseStart.map { now < $0 + LeaseTerms.duration } ?? false
   }
 
-  /// Whether running writers must stop. A new daemon does not know how much of the lease is left, so it allows a whole
-  /// lease. That is safe, because the kernel's fence still closes on time.
+  /// Whether running writers must stop. A daemon that has just started does not know how much of the lease is left, so
+  /// it waits for one full lease duration. That is safe, because the kernel's fence still closes on time.
   package func mustStop(now: Duration) -> Bool {
     if isSuperseded { return true }
     return terms.isAutomatic && !mayStart(now: now) && now >= enforcedSince + LeaseTerms.duration
   }
 
-  /// Whether the writers are certain to be cut off once the current grantors have waited for their grants to expire.
+  /// Whether the writers are sure to be isolated by the time the current grantors' grants have expired.
   ///
-  /// This needs a grant under the current terms. Such a grant was requested later than any grant from a former
-  /// standby's node, so it expires after all of those.
+  /// That requires a grant under the current terms. Such a grant was requested after every grant from a former
+  /// standby's node, so it is the last to expire.
   /// - Parameters:
   ///   - durable: the terms that the node would find after a restart.
-  ///   - isArmed: every container with the data has a fence.
+  ///   - isArmed: whether every container that mounts the data has a fence.
   package func isFenced(durable: LeaseTerms?, isArmed: Bool) -> Bool {
     guard terms.isAutomatic, isArmed else { return false }
     guard durable?.generation == terms.generation else { return false }

@@ -26,7 +26,7 @@ package enum Promotion {
     package var grantor: GrantorStatus
     /// The age of the node's session with the leader.
     package var connectedFor: Duration
-    /// How long the node has been receiving the primary's lease requests. Nil while it receives none.
+    /// How long the standby's node has been receiving the primary's lease requests. Nil while it receives none.
     package var hearsPrimaryFor: Duration?
   }
 
@@ -73,8 +73,8 @@ package enum Promotion {
     return mayPrimaryReturn(leader: leader, standby: standby) ? .primaryMayReturn : nil
   }
 
-  /// Whether the primary should be given more time to return. A failover loses writes, so it waits unless the standby's
-  /// node stayed up and saw the primary fail alone.
+  /// Whether the primary should be given more time to return. A failover loses writes, so the leader waits unless the
+  /// standby's node stayed up while the primary alone failed.
   private static func mayPrimaryReturn(leader: GrantorStatus, standby: Standby) -> Bool {
     if leader.remaining > .zero { return true }
     let grantor = standby.grantor
@@ -82,8 +82,8 @@ package enum Promotion {
     let waited = min(standby.connectedFor, leader.silence)
     // A primary that returns may reach its standby before it reaches a manager.
     if let heard = standby.hearsPrimaryFor { return min(waited, heard) < reconnectTime }
-    // The slack allows for an election: if the primary was also the leader, the standby's session began only after the
-    // primary fell silent.
+    // The extra lease duration allows for an election: if the primary was also the leader, the standby's node could
+    // open its session only some time after the primary fell silent.
     let wasStandbyAway = grantor.silence > standby.connectedFor + LeaseTerms.duration
     return wasStandbyAway && waited < reconnectTime
   }
@@ -91,7 +91,7 @@ package enum Promotion {
   /// The next step of a promotion whose intent was committed.
   package static func step(of promotion: OperationID, leader: GrantorStatus, standby: GrantorStatus) -> Step {
     guard leader.revokedFor == promotion else { return .abandon }
-    // The operation ids must match: a node that still reports an earlier, cancelled promotion is about to grant again.
+    // The operation ids must match: a node that still reports an earlier, cancelled promotion will soon grant leases.
     guard standby.revokedFor == promotion else { return .wait(.milliseconds(200)) }
     let remaining = max(leader.remaining, standby.remaining)
     return remaining > .zero ? .wait(min(remaining, .seconds(1))) : .promote

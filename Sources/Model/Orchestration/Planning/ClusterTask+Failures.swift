@@ -3,7 +3,8 @@ package import ClusterModel
 /// The conclusions that rollouts and deploys draw from a task's failures.
 extension ClusterTask {
   /// Whether further restarts are unlikely to help. Many programs exit a few times while their database starts, so a
-  /// container that does start gets about 15 seconds of restarts. One that cannot be started gets one more attempt.
+  /// container that does start gets about 15 seconds of restarts. A container that cannot be started at all gets one
+  /// more attempt.
   package var keepsFailing: Bool {
     guard status.state == .waiting, !status.isStopped, status.lastExit?.isOwnFault == true else { return false }
     if couldNotStart { return status.attempt >= 2 }

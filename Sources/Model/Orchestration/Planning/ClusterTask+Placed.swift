@@ -1,8 +1,8 @@
 package import ClusterModel
 
 extension ClusterTask {
-  /// Whether the scheduler has assigned the task, so that its node's worker may know it. `nodeID` alone does not show
-  /// that, because a global service's task has its node while it is still pending.
+  /// Whether the scheduler has assigned the task to a node, whose worker may therefore know of it. `nodeID` alone does
+  /// not show this, because a global service's task has a node even while it is pending.
   package var isPlaced: Bool { nodeID != nil && status.state != .pending }
 
   /// Whether the restart policy allows no further attempt. The task keeps its slot, and is not replaced.

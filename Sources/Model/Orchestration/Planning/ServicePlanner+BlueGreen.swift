@@ -57,8 +57,8 @@ extension ServicePlanner {
     let rollout = blueGreen
     for task in current(slot) {
       if let rollout {
-        // Do nothing before the promotion. If the rollout returns to a revision whose task is already serving, that
-        // task then never becomes idle.
+        // Change nothing before the promotion. That way, a task of the target revision that is already serving (because
+        // the rollout returns to its revision) never becomes idle.
         if task.revision == rollout.to, rollout.state == .promoted { stand(task, by: false) }
       } else if task.isStandby {
         // Without a blue-green rollout no task stays idle: it serves if it has the current revision, or else stops.
@@ -77,8 +77,8 @@ extension ServicePlanner {
     members(of: slot).filter { $0.revision != rollout.to }
   }
 
-  /// Handles a slot's old tasks after the promotion. They stay idle for the `keep` time, serve whenever the new task
-  /// does not, and are not replaced if they end.
+  /// Handles a slot's old tasks after the promotion. They stay idle for the `keep` time, take the traffic back whenever
+  /// the new task is not serving, and are not replaced if they end.
   private mutating func setAside(_ former: [ClusterTask], _ rollout: Rollout, hasSuccessor: Bool) {
     guard case .blueGreen(let keep) = rollout.strategy, let promotedAt = rollout.promotedAt else { return }
     let due = promotedAt + keep

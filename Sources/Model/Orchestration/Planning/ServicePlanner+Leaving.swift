@@ -3,12 +3,12 @@ import ClusterModel
 /// Start-first replacement: where possible, an old task keeps running until its replacement is up. This applies when a
 /// node is draining or down, and when a rollout replaces a task.
 extension ServicePlanner {
-  /// Whether the task is up, and may keep running until its replacement is.
+  /// Whether the task is up, and may keep running until its replacement is up too.
   func mayStayForNow(_ task: ClusterTask, _ template: Template, beside others: [ClusterTask]) -> Bool {
     guard task.status.isUp, let node = node(of: task), rules(of: task).match(node) else { return false }
     let isDraining = node.availability == .drain
     if hasToGo(task) { return false }
-    // The task may still be running on the unreachable node. It stays if the node returns before a replacement is up.
+    // The task may still be running on the unreachable node. Keep it, in case the node returns before it is replaced.
     if node.state == .down { return task.slot > 0 && task.revision == template.number && !service.isRolling }
     return task.revision == template.number
       ? isDraining && task.slot > 0 && !task.writesSharedVolume : isReplacedLast(by: template, others)
@@ -20,15 +20,15 @@ extension ServicePlanner {
     return node.drainDeadline.map { $0 <= now } ?? true
   }
 
-  /// Whether the task is up and can be relied on beyond this step. The last report of a node that is down does not
-  /// count, and neither does a task that a drain is about to stop.
+  /// Whether the task is up and can be relied on after this plan. It is false if the task's node is down, whatever the
+  /// last report said, and if a drain is about to stop the task.
   func isUp(_ task: ClusterTask) -> Bool {
     guard task.status.isUp, let node = node(of: task), node.state == .ready else { return false }
     return node.availability == .active || (task.slot > 0 && node.drainDeadline.map { $0 > now } ?? false)
   }
 
-  /// Whether `successor` has taken over, so that `task` may stop. A successor of a new revision that has completed
-  /// successfully counts too, because nothing is left to serve.
+  /// Whether `successor` has taken over, so that `task` may stop. A successor of a different revision also counts if it
+  /// has completed successfully, because the slot then has nothing left to serve.
   private func isSettled(_ successor: ClusterTask, after task: ClusterTask) -> Bool {
     if successor.revision != task.revision, tasks[successor.id]?.provenAt == nil { return false }
     // After a blue-green promotion, the successor has the traffic only once its worker has confirmed that.

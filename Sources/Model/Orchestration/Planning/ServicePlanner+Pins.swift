@@ -16,8 +16,8 @@ extension ServicePlanner {
     return node
   }
 
-  /// Whether the task must stay on its node: a replacement elsewhere would have to wait, would lack the task's data, or
-  /// is not wanted while the node reboots.
+  /// Whether the task must stay on its node. That is so if a replacement elsewhere would have to wait or would lack the
+  /// task's data, or if the task waits for its node to reboot.
   func isHeldByData(_ task: ClusterTask) -> Bool {
     if task.isPinned { return true }
     guard let node = task.nodeID.flatMap({ nodes[$0] }) else { return false }
@@ -51,9 +51,9 @@ extension ServicePlanner {
     guard service.spec.task.needsPins || !recordsPaths else { return }
     let settled = Set(placed.filter(\.needsPin).map(\.slot))
     for task in placed.sorted(by: { Self.isNewer($1, $0) }) where !settled.contains(task.slot) {
-      // If the new constraints exclude the task's node, a pin there keeps the replacement from starting. Pin it anyway
-      // only to protect data: the old task has a writable bind mount, or it has volumes and the spec sets `pin`.
-      // Without `pin`, a volume that the new spec still mounts keeps the slot on its node by itself.
+      // If the new constraints exclude the task's node, a pin to that node keeps the replacement from starting. Pin
+      // such a slot only to protect data: if the old task has a writable bind mount, or has volumes while the spec sets
+      // `pin`. Without `pin`, any volume that the new spec still mounts already keeps the slot on its node.
       let isExcluded = task.nodeID.flatMap { nodes[$0] }.map(rules.match) == false
       if isExcluded, task.spec.writableBinds.isEmpty, task.volumes.isEmpty || !service.spec.task.pin { continue }
       service.pins[task.slot] = task.nodeID
@@ -62,7 +62,8 @@ extension ServicePlanner {
 }
 
 extension ClusterTask {
-  /// While a 0.2.0 manager is in the cluster, paths have no records, so a pin keeps the slot with its data.
+  /// Whether the slot needs a stored pin. That includes slots whose paths have no records, which is the case while a
+  /// 0.2.0 manager is in the cluster.
   var needsPin: Bool { slot > 0 && (spec.needsPins || spec.pinsSlots && paths.isEmpty) }
 
   /// Whether a task on another node would write to the same data.

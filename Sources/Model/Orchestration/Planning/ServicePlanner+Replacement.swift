@@ -9,14 +9,14 @@ extension ServicePlanner {
 
   static let firstDelay: Duration = .seconds(1)
   static let longestDelay: Duration = .seconds(60)
-  /// How long a task waits for its node's container runtime or a device before it is moved. Both may be starting.
+  /// How long a task waits for its node's container runtime or a device, which may be starting, before it is moved.
   static let engineGrace: Duration = .seconds(30)
   /// If a slot's tasks were created further apart than this, the backoff starts over.
   static let seriesGap: Duration = .seconds(180)
 
   /// Decides whether a task that is meant to run is kept or replaced. The worker restarts containers by itself, so a
-  /// manager replaces a task only if its revision is not the one that its slot should have, if its worker cannot run
-  /// it, or if its node is lost or no longer allowed.
+  /// manager replaces a task in only three cases: the task has the wrong revision for its slot, its worker cannot run
+  /// it, or its node is lost or no longer allowed.
   func verdict(on task: ClusterTask, _ template: Template, history: [ClusterTask]) -> Verdict {
     if task.revision != template.number {
       // A global service's outdated task is kept while its node is down: it cannot run elsewhere, and may still be
@@ -73,9 +73,9 @@ extension ServicePlanner {
     }
   }
 
-  /// The backoff for replacing rejected tasks. Each waits twice as long as the one before, from 1 s to 60 s, so that a
-  /// slot which no node can run does not spin. The previous delay is derived from the creation times in the slot's
-  /// history, so no other state is needed.
+  /// The earliest time at which to replace a rejected task. The delay doubles with each rejection, from 1 s to 60 s, so
+  /// that a slot which no node can run does not spin. The previous delay is derived from the creation times in the
+  /// slot's history, so no other state is needed.
   private func earliestReplacement(of task: ClusterTask, history: [ClusterTask]) -> Timestamp {
     // The clock has been set back since the task was created, so its age is unknown.
     if task.meta.createdAt > now { return now }

@@ -9,8 +9,8 @@ extension ServicePlanner {
     let owned = bySlot.filter { $0.value.contains { $0.desiredState != .remove } }
     var kept = Set(owned.keys)
 
-    // A deploy places data only for slots 1 to `replicas`. So when a service first gets data, a higher slot left by an
-    // earlier scale-down is removed in favour of a lower one, once the rollout has stopped its task.
+    // A deploy places data only for slots 1 to `replicas`, but an earlier scale-down may have left higher slot numbers.
+    // When a service first gets data, replace each such slot with a lower one, once the rollout has stopped its task.
     for (slot, members) in owned where slot > replicas && service.spec.task.mountsData {
       guard !members.contains(where: { $0.isMeantToRun || $0.spec.mountsData || !$0.unpinnedData.isEmpty }) else {
         continue
@@ -38,7 +38,8 @@ extension ServicePlanner {
     for slot in slots { fill(slot) }
   }
 
-  /// Whether the service may have data. An image's anonymous volumes show only in its tasks, including pending ones.
+  /// Whether the service may have data. The tasks are checked too, including pending ones, because only they reveal the
+  /// anonymous volumes that an image declares.
   private var mayHaveData: Bool {
     service.spec.task.mountsData
       || tasks.values.contains { !$0.unpinnedData.isEmpty || !$0.dataFindings.isEmpty }

@@ -2,12 +2,13 @@ import ClusterModel
 
 /// Rolling and canary updates: moves a service's slots to its current revision, a few at a time.
 ///
-/// 1. A slot keeps its old revision until it gets its turn. Within one rollout it does not go back afterwards, unless
-///    the rollout pauses, or its node is lost, before its new task exists.
+/// 1. A slot keeps its old revision until it gets its turn. It can lose its turn only before its new task exists: if
+///    the rollout pauses, or if the slot's node is lost.
 /// 2. A new task has proved itself if it is up after running for the policy's `monitor` time. If it fails or is not
-///    ready in time, it is counted once. Above `maxFailureRatio`, the policy's `failureAction` applies.
+///    ready in time, it counts as one failure. Above `maxFailureRatio`, the policy's `failureAction` applies.
 /// 3. A slot is done when its new task has proved itself and its old task has stopped, or its failure is tolerated.
-/// 4. At most `parallelism` slots are under way, `delay` apart. Slots that are not serving get their turn first.
+/// 4. At most `parallelism` slots are replaced at a time, with `delay` between them. Slots that are not serving get
+///    their turn first.
 /// 5. A canary is staged when its share of the slots is done. The rollout completes when all slots are done.
 ///
 /// The planner keeps no state: a slot's progress follows from its tasks, and the rest is in the service's `Rollout`. So
@@ -46,8 +47,8 @@ extension ServicePlanner {
     case done
   }
 
-  /// Whether the rollout keeps the old task until the new one has proved itself. That is so with start-first, and also
-  /// if the new task already exists because the policy was start-first when it was created.
+  /// Whether the rollout keeps the old task until the new task has proved itself. That is so under start-first. It is
+  /// also so if the new task already exists, having been created while the policy was still start-first.
   func isReplacedLast(by template: Template, _ others: [ClusterTask]) -> Bool {
     guard service.isRolling else { return false }
     return isStartFirst(replacing: others)
@@ -55,7 +56,8 @@ extension ServicePlanner {
   }
 
   func isStartFirst(replacing tasks: [ClusterTask]) -> Bool {
-    // Compose's stop-first order would interrupt the service. A rebalanced task has no data, so overlap is safe.
+    // A rebalance uses start-first, because Compose's usual stop-first order would interrupt the service. The overlap
+    // is safe, since only tasks without data are rebalanced.
     if service.rollout?.isRebalance == true, service.spec.isSingleContainer { return true }
     let anonymous = tasks.lazy.compactMap(\.status.anonymousVolumes.first).first
     return service.spec.order(of: service.rolloutPolicy, replacing: tasks.map(\.spec), anonymousVolume: anonymous).order
@@ -64,8 +66,8 @@ extension ServicePlanner {
 
   private func isLeavingNode(_ task: ClusterTask) -> Bool { node(of: task)?.availability == .drain }
 
-  /// The template that the slot should run now. A slot keeps its revision until its turn, and does not go back
-  /// afterwards, even if its task has to be replaced in the meantime.
+  /// The template that the slot should run now. A slot keeps its old revision until its turn in the rollout. After that
+  /// it keeps the new revision, even if its task has to be replaced again.
   func template(for slot: Slot) -> Template {
     guard service.isRolling, let rollout = service.rollout, !turn.contains(slot.key) else { return newTemplate }
     // Tasks that a scale-down removed no longer belong to the slot.
@@ -75,7 +77,7 @@ extension ServicePlanner {
     // An idle blue-green task never served, so it does not determine the slot's revision.
     let ended = members.filter { !$0.isMeantToRun && !$0.isStandby }
     if wanted.isEmpty, let last = ended.first, isTaken(last, by: rollout) { return newTemplate }
-    // If an earlier rollout left two tasks in the slot, the one that is up counts.
+    // If an earlier rollout left two tasks in the slot, the task that is up determines the revision.
     let stays = wanted.first { isUp($0) && !isLeavingNode($0) }
     // Under stop-first, an old task that is up keeps its revision until the rollout selects its slot. This holds even
     // if the slot had a start-first replacement earlier, which has since gone.
@@ -84,11 +86,11 @@ extension ServicePlanner {
     if members.contains(where: { $0.revision == rollout.to && $0.meta.createdAt >= rollout.startedAt }) {
       return newTemplate
     }
-    // If no task is meant to run, the one that was retired last counts.
+    // If no task is meant to run, the most recently retired task determines the revision.
     let last = stays ?? wanted.first(where: isUp) ?? wanted.first ?? ended.first
     if let last { return template(of: last) }
-    // A new slot starts on the old revision and waits for its turn, because the new one is unproven. In a rebalance or
-    // a rollback the target is known to work, so the slot starts on it.
+    // A new slot starts on the old revision and waits for its turn, because the new revision is unproven. The target of
+    // a rebalance or a rollback is known to work, so in those cases the slot starts on the target.
     if rollout.isRebalance || rollout.kind == .rollback && !isHeld { return newTemplate }
     return service.template(of: rollout.from).map { Template(number: rollout.from, spec: $0) } ?? newTemplate
   }
@@ -110,22 +112,22 @@ extension ServicePlanner {
 
   var newTemplate: Template { Template(number: service.revision, spec: service.spec.task) }
 
-  /// Takes one step of the rollout: records which tasks have proved themselves or failed, pauses, rolls back, stages or
-  /// completes accordingly, and puts the slots that begin now into `turn`.
+  /// Takes one step of the rollout. It records which tasks have proved themselves or failed, and then pauses, rolls
+  /// back, stages or completes the rollout as needed. The slots to replace next are put into `turn`.
   mutating func advanceRollout(of slots: [Slot]) {
-    // A held rollout with no slots must not complete, or a slot added later would start the new revision.
+    // Do not complete a held rollout that has no slots, or a slot added later would start on the new revision.
     guard service.isRolling, !(isHeld && slots.isEmpty) else { return }
     for slot in slots { prove(slot) }
     let revision = service.revision
     if service.rollout?.state == .running { countFailures(in: slots) }
     if let rollout = blueGreen { return advance(rollout, of: slots) }
-    // A rollback that a failure has just started waits for the next plan, since its template may allow other nodes.
+    // If a failure has just started a rollback, wait for the next plan: the rollback's template may allow other nodes.
     guard let rollout = service.rollout, rollout.state == .running, service.revision == revision else { return }
     for slot in slots { withdraw(slot) }
     let share = rollout.share(of: slots.count)
-    // A global service does not wait for down nodes, which get the new revision when they return. It does wait in three
-    // cases: a canary's share applies; the node went down during its turn, perhaps because of the new task; or all
-    // nodes are down, so that the revision is untested.
+    // A global service does not wait for nodes that are down; they get the new revision when they return. It does wait
+    // in three cases: while a canary limits the number of slots; if the node went down during its turn, perhaps because
+    // of the new task; and if all nodes are down, so that the revision is untested.
     let present = share == nil ? slots.filter { !isAway($0) || isUnjudged($0, rollout) } : slots
     let counted = present.isEmpty ? slots : present
     let progress = counted.map { self.progress(of: $0, rollout) }
@@ -140,8 +142,8 @@ extension ServicePlanner {
     }
   }
 
-  /// Withdraws a new task that is still pending beside the old one, if the policy is stop-first by now. Each task would
-  /// otherwise wait for the other. The slot then waits for another turn.
+  /// Retires a new task that is still pending beside the old task, if the policy has since changed to stop-first.
+  /// Otherwise each task would wait for the other. The slot then waits for another turn.
   private mutating func withdraw(_ slot: Slot) {
     let wanted = current(slot)
     let new = wanted.filter { $0.revision == service.revision }
@@ -160,8 +162,9 @@ extension ServicePlanner {
   }
 
   mutating func complete() {
-    // An old task may be retired in this very plan, because its slot or node is going away. Complete only once that is
-    // stored. Otherwise the slot could return with its old task, and no rollout would be left to replace it gracefully.
+    // This same plan may be retiring an old task, because its slot or node is going away. Complete the rollout only
+    // after that is stored. Otherwise the slot could come back with its old task, and no rollout would replace it
+    // gracefully.
     let isLettingGo = before.values.contains {
       $0.isMeantToRun && $0.revision != service.revision && tasks[$0.id]?.desiredState != .running
     }
@@ -230,8 +233,9 @@ extension ServicePlanner {
     service.rollout?.isPausedByFailure = true
   }
 
-  /// Whether the task is replaced to retry its slot: it failed before the rollout was resumed, and is still not up. The
-  /// replacement is monitored from its start. A global service's task is retried only once its node is up.
+  /// Whether the task should be replaced to give its slot another try, because it failed before the rollout was resumed
+  /// and is still not up. The replacement is monitored from its start. A global service's task is retried only once its
+  /// node is up.
   func isTriedAgain(_ task: ClusterTask) -> Bool {
     guard service.isRolling, let rollout = service.rollout, rollout.state == .running, task.provenAt == nil,
       !task.status.isUp
@@ -259,11 +263,12 @@ extension ServicePlanner {
     }
     if service.spec.stack != nil, task.imageCheck != nil || task.spec.liveness?.waitsForFirstSuccess == true {
       // A Compose health check has its own timings, so the task is late only once it is unhealthy. If no old task is
-      // left, a pause would protect nothing, and would only fail the deploy of a database that is still importing.
+      // left, do not pause: that would protect nothing, and would fail the deploy of a database that is still importing
+      // data.
       let hasFallback = tasks.values.contains { $0.isMeantToRun && $0.revision != task.revision }
       return task.status.health?.state == .unhealthy && (hasFallback || service.rolloutPolicy.failureAction != .pause)
     }
-    // Without a check, a running task is unready only because it has just exited, so its next report decides.
+    // Without a readiness check, a running task can be unready only if it has just exited, so wait for its next report.
     guard let check = task.readinessCheck else { return false }
     let due = task.ranFrom + max(service.rolloutPolicy.monitor, check.patience)
     if due > now { wakeAt = min(wakeAt ?? due, due) }
@@ -274,9 +279,9 @@ extension ServicePlanner {
     let wanted = current(slot)
     // There can be two new tasks while one of them moves off its node.
     let new = wanted.filter { $0.revision == rollout.to }
-    // The slot is between two tasks: it is due the new revision, and gets its task once the old one has stopped.
+    // The slot is between two tasks: its turn has come, and the new task is created once the old task has stopped.
     if wanted.isEmpty || (new.isEmpty && !isAway(slot)), template(for: slot).number == rollout.to { return .underWay }
-    // A task that is idle for an earlier rollout serves nobody and is about to stop, so it does not count as up.
+    // An idle task of an earlier blue-green rollout gets no traffic and is about to stop, so it does not count as up.
     if new.isEmpty { return .waiting(isUp: wanted.contains { isUp($0) && !$0.isStandby && $0.status.isServing }) }
     // A tolerated failure must not block the other slots.
     if new.contains(where: { rollout.toleratedTasks.contains($0.id) }) { return .done }
@@ -287,8 +292,8 @@ extension ServicePlanner {
     return new.contains { $0.provenAt != nil } && isAlone ? .done : .underWay
   }
 
-  /// Whether the slot is under way with an outcome that is still unknown. A slot whose task has already been counted as
-  /// failed, before a resume, does not block the rollout.
+  /// Whether the slot's replacement is under way and its outcome is still unknown. False if its task was already
+  /// counted as failed before the rollout was resumed, so that such a slot does not block the rollout.
   private func isUnjudged(_ slot: Slot, _ rollout: Rollout) -> Bool {
     progress(of: slot, rollout) == .underWay && !current(slot).contains { rollout.failedTasks.contains($0.id) }
   }
@@ -296,10 +301,11 @@ extension ServicePlanner {
   /// Whether the slot belongs to a global service, on a node that is down.
   private func isAway(_ slot: Slot) -> Bool { slot.key.node.map { !nodes.isUp($0) } ?? false }
 
-  /// Whether the slot has nowhere to run: it is a global service's slot on a down node, or its wanted tasks, ignoring
-  /// those on down nodes, are all pending. Such a slot is updated last, because its new task would probably be pending
-  /// too and hold up the rollout. The exception is a pending slot whose last task was stopped for a change of revision:
-  /// the rollout caused that outage, so the slot goes first.
+  /// Whether the slot has nowhere to run. That is so for a global service's slot on a down node, and for a slot whose
+  /// wanted tasks are all pending (tasks on down nodes are ignored). Such a slot is updated last, because its new task
+  /// would probably be pending too and hold up the rollout.
+  /// The result is false if the slot's last task was stopped for a change of revision. A rollout caused that outage, so
+  /// the slot is updated first.
   private func isWithoutPlace(_ slot: Slot) -> Bool {
     if isAway(slot) { return true }
     let wanted = current(slot).filter { $0.nodeID.map(nodes.isUp) ?? true }
@@ -308,7 +314,7 @@ extension ServicePlanner {
   }
 
   /// Gives the next waiting slots their turn, within the policy's parallelism and delay.
-  /// - Parameter most: a further limit on the number of slots that begin, which is the rest of a canary's share.
+  /// - Parameter most: the maximum number of slots to begin. For a canary, it is what remains of its current share.
   private mutating func begin(_ slots: some Sequence<(Slot, Progress)>, atOnce: Int, most: Int) {
     let room = min(atOnce - slots.filter { $0.1 == .underWay }.count, most)
     if room <= 0 || isHeld { return }

@@ -21,8 +21,7 @@ package struct ServicePlanner {
   let before: [TaskID: ClusterTask]
   var tasks: [TaskID: ClusterTask]
   var wakeAt: Timestamp?
-  /// The rollout may not begin further slots, because the service is stopped, or waits for a service that it depends
-  /// on.
+  /// Whether the rollout must not begin further slots, because the service is stopped or is waiting for a dependency.
   var isHeld = false
   /// Tasks that stay on a draining or rebooting node, because a task in their network namespace has data there.
   var staying: [TaskID] = []
@@ -67,7 +66,7 @@ package struct ServicePlanner {
       }
     }
     planner.applyControl()
-    // Repeated, because this plan may have paused the rollout, and a user may resume it before the next plan.
+    // Call this again, because this plan may have paused the rollout, and a user may resume it before the next plan.
     planner.withdrawImageRequests()
     return planner.result()
   }
@@ -80,9 +79,9 @@ package struct ServicePlanner {
     service.rollout?.endedAt = now
   }
 
-  /// Clamps stored times that are in the future to `now`. They come from another leader's fast clock, or from this
-  /// clock before it was set back. Timeouts that count from them could otherwise last for hours. Events from before the
-  /// rollout's start stay before it.
+  /// Clamps stored times that are in the future to `now`. Such times come from another leader's fast clock, or from
+  /// this clock before it was set back, and timeouts that count from them could last for hours. An event that preceded
+  /// the rollout's start still precedes it afterwards.
   mutating func bringBackWhatIsAhead() {
     let begun = service.rollout?.startedAt ?? .epoch
     func isAhead(_ moment: Timestamp?) -> Bool { moment.map { $0 > now } ?? false }
@@ -92,8 +91,8 @@ package struct ServicePlanner {
       if let retiredAt = task.retiredAt, isAhead(retiredAt) {
         tasks[id]?.retiredAt = retiredAt < begun ? now + .nanoseconds(-1) : now
       }
-      // The store sets `createdAt`, so it cannot be clamped. Delete an ended task from before the rollout instead,
-      // because its future time would make it look like one of this rollout's tasks.
+      // `createdAt` cannot be clamped, because the store sets it. Instead, delete an ended task from before the
+      // rollout, whose future creation time would make it look like a task of this rollout.
       let isMistakable =
         isAhead(task.meta.createdAt) && task.meta.createdAt < begun && task.revision == service.revision
       if isMistakable, !task.isMeantToRun, task.status.state.isTerminal { tasks[id] = nil }
@@ -130,8 +129,8 @@ package struct ServicePlanner {
     }
     let leaving = wanted.filter { mayStayForNow($0, template, beside: wanted) }
     let staying = wanted.filter { !mayStayForNow($0, template, beside: wanted) }
-    // Two tasks may wait for the successor: a new one that leaves its node, and an old one that the rollout replaces.
-    // The old one must not be stopped in favour of a task that is itself leaving.
+    // Two tasks may be waiting for the successor: a new task that is leaving its node, and an old task that the rollout
+    // replaces. The old task must not be stopped in favour of a task that is itself leaving.
     let newest = leaving.first { $0.revision == template.number }
     let outdated = leaving.first { $0.revision != template.number }
     let successor = staying.first.flatMap { $0.revision == template.number ? $0 : nil }
@@ -212,8 +211,8 @@ package struct ServicePlanner {
     (left.meta.createdAt, left.id) > (right.meta.createdAt, right.id)
   }
 
-  /// Whether `left` is the better one to keep of two tasks in one slot. In order of priority, the better task has done
-  /// its job, has not ended, is on an allowed node, is up, is in a later state, or is older.
+  /// Whether `left` is the better task to keep when a slot has two. The criteria, in order of priority: the task has
+  /// completed its work, has not ended, is on an allowed node, is up, is in a later state, and is older.
   private func isBetter(_ left: ClusterTask, _ right: ClusterTask) -> Bool {
     let (isDone, otherIsDone) = (hasDoneItsJob(left), hasDoneItsJob(right))
     if isDone != otherIsDone { return isDone }

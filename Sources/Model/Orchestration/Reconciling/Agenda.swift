@@ -5,13 +5,13 @@ package import ClusterModel
 package struct Agenda {
   private var everything = true
   private var services: Set<ServiceID> = []
-  /// The scheduler should try the pending tasks again, because capacity may have become free or nodes may have changed.
+  /// Whether the scheduler should retry the pending tasks, because free capacity or the nodes may have changed.
   private var placement = true
   private var wakes: [ServiceID: Timestamp] = [:]
   private var placementWake: Timestamp?
   /// Whether a node was seen draining, rebooting or down. If so, a task that comes up may let its predecessor stop.
   private var isMoving = false
-  /// The services with a rollout under way, which has to see each task's progress.
+  /// The services with a rollout under way. They are planned again whenever one of their tasks makes progress.
   private var rolling: Set<ServiceID> = []
   /// The services whose start, update, stop or deletion may be waiting for other services.
   private var waiting: Set<ServiceID> = []
@@ -53,8 +53,8 @@ package struct Agenda {
         services.insert(new.id)
         services.formUnion(waiting)
       }
-      // A pending task may be waiting for one of this service's tasks to release data, which the new revision may mount
-      // again.
+      // A pending task may be waiting for one of this service's tasks to release data. Run the scheduler again, because
+      // the new revision may mount that data after all.
       if let old, old.revision != new.revision { placement = true }
       if let old, old.pins.contains(where: { new.pins[$0.key] != $0.value }) { placement = true }
       if new.mayWaitForOthers || new.deleting { waiting.insert(new.id) } else { waiting.remove(new.id) }
@@ -82,7 +82,7 @@ package struct Agenda {
     let hasResolved = isUpdate && old?.status.imageDigest != new?.status.imageDigest
     let hasNewDesiredState = old != nil && old?.desiredState != new?.desiredState
     if ended || takesOver || isWatched || hasResolved || hasNewDesiredState { services.insert(task.serviceID) }
-    // Waiting services are woken only by the facts that they depend on, and not by every report.
+    // Plan the waiting services again only when a fact that they depend on changes, and not after every report.
     if !waiting.isEmpty, old?.standing != new?.standing { services.formUnion(waiting) }
     if old == nil, task.run != nil { services.insert(task.serviceID) }
     if ended { placement = true }
@@ -115,12 +115,13 @@ package struct Agenda {
 }
 
 extension ClusterService {
-  /// Whether the service was stopped before its first start, like one that was stored only for a one-off command.
+  /// Whether the service was stopped before its first start. An example is a service that was stored only so that a
+  /// one-off command could run.
   package var isDormant: Bool { waitsToStart && control.isStopped }
   package var mayWaitForOthers: Bool {
     waitsToStart || awaitsJobs || isUpdatingAfterJobs || isUpdatingInOrder || control != appliedControl
   }
-  /// Compose replaces containers in the order of their dependencies.
+  /// Whether the update waits for the service's dependencies, because Compose replaces containers in dependency order.
   package var isUpdatingInOrder: Bool {
     isRolling && rollout?.kind == .update && spec.task.followsCompose && !spec.startsAfter.isEmpty
   }
@@ -167,7 +168,7 @@ extension ClusterTask {
     ]
   }
 
-  /// The facts about a task that matter to the services which start after its service.
+  /// The facts about this task that other services depend on, if they have to start after this task's service.
   fileprivate var standing: [Bool] {
     [isMeantToRun, hasStarted, hasRun, status.state == .complete, status.follows(control)]
   }

@@ -115,8 +115,8 @@ package struct Reconciler {
     _ budget: inout TransactionBudget
   ) throws -> Bool {
     if plan.isEmpty { return true }
-    // The service goes first, so that no task change is stored without the rollout step that caused it. A new run goes
-    // with it, so that a job's scheduled time is never used up without its run.
+    // Write the service first, so that no task change is stored without the rollout step that caused it. Write a new
+    // run together with the service, so that a job's scheduled time is never marked as used without its run.
     let newRun = plan.puts.first { $0.run != nil && $0.meta.version == 0 }
     guard budget.take(newRun, volumes: [], service: plan.service) else { return false }
     if let changed = plan.service { try transaction.put(changed) }
@@ -152,7 +152,7 @@ package struct Reconciler {
       let volumes = placement.volumes[task.id] ?? []
       var pinning = task.needsPin && task.isPlaced ? transaction.service(task.serviceID) : nil
       if task.isOneOff, pinning?.spec.task.pinsSlots == false || pinning?.pins[task.slot] != nil { pinning = nil }
-      // A task that this transaction created has been charged to the budget already. A service is charged once.
+      // A task that this transaction created has already been charged to the budget. Each service is charged only once.
       let unpaid = pinning.flatMap { paid.insert($0.id).inserted ? $0 : nil }
       guard budget.take(isNew(task) ? nil : task, volumes: volumes, service: unpaid) else { break }
       try transaction.put(task)

@@ -4,7 +4,7 @@ package import ClusterModel
 /// always succeeds, so that every transaction makes progress.
 package struct TransactionBudget {
   private(set) var remaining: Int
-  /// Something did not fit, so another transaction is needed.
+  /// Whether some object did not fit, so that another transaction is needed.
   package private(set) var isExhausted = false
   private var isUntouched = true
 

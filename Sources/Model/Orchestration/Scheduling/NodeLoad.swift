@@ -16,24 +16,24 @@ struct NodeLoad {
   private(set) var ports: [HeldPort] = []
   /// The manager's API and Raft ports, if the node would yield them to a task.
   private var managerPorts: [OwnPort] = []
-  /// Tasks that are meant to run, by service.
+  /// The number of tasks that are meant to run, by service.
   private(set) var tasksByService: [ServiceID: Int] = [:]
-  /// Tasks that are still stopping, by service. They count towards `maxPerNode`, which reserves their places for their
-  /// replacements.
+  /// The number of tasks that are still stopping, by service. They count towards `maxPerNode`, so that their places on
+  /// the node stay reserved for their replacements.
   private(set) var stoppingByService: [ServiceID: Int] = [:]
   private(set) var taskCount = 0
-  /// Tasks that failed here lately, by service.
+  /// The number of tasks that have recently failed on this node, by service.
   private var failures: [ServiceID: Int] = [:]
   private static let mostFailures = 5
 
-  /// - Parameter isMixed: the cluster has an older node that does not know second ports (see `OwnPort`).
+  /// - Parameter isMixed: whether the cluster has an older node that does not support fallback ports (see `OwnPort`).
   init(node: ClusterNode, isMixed: Bool = false) {
     self.node = node
     ports = node.description.ownPorts.map { HeldPort(port: $0.secondListener, holder: "warren itself") }
     guard node.isManager else { return }
     for address in [node.apiAddress, node.raftAddress] {
       guard let own = HostPort(address) else { continue }
-      // A manager that advertises an IP address listens only on that. With a host name it listens on all addresses.
+      // A manager that advertises an IP address listens only there. With a host name, it listens on all addresses.
       let port = PublishedPort(
         hostIP: IPAddressText.isValid(own.host) ? own.host : "", hostPort: UInt16(clamping: own.port), containerPort: 0)
       if let yieldable = node.yieldablePorts(isMixed: isMixed).first(where: { $0.isWanted(by: [port]) }) {
@@ -75,9 +75,9 @@ struct NodeLoad {
 
   mutating func addFailure(of service: ServiceID) { failures[service, default: 0] += 1 }
 
-  /// Whether so many tasks have failed here recently that the node may be at fault. It is then the last choice for this
-  /// service. Each other service counts only once, however many of its tasks failed: one broken service must not make
-  /// the node look bad for all others.
+  /// Whether so many tasks have recently failed here that the node may be at fault. Such a node is the last choice for
+  /// this service. Each other service adds only one to the count, however many of its tasks failed, so that one broken
+  /// service cannot make the node look bad for all services.
   func isFailing(for service: ServiceID) -> Bool {
     let own = failures[service] ?? 0
     return own + failures.count - (own > 0 ? 1 : 0) >= Self.mostFailures
@@ -89,7 +89,8 @@ struct ClusterLoad {
   typealias Preference = (drawbacks: Int, failing: Int, ofGroup: Int, ofService: Int, ofAll: Int, leaving: Int)
 
   /// How long failures are remembered. For this long, a node on which many tasks failed is the last choice, and a
-  /// platform that rejected an image is not tried again. After that, a variant for the platform may have been pushed.
+  /// platform that rejected an image is not tried again. The rejection expires because an image variant for that
+  /// platform may have been pushed since.
   static let failureMemory: Duration = .seconds(300)
 
   /// Identifies an image by the service revision that uses it.
@@ -156,11 +157,12 @@ struct ClusterLoad {
     running[task.serviceName, default: []].append((task.slot, nodes[position].node.id))
   }
 
-  /// Ranks the nodes at these positions for the task; lower is better. The heaviest drawbacks are a manager's port that
-  /// would be yielded, and optional devices that the node lacks.
+  /// Ranks the nodes at these positions for the task; lower is better. Two drawbacks weigh most: a manager on the node
+  /// would have to yield a port, or the node lacks optional devices.
   ///
   /// The task's predecessor in its slot does not count as load, or an update would pile the tasks onto one node after
-  /// another. But the two run side by side for a while, so a tie goes to a node without the predecessor.
+  /// another. But the old and the new task run side by side for a while, so a tie goes to a node without the
+  /// predecessor.
   func preferences(_ positions: [Int], for task: ClusterTask) -> [Preference] {
     let predecessor = slots[Slot(task)]
     let groups = groupLoads(for: task, leaving: predecessor)
@@ -197,8 +199,8 @@ struct ClusterLoad {
     return loads
   }
 
-  /// The nodes with a task whose network namespace this task may join. If the owner has a task in the same slot, only
-  /// that task's node counts.
+  /// The nodes that run a task of the `networkOf` service, whose network namespace this task may join. If that service
+  /// has a task with the same slot number, only that task's node is returned.
   func networkOwners(for task: ClusterTask) -> Set<NodeID> {
     let all = running.first { $0.key.lowercased() == task.spec.networkOf.lowercased() }?.value ?? []
     let own = all.filter { $0.slot == task.slot }

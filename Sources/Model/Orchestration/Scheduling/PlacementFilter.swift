@@ -102,7 +102,7 @@ struct NetworkOwnerFilter: PlacementFilter {
   func check(_ load: NodeLoad) -> Unfit? { nodes.contains(load.node.id) ? nil : .withoutNetworkOwner(service) }
 }
 
-/// Requires the container's devices, and a platform for which its image is not known to be missing.
+/// Requires that the node has the container's devices, and that the image is not known to lack the node's platform.
 struct HardwareFilter: PlacementFilter {
   let container: ContainerSpec
 

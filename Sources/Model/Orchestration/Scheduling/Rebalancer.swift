@@ -7,7 +7,7 @@ package enum Rebalancer {
     package let to: NodeID
   }
 
-  /// The limit that keeps one rebalance within one transaction. The next rebalance moves the rest.
+  /// The maximum number of moves, so that a rebalance fits into one transaction. The next rebalance moves the rest.
   package static let mostMoves = 100
 
   /// Chooses the moves, taking tasks from the fullest node first, so that no more tasks move than necessary.
@@ -47,7 +47,7 @@ package enum Rebalancer {
       let spec = service.spec
       guard !service.deleting, !service.isRolling, !service.control.isStopped else { return false }
       guard spec.task.networkOf.isEmpty, !networkOwners.contains(spec.name.lowercased()) else { return false }
-      // A task that runs only once would start over.
+      // Do not move a task that runs only once, because its replacement would repeat the work.
       return spec.task.followsCompose || spec.task.restart.condition != .none
     }
     return Set(movable.map(\.id)).subtracting(unsettled)
@@ -70,7 +70,8 @@ extension ClusterTask {
 }
 
 extension ClusterLoad {
-  /// The load of the task's node without the task, as counts in the scheduler's order of importance.
+  /// The load that the task's node would have without the task. It is a list of task counts, in the order in which the
+  /// scheduler compares them.
   fileprivate func crowding(at task: ClusterTask) -> [Int]? {
     task.nodeID.flatMap(position).flatMap { preferences([$0], for: task).first }.map(Self.crowding)
   }

@@ -4,9 +4,9 @@ package import ClusterModel
 ///
 /// 1. A task whose data is on a node goes there, or waits (see `SlotData` and `DataGuard`).
 /// 2. Otherwise it goes to its preferred node, if it has one and that node passes every `PlacementFilter`.
-/// 3. Otherwise it goes to the best node that passes: the one with the fewest of the service's tasks in its spread
-///    group, then on the node itself, then with the fewest tasks in all, then the first by id. Nodes on which tasks
-///    failed recently, or whose manager would have to yield a port, come last.
+/// 3. Otherwise it goes to the best node that passes. Nodes are ranked by the number of the service's tasks in their
+///    spread group, then by the service's tasks on the node itself, then by all tasks on the node, then by id. Nodes on
+///    which tasks failed recently, or whose manager would have to yield a port, come last.
 ///
 /// A task that fits nowhere stays pending, with the reason in its status message.
 package enum Scheduler {
@@ -85,7 +85,7 @@ package enum Scheduler {
     return load.candidates(for: task).sorted { $0.1 < $1.1 }.map { load.nodes[$0.0].node.id }
   }
 
-  /// The node on which the task's direct predecessor has pre-pulled the task's image.
+  /// The node on which the task's image was pulled in advance, at the request of the task's direct predecessor.
   private static func nodeWithImage(of task: ClusterTask, after retired: [ClusterTask]) -> NodeID? {
     guard let last = retired.min(by: ServicePlanner.isRetiredLater), last.nextImage?.revision == task.revision else {
       return nil
@@ -178,8 +178,8 @@ package enum Scheduler {
   ) -> Choice {
     var best: (position: Int, preference: ClusterLoad.Preference)?
     var reasons: [Unfit] = []
-    // Only nodes that rank above the best so far are filtered. The reasons matter only if no node fits, and then every
-    // node has been checked.
+    // Run the filters only on nodes that rank above the best node so far. The reasons for rejection are needed only if
+    // no node fits, and in that case every node has been checked.
     for (position, preference) in zip(candidates, load.preferences(candidates, for: task))
     where best.map({ preference < $0.preference }) ?? true {
       let node = load.nodes[position]
@@ -210,7 +210,7 @@ package enum Scheduler {
     return filters
   }
 
-  /// First come, first served.
+  /// Orders pending tasks by creation time: first come, first served.
   private static func isEarlier(_ left: ClusterTask, _ right: ClusterTask) -> Bool {
     (left.meta.createdAt, left.serviceName, left.slot, left.id) < (
       right.meta.createdAt, right.serviceName, right.slot, right.id
@@ -222,7 +222,7 @@ extension TaskSpec {
   fileprivate var onlyReadsPaths: Bool { container.mounts.contains { $0.dataPath != nil } && writtenPaths.isEmpty }
 }
 
-/// Rejects a node that is shutting down, which is still ready but starts no more tasks.
+/// Rejects a node that is shutting down. Such a node is still `ready`, but starts no more tasks.
 private struct RebootFilter: PlacementFilter {
   func check(_ load: NodeLoad) -> Unfit? { load.node.isRebooting ? .down : nil }
 }

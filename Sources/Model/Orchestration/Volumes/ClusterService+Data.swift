@@ -3,8 +3,8 @@ package import ClusterModel
 extension ClusterVolume {
   private static let globalLabel = "io.warren.volume.global"
 
-  /// Whether a global service was the last to mount the volume. Its volume on the first node has no `@NODE` suffix, so
-  /// once the service is deleted, only this label identifies the volume as global.
+  /// Whether a global service was the last to mount the volume. A global service's volume on its first node has no
+  /// `@NODE` suffix, so after the service is deleted, only this label shows that the volume is per-node.
   package var isOfGlobalService: Bool {
     get { labels[Self.globalLabel] != nil }
     set { labels[Self.globalLabel] = newValue ? "true" : nil }
@@ -12,12 +12,12 @@ extension ClusterVolume {
 }
 
 extension ClusterService {
-  /// The slots that have data. A service without replicas counts as having one, and a global service has slot 0.
+  /// The slots that have data. A service scaled to zero counts as having slot 1, and a global service has slot 0.
   package var dataSlots: ClosedRange<Int> { spec.mode.replicas.map { 1...max($0, 1) } ?? 0...0 }
 
   package var slots: [DataSlot] { dataSlots.map { DataSlot(self, $0) } }
 
-  /// The named volumes of the template that an unfinished rollout may return to.
+  /// The named volumes of the previous template, to which an unfinished rollout may still be rolled back.
   var previousVolumes: [Mount] { isRolling ? rollout.flatMap { template(of: $0.from) }?.namedVolumes ?? [] : [] }
 
   package var volumeSources: [String] { (spec.task.namedVolumes + previousVolumes).map(\.source) }

@@ -2,7 +2,8 @@ package import ClusterModel
 
 /// Maps each data key to its directory. See docs/design/data.md.
 ///
-/// Each entry is stored in the record that it points to, so the two cannot disagree. This type indexes the entries.
+/// An entry binds one key to one record. It is stored inside that record, so the two cannot disagree; this type is only
+/// an index of the entries.
 package struct DataBindings {
   package struct Entry {
     package let key: DataKey
@@ -10,7 +11,8 @@ package struct DataBindings {
   }
 
   package private(set) var paths: PathRecords
-  /// The nodes that a command abandons. A service that starts to mount a path ignores its stack's directory there.
+  /// The nodes whose data the current command gives up. A service that starts to mount a path does not inherit its
+  /// stack's directory on such a node.
   package var abandoned: Set<NodeID> = []
   private var records: [VolumeID: ClusterVolume] = [:]
   private var entries: [DataKey: VolumeID] = [:]
@@ -35,7 +37,7 @@ package struct DataBindings {
 
   package func counter(of key: DataKey) -> Timestamp? { key.isAbsolutePath ? self[key]?.keys?[key] : self[key]?.usedAt }
 
-  /// The counter for a change or a use of the key at this time.
+  /// The counter to record when the key is used or rebound: `now`, but always above the key's current counter.
   package func nextCounter(of key: DataKey, at now: Timestamp) -> Timestamp {
     counter(of: key).map { max(now, $0 + .nanoseconds(1)) } ?? now
   }
@@ -51,14 +53,15 @@ package struct DataBindings {
     return own.sorted { ($1.usedAt ?? .epoch, $0.name) < ($0.usedAt ?? .epoch, $1.name) }
   }
 
-  /// The entry that applies when the slot writes to this path. For a relative path, its record may be above the path.
+  /// The entry that applies when the slot writes to this path. For a relative path, the entry's record may be that of a
+  /// parent directory.
   package func entry(of path: String, for slot: DataSlot) -> Entry? {
     if let root = paths.relativeRoot(of: path, in: slot.task), let key = root.ownKey {
       return Entry(key: key, record: root)
     }
     for key in slot.keys(of: path) where slot.number > 0 {
       guard let record = self[key], let node = record.nodeID else { continue }
-      // Services of one stack that are constrained to different nodes have a directory each.
+      // If services of one stack are constrained to different nodes, each gets its own directory.
       let isApart =
         key.kind == .stackPath && !record.hasUser(slot.service)
         && (abandoned.contains(node) || !slot.task.placement.allows(node, nodes[node]))
@@ -84,7 +87,7 @@ package struct DataBindings {
   }
 
   /// The path records that tie a slot to their node, even if that node is lost. An absolute path that the mount does
-  /// not create is expected to exist on every node, so it ties only a one-off command.
+  /// not create is expected to exist on every node, so it is included only for a one-off command.
   package func anchors(of slot: DataSlot) -> [ClusterVolume] {
     slot.task.container.mounts.compactMap { mount in
       guard let path = mount.dataPath else { return nil }
@@ -107,7 +110,8 @@ package struct DataBindings {
 
   // MARK: Changing
 
-  /// Binds the key to this record's directory, or unbinds it for nil. The previous directory stays on its node.
+  /// Binds the key to the directory of `record`, or unbinds the key if `record` is nil. The previous directory stays on
+  /// its node.
   /// - Returns: the records to store, in this order.
   package mutating func rebind(_ key: DataKey, to record: ClusterVolume?, counter: Timestamp?) -> [ClusterVolume] {
     var changed: [ClusterVolume] = []
@@ -136,7 +140,8 @@ package struct DataBindings {
     }
     for key in (record.keys ?? [:]).keys { entries[key] = record.id }
     guard let key = record.ownKey else { return }
-    // A client creates a relative path's copy before the deploy binds it, so the path's record keeps the key.
+    // A client creates the volume copy of a relative path before the deploy binds it. Until then both records have the
+    // same key, and the record of the host path takes precedence.
     let rank = { (record: ClusterVolume) in (record.isPath ? 0 : 1, record.name) }
     if key.kind == .relativePath, let other = self[key], rank(other) < rank(record) { return }
     entries[key] = record.id

@@ -2,8 +2,9 @@ package import ClusterModel
 
 /// Builds the findings of a task that waits for data. Each finding names a command that ends the wait.
 package enum DataChoices {
-  /// The choices for the slot's keys that may have changed on a node that has not answered since a restore. Anonymous
-  /// volumes without a standby are left out: any image may declare one, so every task would have to wait.
+  /// The choices for those of the slot's data keys that may have changed on a node which has not answered since a
+  /// restore. Anonymous volumes without a standby are left out: any image may declare such a volume, so every task
+  /// would have to wait.
   package static func open(for slot: DataSlot, in bindings: DataBindings, _ recovery: DataRecovery?) -> [Finding] {
     guard let recovery, !recovery.awaited.isEmpty, slot.number > 0 else { return [] }
     var records = bindings.anonymousVolumes(ofService: slot.service).filter {
@@ -22,7 +23,7 @@ package enum DataChoices {
     return records.map(keeping) + unplaced
   }
 
-  /// The message of a task that waits with these open choices.
+  /// The status message of a task that waits until the nodes answer, or until the user makes one of these choices.
   package static func message(of open: [Finding], awaiting nodes: Set<NodeID>) -> String {
     let names = nodes.sorted().prefix(8).map(\.rawValue).joined(separator: ", ")
     let commands = open.prefix(3).map(\.text).joined(separator: "; and ")
@@ -30,7 +31,7 @@ package enum DataChoices {
       + "connect or remove \(nodes.count == 1 ? "it" : "them"), or \(commands)"
   }
 
-  /// The choice of a node for a path that has no entry, and may exist on several nodes.
+  /// The finding that asks the user to choose a node for a path that is not bound yet, and may exist on several nodes.
   static func node(of path: String, for slot: DataSlot) -> Finding {
     let user = slot.sharesPaths ? slot.service : "\(slot.service).\(slot.number)"
     let text = "choose with: warren volume adopt NODE:\(path.shellWord) --service \(user)"
@@ -40,7 +41,7 @@ package enum DataChoices {
     return finding
   }
 
-  /// The choices for records that tie a slot to their nodes. Abandoning data is offered only if it is unreachable.
+  /// The choices for records that tie a slot to their nodes. Giving up data is offered only for unreachable data.
   static func holding(_ records: [ClusterVolume], _ slot: DataSlot, in bindings: DataBindings) -> [Finding] {
     records.flatMap { record -> [Finding] in
       guard record.hold != .lost, let node = record.nodeID.flatMap({ bindings.nodes[$0] }), node.state == .ready else {
@@ -87,7 +88,7 @@ package enum DataChoices {
     guard outer.isPath, let origin = outer.origin, record.hold == nil else {
       return record.choice(.release, "\(start): warren volume release \(record.argument)")
     }
-    // A shared volume can tie the slot to a path of another project, which only that project's file can replace.
+    // A shared volume can tie the slot to another project's path, which only a deploy of that project can replace.
     let deploy = origin.project == slot.project ? "deploy" : "deploy project \(origin.project)"
     let path = origin.path.isEmpty ? "PATH" : origin.path.shellWord
     return record.choice(.useLocal, "\(start), \(deploy) with --use-local \(path)")

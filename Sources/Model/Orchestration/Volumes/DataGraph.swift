@@ -66,8 +66,8 @@ package struct DataGraph {
 
   /// The records and slots that must be on the same node as these records, or as this slot.
   ///
-  /// The search does not continue through a directory that Warren neither moves nor restores. So a monitoring service
-  /// that mounts `/home` does not tie together every stack below that directory.
+  /// The search does not continue through a directory that Warren neither moves nor restores. That way, a monitoring
+  /// service that mounts `/home` does not tie together all stacks with data below `/home`.
   package func sameNode(as start: [ClusterVolume] = [], slot: (service: ServiceID, number: Int)? = nil) -> Group {
     let own = users.indices.filter { users[$0].service.id == slot?.service && users[$0].slot == slot?.number }
     return closure(of: start, users: own, along: [.writes, .reads, .contains, .sharesNetwork]) { record in
@@ -84,7 +84,8 @@ package struct DataGraph {
     }
   }
 
-  /// A data record of another task in this task's network namespace. During a drain, it keeps both on its node.
+  /// The record of some data that another task in this task's network namespace uses. During a drain, that data keeps
+  /// both tasks on their node.
   package func dataInNetwork(of task: ClusterTask) -> ClusterVolume? {
     let own = users.indices.filter { users[$0].service.id == task.serviceID && users[$0].slot == task.slot }
     let group = closure(of: [], users: own, along: [.sharesNetwork]) { _ in false }
@@ -172,7 +173,8 @@ package struct DataGraph {
     users.append(User(service: service, slot: slot, uses: uses.filter { records[$0.record.id] != nil }))
   }
 
-  /// Links the writer of a path that has no node yet to the project's services that mount an overlapping path.
+  /// For each written path that has no node yet, links its writer to the services of the same project that mount an
+  /// overlapping path.
   private mutating func linkNewPaths() {
     var unplaced: [(user: Int, path: String, project: String?, kind: Edge)] = []
     for (index, user) in users.enumerated() where user.slot == 1 {
@@ -188,8 +190,8 @@ package struct DataGraph {
     }
   }
 
-  /// Links tasks that share a network namespace. A task joins the owner's task in the same slot, or the owner's only
-  /// task.
+  /// Links tasks that share a network namespace. A task joins the `networkOf` service's task with the same slot number,
+  /// or that service's only task.
   private mutating func linkNetworks() {
     let byName = Dictionary(grouping: users.indices) { users[$0].service.spec.name.lowercased() }
     for (index, user) in users.enumerated() where user.slot > 0 {
@@ -216,7 +218,7 @@ package struct DataGraph {
         if readers?.contains(user.service) == false {
           link(former, .writes, .record(record.id))
         } else if !names.contains(user.service), !stacks.contains(user.stack) {
-          // The former user's stack is down, and will need all of its data on one node when it starts again.
+          // The stack of this former user is down. It will need all of its data on one node when it starts again.
           link(former, .reads, .record(record.id))
         }
       }
@@ -231,7 +233,8 @@ extension DataGraph {
 }
 
 extension ClusterTask {
-  /// Whether the task shares a network namespace with another service. This cheap test spares most tasks a `DataGraph`.
+  /// Whether the task shares a network namespace with another service. This cheap test avoids building a `DataGraph`
+  /// for most tasks.
   package func sharesNetwork(among services: some Sequence<ClusterService>) -> Bool {
     !spec.networkOf.isEmpty || services.contains { $0.spec.task.networkOf.lowercased() == serviceName.lowercased() }
   }

@@ -1,17 +1,18 @@
 import ClusterModel
 
-/// Tells the scheduler which nodes a task's data allows: its slot's home (`SlotData`), or else the nodes that suit the
-/// data it will create. If a data key is already bound, the task gets that directory or waits for a user's choice.
+/// Tells the scheduler which nodes a task's data allows. That is the node that already has the slot's data
+/// (`SlotData`), or else the nodes that suit the data which the task will create. If a data key is already bound to a
+/// directory, the task either gets that directory or waits for the user to choose.
 struct DataGuard {
   /// The requirements and preferences that a task's data puts on its node.
   struct Demand {
     var home = VolumeHome.anywhere
-    /// The nodes that have a path which the task reads, if several do.
+    /// If the task reads a path that exists on several nodes: those nodes, and the path.
     var candidates: (nodes: [NodeID], path: String)?
     /// The records that determine the task's node.
     var records: [ClusterVolume] = []
     var preferred: NodeID?
-    /// The placement rules of the services that will have to follow the task to its node.
+    /// The placement rules of the services that share data with the task, and so will have to run on the same node.
     var followers: [Placement] = []
     var followerContainers: [ContainerSpec] = []
     /// The nodes on which the task's new data could not get the standby that was requested.
@@ -23,7 +24,7 @@ struct DataGuard {
     /// How the operator can end a wait.
     var choices: [Finding] = []
 
-    /// Makes the record's node the task's home, unless the task already has a home.
+    /// Requires the task to run on the record's node, unless other data has already fixed its node.
     fileprivate mutating func follow(_ record: ClusterVolume?) {
       guard home == .anywhere, let record else { return }
       home = VolumeHome(volumes: [record], pin: nil)
@@ -36,7 +37,8 @@ struct DataGuard {
   /// The bindings, including the changes made for earlier tasks of this scheduling pass.
   var bindings = DataBindings([], nodes: [])
   private(set) var recovery: DataRecovery?
-  /// The pins made in this pass, not stored yet. A slot added during a blue-green update gets two tasks at once.
+  /// The pins made in this scheduling pass, which are not stored yet. They matter because a slot that is added during a
+  /// blue-green update gets two tasks at once.
   private var newPins: [ServiceID: [Int: NodeID]] = [:]
   /// The lower-case names of the services whose network namespace another service shares.
   private var networkOwners: Set<String> = []
@@ -95,7 +97,8 @@ struct DataGuard {
     return demand
   }
 
-  /// The choices that the writer's successor waits for. Under start-first, the writer runs until that task starts.
+  /// The user choices that the pending successor of `writer` is waiting for. Under start-first, the writer keeps
+  /// running until that successor starts.
   mutating func choices(ofSuccessorOf writer: ClusterTask) -> [Finding] {
     let successor = tasks(writer.serviceID).first { $0.slot == writer.slot && $0.isMeantToRun && !$0.isPlaced }
     return successor.map { demand(of: $0).choices.filter { $0.remedy != nil } } ?? []
@@ -128,7 +131,8 @@ struct DataGuard {
     if demand.home == .anywhere, !task.isOneOff, sharesNetwork(task), let record = graph.dataInNetwork(of: task) {
       if bindings.holds(slot, beside: record) { demand.follow(record) }
     }
-    // A new slot starts on the old revision. Prefer the node with the new revision's data for its anonymous volumes.
+    // A new slot starts on the old revision. Prefer the node that has the new revision's data, so that the slot's
+    // anonymous volumes are created there too.
     if demand.home == .anywhere, let service = service(task.serviceID), service.revision != task.revision {
       demand.preferred = self.data(of: DataSlot(service, task.slot)).home.node ?? demand.preferred
     }
@@ -140,7 +144,7 @@ struct DataGuard {
     return demand
   }
 
-  /// Adds what the task's paths require beyond its slot's home: their locks, and the nodes that a reader can use.
+  /// Adds the demands of the task's host paths: any locks on them, and the nodes that have a path which the task reads.
   private func addPaths(of task: ClusterTask, in slot: DataSlot, to demand: inout Demand) {
     for mount in task.spec.container.mounts {
       guard let path = mount.dataPath else { continue }
@@ -168,7 +172,7 @@ struct DataGuard {
     !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased())
   }
 
-  /// Makes the task wait for a choice if its slot has written to the path on several nodes, as 0.4.0 allowed.
+  /// Makes the task wait for the user's choice if its slot has written to the path on several nodes, as 0.4.0 allowed.
   private func requireEvident(_ path: String, for slot: DataSlot, _ demand: inout Demand) {
     let used = bindings.paths[path].filter { $0.hasUser(slot.service, slot: slot.user.slot) }.compactMap(\.nodeID)
     guard Set(used).count > 1, slot.task.createdPaths.contains(path) else { return }
@@ -178,13 +182,15 @@ struct DataGuard {
     demand.choices = [choice]
   }
 
-  /// The node of an overlapping path of the same stack. Keeps nested paths together if the deploy placed none.
+  /// The node on which the same stack has a path above or below this one. Preferring that node keeps nested paths
+  /// together if the deploy did not assign them a node.
   private func nodeOfStack(around path: String, for slot: DataSlot) -> NodeID? {
     guard slot.sharesPaths || slot.number == 1 else { return nil }
     return bindings.paths.overlapping(path).first { $0.lastUsers.contains { $0.stack == slot.stack } }?.nodeID
   }
 
-  /// Places a task whose own data has no node yet with the data of the services that must share its node.
+  /// Handles a task whose own data has no node yet: sends it to the node that has the data of the services that must
+  /// run beside it.
   /// - Returns: the slots that mount one of the task's volumes.
   private mutating func followGroup(of task: ClusterTask, _ demand: inout Demand) -> [DataSlot] {
     let group = graph.sameNode(slot: (task.serviceID, task.slot))
@@ -197,7 +203,8 @@ struct DataGuard {
     let holding = tied.filter { $0.kind != .anonymous || $0.standby != nil } + anchors
     let home = VolumeHome(volumes: holding, pin: pin)
     if case .node(let node, _) = home {
-      // The task's constraints override this node, unless its own template shares data or a standby ties another slot.
+      // This node is only a preference if the task has constraints, unless the task's own template shares data with
+      // another service, or with another slot that a standby ties to the node.
       let isHeld = holding.contains { $0.owner?.serviceID == task.serviceID && $0.standby != nil }
       let others = group.users.filter { $0.service.id != task.serviceID || isHeld && $0.slot != task.slot }
       let isFree = !task.spec.placement.constraints.isEmpty && !others.contains { mayShareData(task, with: $0) }
@@ -213,7 +220,8 @@ struct DataGuard {
     }
   }
 
-  /// Whether the task's own template may share data with `user`. The graph also counts a rollback's template.
+  /// Whether the task's own template may share data with `user`. The graph alone is not enough, because it also
+  /// includes the template that a rollback would return to.
   private func mayShareData(_ task: ClusterTask, with user: DataGraph.User) -> Bool {
     let template = TaskTemplate(service: task.serviceID, name: task.serviceName, slot: task.slot)
     let names = task.spec.namedVolumes.compactMap { template.resolve($0.source)?.lowercased() }
@@ -235,7 +243,7 @@ struct DataGuard {
       data(of: slot).home == .anywhere,
       task.spec.container.mounts.allSatisfy({ bindings.records(of: $0, for: slot).isEmpty })
     else { return records }
-    // No deploy has recorded a node for this read-only path, so the task follows its stack's writer.
+    // No deploy has recorded a node for this read-only path, so use the overlapping paths of the task's stack.
     return bindings.paths.overlapping(path).filter { $0.lastUsers.contains { $0.stack == slot.stack } }
   }
 

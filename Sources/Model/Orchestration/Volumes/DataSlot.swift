@@ -31,8 +31,8 @@ package struct DataSlot {
     isOneOff = task.isOneOff
   }
 
-  /// Whether all replicas use the same host paths on one node, as in Compose. They do unless the file has a setting
-  /// that spreads them over several nodes.
+  /// Whether all replicas use the same host paths on one node, as in Compose. They do unless the Compose file has a
+  /// setting that spreads the replicas over several nodes.
   package var sharesPaths: Bool {
     let spreads =
       task.pin || task.placement.maxPerNode > 0 || !task.placement.spread.isEmpty
@@ -45,14 +45,14 @@ package struct DataSlot {
 
   package func ownKey(of path: String) -> DataKey { .path(path, ofService: service, slot: number) }
 
-  /// The keys that an absolute path can have, the narrowest scope first. The first that has an entry applies.
+  /// The keys that an absolute path can have, narrowest scope first. The first key that is bound to a record applies.
   package func keys(of path: String) -> [DataKey] {
     guard number == 1 || number > 1 && sharesPaths else { return [ownKey(of: path)] }
     let own = Set([number, 1]).sorted(by: >).map { DataKey.path(path, ofService: service, slot: $0) }
     return own + (stack.map { [.path(path, ofStack: $0)] } ?? [])
   }
 
-  /// Nil if the mount is not of a named volume, or its name depends on the node or the task.
+  /// The name of the mount's volume. Nil unless it is a named volume whose name is independent of the node and task.
   package func volumeName(of mount: Mount) -> String? {
     guard mount.kind == .volume, !mount.source.isEmpty else { return nil }
     guard mount.source.contains("{") else { return mount.source }
@@ -66,7 +66,7 @@ extension ServiceSpec {
 }
 
 extension Placement {
-  /// The prefix of the constraint that names the node with a template's relative paths.
+  /// The prefix of the constraint that ties a template to the node which has its relative paths.
   package static let nodeConstraint = "node.id=="
 
   package func names(_ node: NodeID?) -> Bool { constraints.contains(Self.nodeConstraint + (node?.rawValue ?? "")) }
@@ -85,6 +85,7 @@ extension TaskSpec {
   /// The writable paths that a node creates if they are missing. Their records tie a slot to their node.
   package var createdPaths: [String] { writableBinds.filter(\.createsSource).compactMap(\.dataPath) }
 
-  /// Whether each slot needs a pin to stay on its node: the user asked for pins, or no path record ties the slot.
+  /// Whether each slot needs a pin to stay on its node. That is so if the user asked for pins, or if the slots must
+  /// stay but no path record ties them to a node.
   package var needsPins: Bool { pin || pinsSlots && createdPaths.isEmpty }
 }

@@ -3,8 +3,8 @@ import ClusterModel
 /// The tasks that still write to data which their service no longer uses, because the service is being deleted, or has
 /// other mounts or nodes now.
 ///
-/// A task of another service waits for them before it gets that data. Two writers are not intended here: typically a
-/// service was renamed, and the tasks of its old name are still running.
+/// A task of another service must wait for these tasks to stop before it mounts that data, because the two writers are
+/// not meant to overlap. Typically, a service was renamed, and the tasks of its old name are still running.
 struct DepartingWriters {
   private struct Write {
     let task: ClusterTask
@@ -20,8 +20,8 @@ struct DepartingWriters {
       var template = service(task.serviceID).flatMap { $0.deleting ? nil : $0.spec.task }
       // A one-off command's mounts were requested explicitly, so they need not be in the service's template.
       if task.isOneOff, template != nil { continue }
-      // A global service's task on a node that the new constraints exclude is departing, but stops only at the end of
-      // the rollout.
+      // A global service's task also counts as departing if the new constraints exclude its node, although it stops
+      // only at the end of the rollout.
       if task.slot == 0, let placement = template?.placement, placement != task.spec.placement,
         task.nodeID.flatMap({ nodes[$0] }).map(PlacementRules(placement).match) == false
       {

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Derives keys for the path records of 0.3.0 and 0.4.0, which stored only each record's users.
+/// Derives keys for path records written by 0.3.0 and 0.4.0, which stored a record's users but no keys.
 enum LegacyClaims {
   static func withKeys(_ records: [ClusterVolume]) -> [ClusterVolume] {
     guard records.contains(where: { $0.isPath && $0.keys == nil }) else { return records }
@@ -24,7 +24,8 @@ enum LegacyClaims {
     }
   }
 
-  /// Nil for a user that has the path on several nodes: a reader, a global service, or a slot that waits for a choice.
+  /// The key that the user's path gets. Nil if the user has the path on several nodes, as a reader or a global service
+  /// does, or a slot that waits for the operator's choice.
   private static func key(of user: ClusterVolume.User, in path: String, beside rivals: [ClusterVolume]) -> DataKey? {
     let slot = max(user.slot, 1)
     if rivals.contains(where: { $0.hasUser(user.service, slot: user.slot) || $0.hasUser(user.service, slot: slot) }) {

@@ -29,8 +29,8 @@ package struct PathRecords {
     return roots.max { ($0.path.count, $1.name) < ($1.path.count, $0.name) }
   }
 
-  /// The outermost relative path that contains this record, and whose copy therefore covers it. The record itself if
-  /// there is none.
+  /// The record of the outermost relative path that contains this record; a copy of that path includes this record's
+  /// data. Returns the record itself if no relative path contains it.
   package func outermost(_ record: ClusterVolume) -> ClusterVolume {
     guard record.isPath, record.kind != .superseded else { return record }
     let outer = byPath.values.joined().filter { $0.kind == .relativePath && record.isInside($0) }

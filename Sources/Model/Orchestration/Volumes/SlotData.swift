@@ -1,9 +1,10 @@
 package import ClusterModel
 
-/// All data of one slot, and the node on which that data requires the slot to run. The scheduler, the placement of new
-/// paths and the check of each command all use this type. See docs/design/data.md.
+/// All data of one slot, and the node on which that data requires the slot to run. This type is shared by the
+/// scheduler, the placement of new paths, and the checks that commands make. See docs/design/data.md.
 ///
-/// 1. Named volumes, created and relative paths, data with a standby, and a pin always tie the slot to their node.
+/// 1. Named volumes, relative paths, paths that a mount creates, data with a standby, and a pin always tie the slot to
+///    their node.
 /// 2. An anonymous volume ties the slot while its node is ready or rebooting, and the user's constraints allow it.
 /// 3. A path that is expected on every node ties the slot only if nothing else does. No command can move such a path,
 ///    so it must not keep the slot's volumes from being moved.
@@ -51,18 +52,20 @@ package struct SlotData {
     return home == .anywhere ? VolumeHome(volumes: Array(expectedPaths.prefix(1)), pin: nil) : home
   }
 
-  /// The slot's home according to its pinned data and its anonymous volumes (rules 1 and 2).
+  /// The node that the slot's pinned data and anonymous volumes require (rules 1 and 2).
   package var homeOfVolumes: VolumeHome { VolumeHome(volumes: pinned + anonymous, pin: pin) }
 
-  /// The slot's home according to its pinned data alone (rule 1). The slot keeps it even when that node is lost.
+  /// The node that the slot's pinned data alone requires (rule 1). The slot stays tied to that node even if it is lost.
   package var pinnedHome: VolumeHome { VolumeHome(volumes: pinned, pin: pin) }
 }
 
 extension DataBindings {
-  /// Whether this record, which would be left behind if its node were lost, currently keeps the slot on that node.
+  /// Whether this record currently keeps the slot on the record's node. It is meant for data that would be left behind
+  /// if that node were lost.
   func holds(_ slot: DataSlot, beside record: ClusterVolume) -> Bool {
     guard let node = record.nodeID.flatMap({ nodes[$0] }), node.isReadyOrRebooting else { return false }
-    // Ignore the constraint that Warren adds for a relative path: only a user's constraint can abandon the data.
+    // Ignore the constraint that Warren adds for a relative path. Only a user's own constraint may move the slot away
+    // from its data.
     let roots = slot.task.container.mounts.compactMap(\.dataPath).compactMap {
       paths.relativeRoot(of: $0, in: slot.task)
     }

@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Binds a task to the records of its data on the node that the scheduler has chosen, and creates an entry for each key
-/// that has none.
+/// Binds a task to the records of its data on the node that the scheduler has chosen. Data keys that are still unbound
+/// get an entry in `DataBindings`.
 package struct VolumeBinder {
   private struct Bound {
     var volume: ClusterVolume
@@ -51,7 +51,7 @@ package struct VolumeBinder {
     var bound: [Bound] = []
     for mount in task.spec.namedVolumes {
       let name = volumeName(for: mount, of: task, on: node)
-      // Storing a second record of that name would fail the placement of every task.
+      // A path record already has this name. Storing a second record with it would fail the whole scheduling pass.
       if bindings.record(named: name)?.isPath == true {
         return "volume \(name) is a path now; deploy its Compose file again"
       }
@@ -65,7 +65,8 @@ package struct VolumeBinder {
     }
     var placed = task
     placed.nodeID = node.id
-    // Record the awaited nodes. The task does not wait for their anonymous volumes, just as with a lost node.
+    // Record the nodes that have not answered since the restore. As with a lost node, the task does not wait for
+    // anonymous volumes that they may have.
     placed.dataFindings = (dataGuard.recovery?.awaited.sorted().prefix(8) ?? []).map {
       let text = "node \($0) had not answered since the restore when this task was placed"
       return Finding(.dataMissing, ObjectName(.service, task.serviceName), on: $0, text: text)
@@ -96,7 +97,8 @@ package struct VolumeBinder {
     return nil
   }
 
-  /// Raises the key's counter, so that the node's note of this use is higher than any earlier one.
+  /// Records that the task uses the data, and returns its binding. This raises the key's counter, so that the node's
+  /// note of this use outranks all earlier notes.
   private mutating func use(_ item: Bound, for task: TaskID, in slot: DataSlot, now: Timestamp) -> VolumeBinding {
     var record = item.volume.isPath ? bindings.record(item.volume.id) ?? item.volume : item.volume
     let counter = item.key.map { bindings.nextCounter(of: $0, at: now) } ?? now
@@ -110,7 +112,7 @@ package struct VolumeBinder {
     changed[task, default: []].append(record)
     var binding = VolumeBinding(record, at: item.target, pins: item.pins)
     binding.boundAt = boundAt
-    // Another slot's anonymous volume may be mounted by its name.
+    // Override the flag: a volume that was created as anonymous for another slot may be mounted here by its name.
     binding.isAnonymous = item.isAnonymous
     guard let key = item.key else { return binding }
     user.slot = slot.number
@@ -123,7 +125,8 @@ package struct VolumeBinder {
     return binding
   }
 
-  /// A note for a machine that rejoined under a new name: a global service's volume is per node, so it starts empty.
+  /// A note for the user if this machine may have rejoined under a new node name. A global service has one volume for
+  /// each node, so the task starts with an empty volume; the note says where the old data is.
   private func noteOfFormerName(of node: ClusterNode, _ new: Bound) -> String? {
     guard !new.volume.hasData, new.volume.options.isEmpty else { return nil }
     let base = new.volume.name.lowercased().prefix { $0 != "@" }
@@ -153,7 +156,8 @@ package struct VolumeBinder {
       guard let owner = volume.owner, !bound.contains(where: { $0.target == owner.target }) else { continue }
       if volume.nodeID == task.nodeID, !task.spec.container.covers(owner.target) {
         volume.owner?.serviceID = task.serviceID
-        // The image may lack the VOLUME, so update the entry and its counter only once the task reports the mount.
+        // The image may no longer declare this VOLUME, so the entry and its counter are updated only once the task
+        // reports the mount.
         let key = DataKey.anonymous(owner, on: task.nodeID)
         bound.append(
           Bound(volume: volume, target: owner.target, pins: volume.standby != nil, key: key, isAnonymous: true))
@@ -168,7 +172,8 @@ package struct VolumeBinder {
     return bound
   }
 
-  /// Binds each writable path, creating its record if needed. A read-only path is bound only if it has a record here.
+  /// Binds each writable path, creating its record if needed. A read-only path is bound only if it already has a record
+  /// on this node.
   private func bindPaths(of task: inout ClusterTask, in slot: DataSlot, on node: NodeID) -> [Bound] {
     var bound: [Bound] = []
     for mount in task.spec.container.mounts {
@@ -206,7 +211,8 @@ package struct VolumeBinder {
     return volume
   }
 
-  /// A global service has a volume on each node. The first has the plain name, so that other services can share it.
+  /// The name of the mount's volume. A global service has one volume on each node: the first has the plain name, so
+  /// that other services can share it, and the others are named `NAME@NODE`.
   private func volumeName(for mount: Mount, of task: ClusterTask, on node: ClusterNode) -> String {
     let name = TaskTemplate(task, on: node).expand(mount.source)
     let own = "\(name)@\(node.id)"

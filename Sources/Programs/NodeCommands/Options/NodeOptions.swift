@@ -6,7 +6,7 @@ import Manifests
 import NodeDaemon
 import ProgramSupport
 
-/// The options of any daemon. The node's settings are stored in its data directory, so `warren start` needs none.
+/// The options of any daemon. The node's settings are stored in its data directory, so `warren start` needs no options.
 struct NodeOptions: ParsableArguments {
   enum LogFormat: String, Choice { case text, json }
   enum LogDriver: String, Choice { case local, journald }

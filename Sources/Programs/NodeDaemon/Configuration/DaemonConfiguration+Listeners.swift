@@ -63,7 +63,8 @@ extension DaemonConfiguration {
 
   /// Checks that a running worker could listen on a manager's ports after its promotion.
   func checkManagerListeners() throws {
-    // Skip ports only reserved for tasks: the reservation ends with the worker, and the manager yields the port.
+    // Skip ports that are merely reserved for tasks. The reservation ends when the worker stops, and the manager then
+    // yields the port.
     try TCPListener.check(managerListeners.filter { address, _ in !HostPorts.isOnlyReserved(address.port) })
   }
 }

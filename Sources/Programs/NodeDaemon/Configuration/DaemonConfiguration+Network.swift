@@ -52,7 +52,8 @@ extension DaemonConfiguration {
     guard runsContainers else { return }
     let wanted = try network()
     let before = try earlier.flatMap { $0.runsContainers ? try $0.network() : nil }
-    // An unchanged network is not checked: a route that was added later is only logged, so that the node still starts.
+    // Check the routes only if the network has changed. A conflicting route that was added later is only logged, so
+    // that the node still starts.
     if before?.bridge != wanted.bridge || before?.subnet != wanted.subnet {
       try HostRoutes.check(wanted, ignoring: Set([earlier?.bridge].compactMap { $0 }))
     }

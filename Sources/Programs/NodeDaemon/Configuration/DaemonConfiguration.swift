@@ -31,7 +31,7 @@ struct DaemonConfiguration: Sendable {
   let bridge: String
   /// The DNS servers for containers. Empty means the machine's own resolvers.
   let nameServers: [String]
-  /// Nil if metrics and health are not served.
+  /// The address that serves metrics and health; nil if they are not served.
   let metricsAddress: HostPort?
   /// Whether `--metrics-addr` was given. The daemon then fails if it cannot listen there.
   let metricsAddressIsRequired: Bool

@@ -12,7 +12,7 @@ package struct DaemonInvocation: Sendable {
   package var managerSettings = DaemonSettings()
   /// The value of `--cluster-range`, which is not a node setting because it belongs to the cluster.
   package var clusterRange: ClusterRange?
-  /// The logging options, to be repeated when the daemon restarts itself in another role.
+  /// The logging options, to be passed again when the daemon restarts itself in another role.
   package var logArguments: [String] = []
   /// Whether to hand the node to systemd instead of running it in this process.
   package var detaches = false

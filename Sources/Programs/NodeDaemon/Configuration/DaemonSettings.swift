@@ -29,7 +29,7 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
   /// Whether the node was promoted or demoted. Its original command then starts it in its current role.
   var changedRole: Bool?
   /// The hash of the join token that the node was last started with. That token still resumes the node after the
-  /// certificate authority that it pins has been replaced.
+  /// certificate authority pinned by the token has been replaced.
   var joined: String?
 
   /// Returns these settings, with each missing value taken from `earlier`.

@@ -35,7 +35,7 @@ package enum DashboardProcess {
         _exit(0)
       }
       NIOSingletons.groupLoopCountSuggestion = 1
-      // Any output tells the daemon that the server listens.
+      // Any output tells the daemon that the server is listening.
       try await DashboardServer(configuration, now: { .now }).run(on: listener.descriptor) { _ = write(1, "\n", 1) }
     } catch {
       FileHandle.standardError.write(Data(WarrenError.message(of: error).utf8))
@@ -44,7 +44,7 @@ package enum DashboardProcess {
   }
 
   private static func dropPrivileges() throws {
-    // The daemon's protection from the OOM killer is inherited, and is not meant for this process.
+    // Reset the OOM score. This process inherits the daemon's protection from the OOM killer, but should not have it.
     try? Data("0".utf8).write(to: URL(filePath: "/proc/self/oom_score_adj"))
     guard chdir("/") == 0, clinux_drop_privileges(nobody) == 0 else {
       throw WarrenError(.permissionDenied, "the dashboard's process cannot change its user; run the daemon as root")

@@ -29,7 +29,7 @@ final class DashboardSupervisor: DashboardServing, Service {
     var status = Status.off
   }
 
-  /// The leader issues the first certificate within a few seconds.
+  /// How long to wait for the dashboard to be served. The leader issues the first certificate within a few seconds.
   private static let startTimeout = Duration.seconds(20)
 
   private let store: ClusterStore
@@ -46,7 +46,7 @@ final class DashboardSupervisor: DashboardServing, Service {
     self.logger = logger
   }
 
-  /// Why the dashboard is not served. Empty if it is, or if it is off.
+  /// Why the dashboard is not being served. Empty if the dashboard is running, or is turned off.
   var problem: String {
     if case .failed(let reason) = state.withLockedValue(\.status) { reason } else { "" }
   }
@@ -56,7 +56,8 @@ final class DashboardSupervisor: DashboardServing, Service {
   func check(_ address: HostPort) throws(WarrenError) {
     let current = state.withLockedValue { $0.status == .serving ? $0.configuration?.listen : nil }
     let holdsPort = current.flatMap { HostPort($0, allowsNoHost: true) }?.port == address.port
-    // Port 0 still shows whether the machine has the address.
+    // If the dashboard already holds the port, bind port 0 instead, which still checks that the machine has the
+    // address.
     try TCPListener.check([(HostPort(host: address.host, port: holdsPort ? 0 : address.port), .managersDashboard)])
   }
 
@@ -74,7 +75,7 @@ final class DashboardSupervisor: DashboardServing, Service {
     throw WarrenError(.failedPrecondition, "the dashboard is on, but this manager does not serve it; \(reason)")
   }
 
-  /// Nil while the dashboard is off, or has no certificate yet.
+  /// The configuration that the process should run with; nil while the dashboard is off, or has no certificate yet.
   private func wantedConfiguration(in view: StoreView) throws -> Configuration? {
     guard let cluster = view.cluster, let settings = cluster.dashboard,
       let certificate = DashboardCertificate.served(in: view)

@@ -6,7 +6,8 @@ import NodeMembership
 import RaftStorage
 import WarrenAPI
 
-/// Changes to the directory when its node is promoted, demoted or removed. The next start finishes an interrupted one.
+/// Changes to the directory when its node is promoted, demoted or removed. If such a change is interrupted, the next
+/// start finishes it.
 extension DataDirectory {
   private var departure: PrivateFile { PrivateFile("\(path)/departed") }
 
@@ -27,8 +28,9 @@ extension DataDirectory {
     try security.keep(keys.adopting(try security.sealingKeys()))
   }
 
-  /// Prepares a manager to rejoin as a new Raft member if it was demoted and promoted again without noticing, which
-  /// makes its log useless. Does nothing if the cluster still knows the manager by its current member ID.
+  /// Prepares a manager to rejoin as a new Raft member. This is needed if the manager was demoted and promoted again
+  /// without noticing, because its log is then useless. Does nothing if the cluster still knows the manager by its
+  /// current member ID.
   /// - Parameter told: another manager's answer to the certificate renewal.
   /// - Throws: `memberReplaced` once the directory is ready for the new member.
   func prepareForSuccessor(of identity: LogIdentity, as told: CertificateCalls.Renewed) throws {
@@ -76,7 +78,8 @@ extension DataDirectory {
     }
   }
 
-  /// Returns the credentials if they are a worker's while a manager's log still exists, as after a demotion.
+  /// Returns the credentials if they are a worker's credentials but a manager's log still exists, as is the case after
+  /// a demotion.
   func demotedCredentials() throws -> NodeCredentials? {
     guard LogDatabase.exists(dataDirectory: path), let keys = try security.keptSealingKeys(),
       let kept = try? security.credentials(sealedWith: keys), kept.identity.role == .worker

@@ -3,21 +3,21 @@ import ClusterSecurity
 import FoundationEssentials
 import Glibc
 
-/// The directory of everything a node must not forget:
+/// The directory that holds all of a node's persistent state:
 ///
-///     settings.json   what was said on the command line
-///     managers.json   where the managers are (manager)
+///     settings.json   the options from the command line
+///     managers.json   the managers' addresses (manager)
 ///     raft/           the cluster's log (manager)
-///     superseded      there when the cluster was recovered without this manager
+///     superseded      present if the cluster was recovered without this manager
 ///     security/       this node's keys (`SecurityDirectory`)
 ///     worker.sqlite   the worker's journal
-///     drained         while the node drains because its daemon stopped (`StopOnSignal`)
-///     departed        while everything else here goes: the node is no longer of the cluster
+///     drained         present while the node is drained because its daemon stopped (`StopOnSignal`)
+///     departed        present while the node's state is being deleted, after the node has left the cluster
 ///     worker.lock     held by the daemon of a node that is only a worker
 ///     tasks/, logs/   files of containers
-///     volumes/        their data; it stays when the node leaves
+///     volumes/        the volumes' data, which is kept when the node leaves
 ///     paths/          notes of the host paths that tasks have mounted
-///     containerd/     a containerd of our own, when the system has none
+///     containerd/     the files of Warren's own containerd, if the system has no containerd
 struct DataDirectory: Sendable {
   static let defaultPath = "/var/lib/warren"
 
@@ -47,7 +47,8 @@ struct DataDirectory: Sendable {
     }
   }
 
-  /// Refuses a directory with foreign files, because a new node restricts access to it and deletes unknown files.
+  /// Refuses a directory with foreign files, because a new node restricts the directory's permissions and deletes
+  /// unknown files.
   func checkVacant() throws {
     guard let foreign = foreignNames.first else { return }
     throw WarrenError(
@@ -78,7 +79,8 @@ struct DataDirectory: Sendable {
   }
 
   /// Runs a join attempt, and deletes its files if the cluster refuses it and the directory was empty. A directory that
-  /// was not empty may hold the key of an earlier attempt whose answer was lost, by which the cluster knows the node.
+  /// was not empty is left alone: it may hold the key from an earlier attempt whose answer was lost, and the cluster
+  /// knows the node by that key.
   func emptied<Result>(afterRefusalOf attempt: () async throws -> Result) async throws -> Result {
     let (wasThere, wasEmpty) = (FileManager.default.fileExists(atPath: path), names.isEmpty)
     do { return try await attempt() } catch let error as WarrenError where error.reason == .notTakenIn && wasEmpty {

@@ -10,15 +10,16 @@ struct SupersededMark {
   private let dataDirectory: String
   private var file: PrivateFile { PrivateFile("\(dataDirectory)/\(Self.name)") }
   static let name = "superseded"
-  /// The data directories that had no room for the mark. This process still stops their tasks with data.
+  /// The data directories that had no room for the mark. This process still treats those directories as superseded, and
+  /// stops their tasks that have data.
   private static let unwritten = NIOLockedValueBox<Set<String>>([])
 
   init(_ dataDirectory: String) { self.dataDirectory = dataDirectory }
 
   var exists: Bool { (try? file.read()) != nil || Self.unwritten.withLockedValue { $0.contains(dataDirectory) } }
 
-  /// - Throws: `notFound` if the mark exists, as for a directory without a node. The systemd unit does not restart
-  ///   after that exit code.
+  /// - Throws: `notFound` if the mark exists, the same code as for a directory without a node. The systemd unit does
+  ///   not restart after that error's exit code.
   func check() throws(WarrenError) {
     guard let bytes = try file.read() else { return }
     throw WarrenError(.notFound, error(by: String(decoding: bytes, as: UTF8.self)).message)

@@ -82,7 +82,7 @@ struct DoctorFacts: Sendable, Equatable {
   var subnetProblem: String?
   /// Whether Podman or Buildah is installed and its default subnet, 10.88.0.0/16, overlaps the node's.
   var sharesSubnetWithPodman: Bool
-  /// Where other programs' rules drop containers' packets; nil when that cannot be found out.
+  /// The firewall rules of other programs that drop containers' packets; nil if they cannot be determined.
   var forwardFilters: [ForwardFilter]?
   /// Whether this machine's resolver configuration or `--dns` names a DNS server.
   var hasNameServer: Bool

@@ -106,7 +106,8 @@ extension DoctorRules {
         + (report.relayed.isEmpty ? "" : "; through a relay: \(report.relayed.joined(separator: ", "))"))
   }
 
-  /// Never warns: most clusters need no second port, and the other checks cover a second port that is in use.
+  /// The check of the second ports. It never warns, because most clusters need no second port, and other checks cover a
+  /// second port that is in use.
   static func secondPorts(_ facts: DoctorFacts) -> DoctorCheck {
     let yields = facts.yieldedPorts.map { "\($0.port) is yielded to a task, \($0.secondPort) serves \($0.purpose)" }
     let hints = facts.secondPortFilters.sorted(on: \.key.secondPort).map { port, filter in

@@ -1,7 +1,7 @@
 import Foundation
 import HostNetwork
 
-/// A limit of the kernel that containers use up, with its current use.
+/// A kernel limit on a resource that containers consume, with the current usage.
 struct KernelLimit: Sendable, Equatable {
   /// The plural name of the counted resource.
   var subject: String

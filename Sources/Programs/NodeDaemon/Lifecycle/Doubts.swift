@@ -1,6 +1,6 @@
 /// A signal that this node's role or membership may have changed, which makes `RoleWatch` ask a manager.
 final class Doubts: Sendable {
-  /// The signals, coalesced. The stream supports only one reader.
+  /// The stream of signals, in which repeated signals are coalesced. The stream supports only one reader.
   let raised: AsyncStream<Void>
   private let sink: AsyncStream<Void>.Continuation
 

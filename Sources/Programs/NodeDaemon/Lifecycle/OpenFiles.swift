@@ -1,8 +1,10 @@
 import Glibc
 
-/// The daemon's limit of open files. Each container and published port takes some, and a shell's limit is 1,024.
+/// The daemon's limit of open files. Each container and published port needs some descriptors, and the limit inherited
+/// from a shell is only 1,024.
 enum OpenFiles {
-  /// The systemd unit's limit. A higher one would slow down children that close every possible descriptor.
+  /// The same limit as in the systemd unit. A higher limit would slow down child processes that close every possible
+  /// descriptor.
   private static let wanted: rlim_t = 1 << 20
 
   /// Raises the soft limit as far as the hard limit allows.

@@ -11,7 +11,7 @@ import WarrenAPI
 import WarrenProto
 
 /// A worker's side of its promotion. A node that cannot start as a manager asks the cluster to demote it again, with
-/// the manager's certificate that it was issued. Otherwise it would have neither role, and count as down.
+/// the manager's certificate that it was issued. Otherwise the node would have neither role, and count as down.
 struct Promotion {
   let configuration: DaemonConfiguration
   let logger: Logger
@@ -39,7 +39,8 @@ struct Promotion {
     try DiskRoom.check(configuration.dataDirectory)
   }
 
-  /// Checks that a manager answers at its own address. A worker may dial a NAT's public address, but a manager cannot.
+  /// Checks that some manager answers at its advertised address. A worker can reach managers through a NAT's public
+  /// address, but a manager cannot.
   private func checkManagers(of renewed: CertificateCalls.Renewed) async throws {
     let own = renewed.managers.filter { $0.node != configuration.nodeID }.map(\.apiAddress).filter { !$0.isEmpty }
     if own.isEmpty { return }
@@ -56,13 +57,13 @@ struct Promotion {
     }
   }
 
-  /// If this node was given no address and the other managers advertise IP addresses, advertises the source address of
-  /// the route to them, because those managers may be unable to resolve host names.
+  /// Chooses the address to advertise if none was given. If the other managers advertise IP addresses, they may be
+  /// unable to resolve host names, so this node advertises the source address of its route to them.
   private func adoptAddress(among managers: [ClusterJoin.Manager]) throws {
     var settings = try directory.settings() ?? DaemonSettings()
     guard settings.advertiseAddress == nil, settings.bindAddress == nil, settings.apiAddress == nil else { return }
     let others = managers.filter { $0.node != configuration.nodeID }.compactMap { HostPort($0.raftAddress) }
-    // Another node that is being promoted is listed under its host name until it has started.
+    // Skip host names, because another node that is being promoted is listed under its host name until it has started.
     guard let first = others.first(where: { IPAddressText.isValid($0.host) }) else { return }
     settings.advertiseAddress = HostRoutes.sourceAddress(towards: first)
     try directory.keep(settings)
@@ -85,7 +86,7 @@ struct Promotion {
   }
 
   /// Turns a node back into a worker after its first start as a manager has failed. The log is deleted only once the
-  /// cluster has issued a worker's certificate, which it does when the node is no longer a Raft member.
+  /// cluster has issued a worker's certificate, which happens when the node is no longer a Raft member.
   /// - Throws: `cause` if the cluster does not confirm the demotion.
   func revert(because cause: any Error) async throws {
     guard let own = try directory.credentials() else { throw cause }
@@ -100,7 +101,8 @@ struct Promotion {
       if let worker = renewed?.credentials, worker.identity.role == .worker {
         return try directory.becomeWorker(worker)
       }
-      // The leader first removes the member from Raft, and a node without a session is not told when that is done.
+      // Poll, because the leader must first remove the member from Raft, and a node without a session is not told when
+      // that is done.
       try await Task.sleep(for: .milliseconds(500))
     }
     throw cause

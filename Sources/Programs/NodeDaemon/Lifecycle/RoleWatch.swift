@@ -6,8 +6,8 @@ import NIOConcurrencyHelpers
 import ServiceLifecycle
 import Worker
 
-/// Ends the daemon when the cluster has changed this node. `run` returns when the node has another role or another Raft
-/// member ID, or when it was removed and its tasks have stopped.
+/// Ends the daemon when the cluster has changed this node's role or membership. `run` returns when the node has another
+/// role or another Raft member ID, or when it was removed and its tasks have stopped.
 struct RoleWatch: Service {
   enum Verdict: Sendable, Equatable, CustomStringConvertible {
     case asBefore

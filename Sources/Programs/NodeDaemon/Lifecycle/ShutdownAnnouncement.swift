@@ -3,8 +3,8 @@ import Logging
 import WarrenAPI
 import WarrenProto
 
-/// Tells the leader that this machine is shutting down, and waits until traffic has left its tasks. Both waits are
-/// bounded, because the machine has to shut down without managers too.
+/// Tells the leader that this machine is shutting down, and waits until traffic has moved away from this node's tasks.
+/// Both waits are bounded, because the machine must be able to shut down even if no manager is reachable.
 struct ShutdownAnnouncement {
   /// How long to wait for the leader's answer; long enough for an election.
   private static let answerTimeout = Duration.seconds(10)

@@ -22,8 +22,9 @@ struct StopOnSignal: Service {
   private let signals: UnixSignalsSequence
   let node: NodeID
   let drains: Bool
-  /// A file that exists while the node is drained by a stop. The file holds the drain's deadline, which distinguishes
-  /// this drain from one that a user requested later, or is empty if the cluster's answer was lost.
+  /// A marker file that exists while the node is drained because its daemon stopped. The file holds the drain's
+  /// deadline, which distinguishes this drain from a later drain by a user. It is empty if the cluster's answer was
+  /// lost.
   private let mark: PrivateFile
   private let logger: Logger
   private let connect: Connect
@@ -133,7 +134,7 @@ extension WarrenClient {
     var request = Warren_V1_UpdateNodeRequest()
     request.id = node
     request.availability = availability
-    // A week's grace, so that the drain stops no task whose replacement is not running yet.
+    // Use a grace period of one week, so that the drain stops no task whose replacement is not running yet.
     if availability == .drain { request.drainGrace = Duration.seconds(7 * 86_400).wire }
     return try await call { [request] in try await $0.updateNode(request) }.node
   }

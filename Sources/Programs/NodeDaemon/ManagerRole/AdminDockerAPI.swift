@@ -9,7 +9,8 @@ import NIOConcurrencyHelpers
 import Raft
 import ServiceLifecycle
 
-/// The Docker API for a manager's administrators, beside Warren's own socket and with its permissions.
+/// Serves the Docker API for a manager's administrators, on a socket next to Warren's own socket and with the same
+/// permissions.
 struct AdminDockerAPI: Service {
   /// The path of Warren's own API socket.
   let socket: String

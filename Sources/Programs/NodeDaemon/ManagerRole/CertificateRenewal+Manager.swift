@@ -31,7 +31,8 @@ extension CertificateRenewal {
       keep: { try directory.keep($0, sealedWith: try membership.sealingKeys()) },
       authority: { trust.trust.map { Authority(pin: $0.pins[0].text, isBeingReplaced: $0.isRotating) } },
       ask: { request, key in
-        // With a wrong clock the certificate only looks expired, and no other manager would accept the next one.
+        // With a wrong clock, the certificate only appears to have expired, and no other manager would accept its
+        // replacement.
         try log.overview.requireCorrectClock(now: .now)
         // If the local store does not list this node as a manager, only the other managers know its current role.
         let isKnown = store.view.node(own)?.isLastingManager ?? !book.entries.contains { $0.nodeID != own }
@@ -56,8 +57,8 @@ extension CertificateRenewal {
 
 extension NodeMembership {
   /// Re-signs this manager's certificate, for the same key, if it has expired or was issued under a wrong clock. The
-  /// other managers would refuse such a certificate, and theirs may be invalid too, so the manager uses the authority's
-  /// key itself.
+  /// other managers would refuse such a certificate, and their own certificates may be invalid too, so this manager
+  /// signs with the authority's key directly.
   /// - Parameter view: the state that holds the authority.
   /// - Returns: nil if the certificate is currently valid.
   func resigned(_ own: NodeCredentials, in view: @autoclosure () throws -> StoreView, logger: Logger) throws

@@ -7,8 +7,8 @@ import RaftStorage
 
 /// Creates what a new cluster needs: its record in the store, its certificate authority and this node's certificate.
 ///
-/// Idempotent: the next start finishes after a crash, and writes nothing if everything exists. A store from a version
-/// without an authority gets one.
+/// Idempotent: after a crash the next start finishes the work, and nothing is written if everything exists. A store
+/// written by a version that had no authority gets a new authority.
 struct ClusterFounding {
   let membership: NodeMembership
   let store: ClusterStore

@@ -107,7 +107,7 @@ struct ControlPlane: Sendable {
     options.advertised = configuration.raftAddress
     options.ports = ports
     options.now = { .now }
-    // Time for two retransmissions of a lost first packet.
+    // Long enough for two retransmissions of a lost first packet.
     options.electionHold = .seconds(3)
     options.moved = { book.moved($0, to: $1) }
     options.founder = { store.view.cluster?.founder ?? 0 }

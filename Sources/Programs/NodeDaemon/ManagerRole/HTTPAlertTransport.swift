@@ -7,7 +7,7 @@ import NIOHTTP1
 import NIOSSL
 import ProgramSupport
 
-/// Sends alerts through the daemon's proxy, if it has one. Requests are rare, so no connection is kept.
+/// Sends alerts through the daemon's proxy, if one is configured. Requests are rare, so no connection is kept.
 struct HTTPAlertTransport: AlertTransport {
   private let proxies = ProxySettings { Environment.process[$0] }
 
@@ -28,7 +28,8 @@ struct HTTPAlertTransport: AlertTransport {
     }
   }
 
-  /// Checks that the server answers. Any status counts, because a webhook accepts only its own method.
+  /// Checks that the server answers. Any HTTP status counts as an answer, because a webhook rejects methods other than
+  /// its own.
   func probe(_ url: AlertURL) async throws {
     if let mail = url.mail { return try await MailSender(server: url.target, mail: mail).probe() }
     var request = HTTPClientRequest(url: url.target)

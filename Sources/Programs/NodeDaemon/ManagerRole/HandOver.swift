@@ -1,7 +1,7 @@
 import Consensus
 import ServiceLifecycle
 
-/// Lets another manager lead as soon as this one is asked to stop.
+/// Hands the leadership to another manager as soon as this manager is asked to stop.
 struct HandOver: Service {
   let log: RaftMember
 

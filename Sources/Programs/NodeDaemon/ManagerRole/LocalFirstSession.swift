@@ -7,7 +7,7 @@ import Worker
 struct LocalFirstSession: ManagerSession {
   /// Returns this manager's dispatcher while it leads.
   let local: @Sendable () -> Dispatcher?
-  /// The other managers, as this one knows them.
+  /// Returns the other managers that this manager knows of.
   let others: @Sendable () -> [ManagerAddress]
   let network: NetworkSession
   /// The dispatcher of the open session; nil if the session goes over the network.

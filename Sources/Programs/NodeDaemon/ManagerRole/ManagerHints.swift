@@ -6,7 +6,7 @@ import NodeMembership
 import WarrenAPI
 
 /// Asks a given manager for the list of all managers. A manager needs this if all the peers that it knew were replaced
-/// or moved while it was off.
+/// or moved while the manager was offline.
 struct ManagerHints {
   /// The API addresses to ask, as `HOST:PORT`.
   let addresses: [String]

@@ -71,7 +71,7 @@ struct ManagerJoining {
     }
     // The credentials are stored after the peers and keys, because the next run skips the exchange if they exist.
     try PeerBook.write(member.managers.map(PeerBook.Entry.init), dataDirectory: configuration.dataDirectory)
-    // The node's own keys stay for now: they seal the joining key, which a retry after a crash needs.
+    // Keep the node's own keys for now, because they seal the joining key, which a retry after a crash would need.
     try directory.keep(try directory.sealingKeys().adopting(keys))
     try directory.keep(member.credentials, sealedWith: keys)
     try directory.keep(keys)

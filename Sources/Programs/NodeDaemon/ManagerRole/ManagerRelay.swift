@@ -6,8 +6,8 @@ import HostNetwork
 import Logging
 import ServiceLifecycle
 
-/// Lets a manager that runs no containers relay between workers. It has no journal, so it follows its own store. A
-/// failure is logged and stops nothing else.
+/// Lets a manager that runs no containers relay between workers. Such a manager has no journal, so the relay follows
+/// the local store. A failure is logged and stops nothing else.
 struct ManagerRelay: Service {
   let configuration: DaemonConfiguration
   let store: ClusterStore

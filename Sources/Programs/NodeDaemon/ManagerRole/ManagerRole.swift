@@ -64,7 +64,8 @@ struct ManagerRole: NodeRole {
     credentials = CurrentCredentials(control.credentials)
     apiPorts =
       control.credentials == nil ? nil : try membership.configuration.listen(on: .api, for: .api, logger: logger)
-    // A service may take the API's first port, but never its second.
+    // The dashboard connects to the API's second port, because a service may take over the first port but never the
+    // second.
     let api = membership.configuration.apiListener
     let host = ["", "0.0.0.0", "::"].contains(api.host) ? "127.0.0.1" : api.host
     dashboard = DashboardSupervisor(
@@ -120,7 +121,7 @@ struct ManagerRole: NodeRole {
         socket: configuration.socket, message: readyMessage, raftAddress: configuration.raftAddress, console: console,
         logger: logger
       ) { await worker?.agent.isConnected ?? true },
-      // Stopped first, so that another manager leads before this one's other services end.
+      // This service stops first, so that another manager takes the lead before this manager's other services end.
       HandOver(log: log),
     ]
     return parts

@@ -20,14 +20,15 @@ struct NodeAnnouncement: Service {
     let key = try? MeshKey(dataDirectory: configuration.dataDirectory)
     try await store.update { transaction in
       let stored = transaction.view.node(configuration.nodeID)
-      // A manager that was demoted or replaced must not overwrite the record. `RoleWatch` will soon end it.
+      // A manager that was demoted or replaced must not overwrite the record. `RoleWatch` will soon end this daemon.
       if let stored, !stored.isLastingManager || stored.memberID > member { return }
       var node = try configuration.node(stored: stored)
       // A node that runs containers becomes ready only when its worker has a session.
       if configuration.runsContainers { (node.state, node.message) = (stored?.state ?? .down, stored?.message ?? "") }
       if !configuration.runsContainers, node.isRebooting { node.orderedRestart = nil }
       node.memberID = member
-      // A worker reports its own underlay, but choosing the cluster's range needs the first node's underlay earlier.
+      // A worker normally reports its own underlay, but the first node's underlay is needed earlier, to choose the
+      // cluster's range.
       if let key, !configuration.runsContainers || node.description.underlay == nil && transaction.view.nodes.count <= 1
       {
         let port = configuration.meshPort ?? node.description.underlay?.port ?? Underlay.defaultPort

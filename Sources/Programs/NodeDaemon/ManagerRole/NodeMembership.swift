@@ -104,7 +104,7 @@ struct NodeMembership: Sendable {
     }
   }
 
-  /// Creates the log: with a new identity for a new cluster, or with the assigned one after a join or a promotion.
+  /// Creates the log: with a new identity for a new cluster, or with the assigned identity after a join or a promotion.
   private static func makeLog(
     _ configuration: DaemonConfiguration, _ purpose: ManagerRole.Purpose, _ console: Console, _ logger: Logger
   ) async throws
@@ -121,7 +121,8 @@ struct NodeMembership: Sendable {
       ).run()
     case .initialise:
       let identity = LogIdentity(clusterID: .random(), nodeID: configuration.nodeID)
-      // Clear a failed join attempt's mark, or the next start would delete this log as that of a replaced member.
+      // Clear the mark left by a failed join attempt. Otherwise the next start would mistake this log for a replaced
+      // member's log, and delete it.
       configuration.security.hasJoined()
       return try LogDatabase.create(dataDirectory: configuration.dataDirectory, identity: identity, logger: logger)
     }
@@ -137,7 +138,8 @@ struct NodeMembership: Sendable {
       "\(directory.sealingKeysFile) is missing on node \(configuration.nodeID); restore a copy of it")
   }
 
-  /// Checks the socket and ports and claims the bridge, which daemons cannot share, before anything is created.
+  /// Checks the socket and the ports, and claims the bridge, before anything is created. Two daemons cannot share any
+  /// of these.
   private static func claims(_ configuration: DaemonConfiguration) throws -> BridgeClaim? {
     try configuration.checkSocket()
     try configuration.checkListeners()

@@ -11,7 +11,8 @@ struct Readiness: Service {
   let raftAddress: HostPort
   let console: Console
   let logger: Logger
-  /// Returns whether the worker has a session. The wait for it is short, because a manager serves without containerd.
+  /// Returns whether the worker has a session. Readiness waits only briefly for the session, because a manager can
+  /// serve without containerd.
   let workerIsConnected: @Sendable () async -> Bool
 
   func run() async throws {
@@ -40,7 +41,8 @@ struct Readiness: Service {
     }
   }
 
-  /// Reports after ten seconds that no other manager has connected. A joining manager is not ready until one does.
+  /// Reports after ten seconds that no other manager has connected. A joining manager is not ready until another
+  /// manager connects.
   private func sayWhatIsMissing() async {
     guard (try? await Task.sleep(for: .seconds(10))) != nil else { return }
     SystemdNotifier.ready("started, but the other managers have not reached it at \(raftAddress)")
@@ -53,7 +55,7 @@ struct Readiness: Service {
     try await WarrenClient.connected(to: socket, patience: .seconds(3600)) { client in
       try await Self.untilAnswered { _ = try await client.call { try await $0.getClusterInfo(.init()) } }
     }
-    // Polling is good enough here: it takes a few rounds, once in the life of the process.
+    // Polling is good enough here, because the wait lasts a few iterations and happens once per process.
     let patience = ContinuousClock.now + .milliseconds(700)
     while ContinuousClock.now < patience, await !workerIsConnected() { try await Task.sleep(for: .milliseconds(10)) }
   }

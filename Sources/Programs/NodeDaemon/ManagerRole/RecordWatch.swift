@@ -14,7 +14,7 @@ struct RecordWatch: Service {
 
   /// The polling interval. A leader's absence is not an event, and each check reads only local memory.
   private static let interval = Duration.milliseconds(500)
-  /// How long there must be no leader before `Doubts` is signalled. An election takes much less.
+  /// How long there must be no leader before `Doubts` is signalled. An election takes much less time.
   private static let silence = Duration.seconds(3)
   /// The pause between signals while there is no leader, since the other managers may be unable to answer too.
   private static let patience = Duration.seconds(30)

@@ -1,7 +1,8 @@
 import ProgramSupport
 import ServiceLifecycle
 
-/// Makes the daemon's socket findable by its API address while it runs.
+/// Registers the daemon's socket under its API address while the daemon runs, so that clients can find the socket by
+/// that address.
 struct SocketRegistration: Service {
   let socket: String
   let address: String

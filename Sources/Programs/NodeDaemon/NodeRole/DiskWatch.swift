@@ -3,8 +3,8 @@ import Worker
 
 /// Finds out whether a node's disks are low, and what fills them.
 ///
-/// Measuring reads every file, and each new result is a write to the managers' log. So it is repeated only when the
-/// result may have changed.
+/// Measuring reads every file, and each new result is a write to the managers' log. So the measurement is repeated only
+/// when the result may have changed.
 struct DiskWatch {
   /// What the last measurement depended on.
   private struct Basis: Equatable {
@@ -15,7 +15,8 @@ struct DiskWatch {
   }
 
   private static let query = DiskQuery(timeLimit: .seconds(6))
-  /// A full disk is remeasured at least this often, since one item can shrink and another grow with no change in space.
+  /// A full disk is remeasured at least this often, since one item can shrink and another grow without changing the
+  /// free space.
   private static let longestPauseWhileFull = Duration.seconds(60)
 
   private let dataDirectory: String
@@ -44,7 +45,7 @@ struct DiskWatch {
       let report = await worker.measureDisks(Self.query)
       largest = Self.largest(in: report, byFiles: faults.lacksInodes)
       measuredAt = .now
-      // An incomplete report is repeated next time: just after a boot, containerd may not have answered.
+      // If the report is incomplete, measure again next time. Just after a boot, containerd may not have answered.
       basis = report.notes.isEmpty ? now : nil
     }
     faults.largestItems = largest

@@ -9,8 +9,8 @@ import ProgramSupport
 import ServiceLifecycle
 import Worker
 
-/// Checks what only this node can see: its disk, its certificate, its firewall, its paths in the mesh, and Docker. Also
-/// renews the node's reserves for a full disk.
+/// Checks for faults that only this node can see, in its disk, its certificate, its firewall, its paths in the mesh,
+/// and Docker. Also renews the node's reserves for a full disk.
 struct FaultWatch: Service {
   private static let interval = Duration.seconds(10)
 
@@ -51,7 +51,8 @@ struct FaultWatch: Service {
   func run() async {
     try? await cancelWhenGracefulShutdown {
       var disks = DiskWatch(dataDirectory: role.configuration.dataDirectory, worker: worker)
-      // Nil at first, so that a restart does not withdraw the report of a path that is still broken.
+      // The peers that were unreachable in the previous check. Nil at first, so that a restart does not clear the
+      // report of a path that is still broken.
       var suspects: Set<NodeID>?
       while true {
         // A failed renewal is retried in the next round.

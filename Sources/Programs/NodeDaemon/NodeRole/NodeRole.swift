@@ -5,7 +5,7 @@ import Observability
 import ServiceLifecycle
 import Worker
 
-/// What differs between a manager's daemon and a worker's. `Daemon` builds everything else.
+/// The parts that differ between a manager's daemon and a worker's daemon. `Daemon` builds everything else.
 protocol NodeRole: Sendable {
   var configuration: DaemonConfiguration { get }
   var cluster: ClusterID { get }

@@ -64,24 +64,26 @@ package struct ClusterRestoration: Sendable {
       term: max(backup.header.term, 1))
     let givenUp = refounding.givenUp(in: before)
     try configuration.checkListeners()
-    // Also check the former manager with this node's name: it may be another machine, which would be fenced. If it was
-    // this machine, its port is free and the check passes.
+    // Also check the former manager that had this node's name, because it may be a different machine, which the restore
+    // would fence. If it was this machine, its port is free and the check passes.
     if !force { try await LastManager.refuseReachable(givenUp + [before.node(nodeID)].compactMap { $0 }) }
     try directory.prepare()
     try directory.keep(settings)
     // A worker keeps its own keys too, because its journal is sealed with them.
     try directory.security.keep(worker == nil ? keys : keys.adopting(try directory.security.sealingKeys()))
-    // Clear a failed join attempt's mark, or the next start would delete this log as that of a replaced member.
+    // Clear the mark left by a failed join attempt. Otherwise the next start would mistake this log for a replaced
+    // member's log, and delete it.
     directory.security.hasJoined()
     // This step commits the restore. Until then the directory holds no manager, and the command can be repeated.
     try LogDatabase.found(beginning, dataDirectory: directory.path)
-    // With a worker's certificate, the next start would remove the log again.
+    // Remove the worker's certificate, or the next start would treat the node as demoted and delete the log.
     if worker != nil { directory.security.removeCredentials() }
     let steps = worker == nil ? [afterStart(configuration)] : Self.stepsOfSurvivor(nodeID, configuration, in: after)
     options.console.write(text(backup, configuration, givenUp: givenUp.map(\.id), remarks: remarks, steps: steps))
   }
 
-  /// Returns the directory's node if it is this cluster's worker, which becomes the manager with its tasks and data.
+  /// Returns the directory's node if it is a worker of this cluster. That worker becomes the manager, and keeps its
+  /// tasks and data.
   private func worker(in directory: DataDirectory, of view: StoreView) throws -> NodeID? {
     try directory.finishTransition()
     guard case .worker(let credentials) = try directory.occupant(), credentials.identity.cluster == view.cluster?.id

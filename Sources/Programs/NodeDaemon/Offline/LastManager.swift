@@ -66,7 +66,7 @@ struct LastManager {
       """
   }
 
-  /// Refuses if one of these managers answers, because it may still form a quorum, with or without this one.
+  /// Refuses if one of these managers answers, because it may still form a quorum, with or without this manager.
   static func refuseReachable(_ others: [ClusterNode]) async throws {
     let reachable = await withTaskGroup(of: ClusterNode?.self) { group in
       for other in others { group.addTask { await answers(other) ? other : nil } }

@@ -38,7 +38,7 @@ package struct NodeDeparture: Sendable {
     let directory = DataDirectory(dataDir)
     let own = try credentials(directory)
     if (try? SupersededMark(directory.path).check()) == nil {
-      // The daemon of a superseded manager ends by itself, and may still be stopping.
+      // Wait, because the daemon of a superseded manager exits by itself, and may still be stopping.
       for _ in 0..<300 where try directory.isInUse() { try await Task.sleep(for: .milliseconds(100)) }
     }
     let isServed = try directory.isInUse()
@@ -91,7 +91,7 @@ package struct NodeDeparture: Sendable {
   }
 
   /// Refuses to delete a manager's log unless the cluster has answered that it does not know the node. A refused
-  /// certificate is no such answer, because a wrong clock has the same effect.
+  /// certificate does not prove that, because a wrong clock also gets certificates refused.
   private func requireNoVote(_ own: NodeCredentials, in directory: DataDirectory, after error: any Error) throws {
     guard own.identity.role == .manager, LogDatabase.exists(dataDirectory: directory.path) else { return }
     let others = try? PeerBook(dataDirectory: directory.path, logger: .silent).apiAddresses(except: own.identity.node)
@@ -114,7 +114,7 @@ package struct NodeDeparture: Sendable {
   private func addresses(_ directory: DataDirectory, _ own: NodeCredentials) async throws -> [String] {
     var known: [String] = []
     if own.identity.role == .manager {
-      // Only the other managers are asked, because this one ends during the removal.
+      // Only the other managers are asked, because this manager's daemon exits during the removal.
       known = try PeerBook(dataDirectory: directory.path, logger: .silent).apiAddresses(except: own.identity.node)
     } else {
       if let journal = try? Worker.Journal(path: "\(directory.path)/worker.sqlite") {

@@ -37,7 +37,8 @@ package struct NodeReset {
       + "if the cluster goes on, run 'warren leave' instead"
   }
 
-  /// Can be repeated after a failure, because the credentials that identify the node's containers are deleted last.
+  /// Resets the node. This can be repeated after a failure, because the credentials that identify the node's containers
+  /// are deleted last.
   package func run() async throws {
     if await SystemdUnit.runs(directory) { try await SystemdUnit.disable() }
     if try directory.isInUse() {

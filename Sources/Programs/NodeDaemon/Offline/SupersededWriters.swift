@@ -4,10 +4,11 @@ import Logging
 import RaftStorage
 import Worker
 
-/// The tasks with data on a manager that was replaced. The cluster has moved on without that data, so they would serve
-/// old data, and accept writes that nobody keeps.
+/// Stops the tasks that have data on a superseded manager. The cluster has continued without that data, so these tasks
+/// would serve old data, and accept writes that are then lost.
 ///
-/// The daemon stops them when it learns that it was replaced. After a crash, the next start or `leave` stops them.
+/// The daemon stops the tasks when it learns that the manager was superseded. After a crash, the next start or `leave`
+/// stops them.
 enum SupersededWriters {
   private static let patience = Duration.seconds(30)
 
@@ -20,7 +21,7 @@ enum SupersededWriters {
     }
   }
 
-  /// Does nothing unless the directory has a `SupersededMark`. No agent may be running on it.
+  /// Does nothing unless the directory has a `SupersededMark`. No agent may be running on the directory.
   static func stop(in directory: DataDirectory, logger: Logger) async throws {
     guard SupersededMark(directory.path).exists, let credentials = try directory.credentials() else { return }
     let configuration = try DaemonConfiguration(

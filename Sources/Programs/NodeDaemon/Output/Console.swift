@@ -1,4 +1,5 @@
-/// Where a daemon or an offline operation prints for its user. Log lines go to the logger instead.
+/// The output through which a daemon or an offline operation prints messages for its user. Log lines go to the logger
+/// instead.
 package struct Console: Sendable {
   /// Writes text to standard output as it is.
   let write: @Sendable (String) -> Void

@@ -13,8 +13,8 @@ enum SystemdUnit {
 
   static var isAvailable: Bool { access("/run/systemd/system", F_OK) == 0 }
 
-  /// Tells a shutdown of the machine from a restart of the daemon. Both arrive as SIGTERM.
-  /// False without systemd; see sd_booted(3) and systemctl(1).
+  /// Whether the machine is shutting down, as opposed to the daemon being restarted. Both arrive as SIGTERM. False
+  /// without systemd; see sd_booted(3) and systemctl(1).
   static func isMachineShuttingDown() async -> Bool {
     guard isAvailable else { return false }
     return (try? await Tool.run("systemctl", ["is-system-running"]))?.output.hasPrefix("stopping") ?? false

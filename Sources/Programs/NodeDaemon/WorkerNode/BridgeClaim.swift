@@ -3,7 +3,8 @@ import Glibc
 import HostNetwork
 
 /// An exclusive lock on a bridge, and on the network namespaces and nftables table named after it. A second daemon
-/// would treat them as leftovers and cut off the first one's containers. Held until `deinit` or the end of the process.
+/// would treat them as leftovers and disconnect the first daemon's containers. The lock is held until `deinit` or the
+/// end of the process.
 final class BridgeClaim: Sendable {
   private let descriptor: Int32
 

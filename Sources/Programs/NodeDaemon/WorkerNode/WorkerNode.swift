@@ -76,7 +76,7 @@ struct WorkerNode: Service {
     let mesh = Mesh(configuration.meshSettings(key, managers: managers), logger: logger)
     routing = ClusterRouting(
       node: nodeID, publicKey: key.publicKey, network: network, mesh: mesh, resolver: resolver, logger: logger)
-    // A port that another program took first is left out: Warren can neither yield it nor take it back.
+    // Skip a port that another program took first, since Warren can neither yield that port nor take it back.
     var holders: [any PortHolder] = listeners.filter { $0.isOpen || configuration.hasYielded($0.port) }
     if configuration.canYield(.mesh) { holders.append(mesh) }
     ownPorts = try await OwnPortReconciler(holders: holders, record: YieldRecord(dataDirectory: data), logger: logger) {
@@ -167,7 +167,8 @@ struct WorkerNode: Service {
     }
   }
 
-  /// Closes the connection before containerd is stopped, so that its shutdown does not race with a reconnection.
+  /// Closes the connection before containerd is stopped, so that containerd's shutdown does not race with a
+  /// reconnection.
   private func runAgent() async throws {
     try await firstToEnd(
       { await client.run() },

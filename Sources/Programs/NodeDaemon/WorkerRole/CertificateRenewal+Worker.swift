@@ -25,7 +25,8 @@ extension CertificateRenewal {
       authority: {
         // Managers do not announce the end of an authority's rotation, so the worker checks for it once an hour.
         let isRecent = .now - renewedAt.withLockedValue { $0 } < .seconds(3600)
-        // A new connection costs ten times the traffic, so it is made only if the session does not confirm the pin.
+        // A new connection costs ten times as much traffic as asking over the session, so connect only if the session
+        // does not confirm the pin.
         if let pin = await session.authority(), pin == credentials.value?.trust.pins.first?.text {
           return Authority(pin: pin, isBeingReplaced: isRecent)
         }

@@ -54,7 +54,7 @@ struct WorkerReadiness: Service {
   }
 
   private func untilConnected() async throws {
-    // Polling is good enough here: it takes a few rounds, once in the life of the process.
+    // Polling is good enough here, because the wait lasts a few iterations and happens once per process.
     let end = ContinuousClock.now + Self.patience
     while ContinuousClock.now < end, await !agent.isConnected { try await Task.sleep(for: .milliseconds(10)) }
   }

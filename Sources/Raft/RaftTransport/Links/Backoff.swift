@@ -15,9 +15,9 @@ package struct Backoff: Sendable {
 
   package init() {}
 
-  /// Resets the backoff, when the member may be back or may just have died. One death causes several resets and another
-  /// may follow at once, hence the burst. The limit keeps a peer that accepts connections only to close them from
-  /// causing a busy loop.
+  /// Resets the backoff. Call it when the member may be back or may just have died. Resets are allowed in bursts,
+  /// because one death causes several and another death may follow at once. They are rate-limited, because a peer that
+  /// accepts connections and closes them at once would otherwise cause a busy loop.
   /// - Returns: whether the backoff was reset.
   package mutating func hurry(at now: Duration) -> Bool {
     let earned = Int((now - countedAt) / Self.hurryInterval)
@@ -31,7 +31,7 @@ package struct Backoff: Sendable {
     return true
   }
 
-  /// Resets the backoff after a connection ended. If no reset is left, skips the fast attempts instead.
+  /// Resets the backoff after a connection has ended. If the rate limit forbids that, skips the fast attempts instead.
   package mutating func ended(at now: Duration) { if !hurry(at: now) { step = max(step, Self.hurried.count) } }
 
   /// Whether the latest attempt was one of the fast ones.

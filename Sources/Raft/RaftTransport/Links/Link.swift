@@ -12,7 +12,7 @@ final class Link {
     case closed
   }
 
-  /// The bytes to encode in one write. The control link shares the event loop, and must not wait long.
+  /// The byte limit of one write. It is small because the control link shares the event loop, and must not wait long.
   private static let batch = 256 << 10
 
   private let purpose: Purpose

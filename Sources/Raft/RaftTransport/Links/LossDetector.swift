@@ -1,7 +1,7 @@
 /// Detects that a member's process has very probably died, long before an election timeout would.
 ///
-/// A member is lost when the other end has closed every connection with it, and `attempts` reconnects in a row have
-/// completed no handshake. A connection that timed out, or that this side closed, disarms the detector until the next
+/// A member is lost when the other end has closed every connection with it, and the handshake of `attempts` consecutive
+/// reconnects has failed. A connection that timed out, or that this side closed, disarms the detector until the next
 /// handshake, so a network partition is not taken for a death.
 package struct LossDetector: Sendable {
   /// The way in which an established connection ended.
@@ -35,7 +35,7 @@ package struct LossDetector: Sendable {
   package mutating func answered() { failures = 0 }
 
   /// Records the end of an established connection.
-  /// - Returns: whether the member is now lost. It is true only once until the next handshake.
+  /// - Returns: whether the member is now lost. The result is true at most once between two handshakes.
   package mutating func ended(_ end: End) -> Bool {
     established -= 1
     if end != .byPeer { isArmed = false }

@@ -20,7 +20,7 @@ final class Outbox: Sendable {
     var isScheduled = false
   }
 
-  /// The work for the event loop that is in no send queue: drops to report, and snapshots to send.
+  /// The event loop's work outside the send queues: dropped messages to report, and snapshots to send.
   struct Leftovers {
     /// The number of dropped messages for each member.
     var dropped: [MemberID: Int] = [:]
@@ -32,7 +32,7 @@ final class Outbox: Sendable {
 
   init(limits: TransportLimits) { self.limits = limits }
 
-  /// - Returns: whether the caller must wake the event loop. It is true only once until the loop calls `begin`.
+  /// - Returns: whether the caller must wake the event loop. It is true at most once between two calls of `begin`.
   func add(_ messages: [Message]) -> Bool {
     state.withLockedValue { state in
       for message in messages {

@@ -31,8 +31,8 @@ final class OutgoingConnection: ChannelInboundHandler {
   private let hello: Hello
   private let security: TransportSecurity
   private let incidents: Incidents
-  /// Whether any manager's certificate will do, and not only that of `hello.to`. It is set for connections that only
-  /// tell a former member that it is superseded.
+  /// Whether the certificate of any manager is accepted, and not only that of `hello.to`. This is set for connections
+  /// whose only purpose is to tell a former member that it is superseded.
   private let toAnyManager: Bool
   private var callbacks: Callbacks?
   private var reader = FrameSplitter(limit: FrameLimits.hello)

@@ -49,7 +49,7 @@ final class Peer {
   func accepted(_ connection: IncomingConnection) {
     loss.connected()
     origin = connection.channel.remoteAddress?.ipAddress
-    // The member opens a new connection only after it has abandoned the old one, so count that as closed by the peer.
+    // The member opens a new connection only after abandoning the old one, so treat the old one as closed by the peer.
     let old = incoming.updateValue(connection, forKey: connection.purpose)
     old?.close(.byPeer)
     for link in links { link.hurry() }

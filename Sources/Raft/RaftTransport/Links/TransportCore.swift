@@ -113,7 +113,7 @@ final class TransportCore {
     for option in SocketOption.all(silence: limits.silence) {
       bootstrap = bootstrap.channelOption(option.option, value: option.value)
     }
-    // Connect to an IP literal directly, as most addresses are. Resolving a name takes another thread and more time.
+    // Connect directly to an IP literal, the usual case. Resolving a name needs another thread and more time.
     let literal = try? SocketAddress(ipAddress: address.host, port: address.port)
     let connected = literal.map(bootstrap.connect(to:)) ?? bootstrap.connect(host: address.host, port: address.port)
     connected.assumeIsolated().whenComplete { result in

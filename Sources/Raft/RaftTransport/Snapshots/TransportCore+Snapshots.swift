@@ -3,7 +3,7 @@ import NIOCore
 import Raft
 
 extension TransportCore {
-  /// Starts the transfer that a `.snapshot` message asks for. It fails at once if one to that member is running.
+  /// Starts the transfer that a `.snapshot` message asks for. Fails at once if a transfer to that member is running.
   func sendSnapshot(_ message: Message) {
     guard let user else { return }
     guard !isStopped, let peer = peers[message.to], !peer.isSendingSnapshot else {

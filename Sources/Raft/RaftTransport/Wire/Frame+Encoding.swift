@@ -96,8 +96,8 @@ extension Warren_Raft_V1_Message {
 }
 
 extension Raft.Message {
-  /// Returns the index of the entry at `offset`, which is not sent. An append's entries follow its `index`, and a
-  /// proposal's entries have no index yet.
+  /// The index of the entry at `offset`. Entry indexes are not sent: the entries of an append follow the message's
+  /// `index`, and the entries of a proposal have no index yet.
   func entryIndex(_ offset: Int) -> LogIndex { kind == .append ? index &+ UInt64(offset) &+ 1 : 0 }
 }
 

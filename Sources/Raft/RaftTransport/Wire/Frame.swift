@@ -48,8 +48,8 @@ package struct Hello: Hashable, Sendable {
 package enum Purpose: Int, Sendable, CaseIterable {
   /// Small messages that must not wait behind data, such as heartbeats, votes and acknowledgements.
   case control = 1
-  /// Appends and forwarded proposals. Empty appends go here too, because a follower rejects an append that has
-  /// overtaken the one before it.
+  /// Appends and forwarded proposals. Empty appends use this connection too, because a follower rejects an append that
+  /// arrives before the preceding one.
   case bulk = 2
   /// The transfer of one snapshot.
   case snapshot = 3

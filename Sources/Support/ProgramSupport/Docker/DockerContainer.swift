@@ -83,9 +83,10 @@ package struct DockerContainer: Sendable {
     labels["com.docker.compose.\(label)", default: ""].split(separator: ",").map(String.init)
   }
 
-  /// Makes a path from a label absolute. Compose 1 records paths as typed, but not the working directory. That
-  /// directory is found by following the first file's path backwards from the project's directory, which holds that
-  /// file. If the two do not fit, as with `--project-directory`, the project's directory is assumed.
+  /// Makes a path from a Compose label absolute. Compose 1 records paths as typed, but not the working directory. The
+  /// first Compose file is in the project's directory, so the working directory is derived from that directory and the
+  /// file's relative path. If the two are inconsistent, as with `--project-directory`, the working directory is assumed
+  /// to be the project's directory.
   private func resolve(_ path: String) -> String? {
     if path.hasPrefix("/") { return path }
     guard let project = projectDirectory, project.hasPrefix("/") else { return nil }

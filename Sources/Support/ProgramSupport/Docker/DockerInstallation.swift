@@ -33,11 +33,12 @@ package struct DockerInstallation: Sendable {
   /// Whether this user can read the daemon's files. Usually only root can.
   package var isReadable: Bool { access(root, R_OK | X_OK) == 0 }
 
-  /// All containers in the daemon's files. While the daemon is stopped, `isRunning` may be stale after a power cut, or
-  /// correct because of `live-restore`.
+  /// All containers in the daemon's files. While the daemon is stopped, a container's `isRunning` is unreliable: it may
+  /// be stale after a power cut, or be correct because of `live-restore`.
   package var storedContainers: [DockerContainer] { containers { _ in true } }
 
-  /// The running containers; empty if the daemon is stopped. Others are not decoded, as a node asks every few seconds.
+  /// The running containers; empty if the daemon is stopped. Stopped containers are skipped without being decoded,
+  /// because a node reads this property every few seconds.
   package var runningContainers: [DockerContainer] {
     if socket == nil { return [] }
     return containers { $0.firstRange(of: Data(#""Running":true"#.utf8)) != nil }.filter(\.isRunning)

@@ -62,7 +62,8 @@ struct BucketEditor: RepositoryEditor {
     return [:]
   }
 
-  /// `salvage` has already deleted the packs. restic can delete an unreadable index file, but not such a snapshot.
+  /// Ensures that a damaged file is gone. `salvage` has already deleted the packs, and rebuilding the index deletes an
+  /// unreadable index file. restic cannot delete an unreadable snapshot file, so that case throws.
   func delete(_ kind: RepositoryFileKind, _ id: String) async throws {
     if kind == .index { try await restic.rebuildIndex() }
     guard try await restic.ids(of: kind == .pack ? "packs" : kind.rawValue).contains(id) else { return }

@@ -6,7 +6,7 @@ import Foundation
 /// 1. `init` reads all data, and changes nothing.
 /// 2. `dropDamage` takes the unreadable blobs out of the index. A damaged pack is deleted only after its other blobs
 ///    are in a new pack that has been read back and is in the index.
-/// 3. The caller backs up the live data, which uploads the dropped blobs that this data still contains.
+/// 3. The caller backs up the live data, which uploads again any dropped blob that the live data still contains.
 /// 4. `markRemainingDamage` marks the snapshots that stay damaged. No snapshot that can be read is removed.
 package struct RepositoryRepair: Sendable {
   private let restic: Restic
@@ -96,7 +96,8 @@ package struct RepositoryRepair: Sendable {
     for id in corruptSnapshotFiles where reasonToKeepSnapshotFiles == nil { try await editor.delete(.snapshot, id) }
     for id in corruptIndexFiles { try await editor.delete(.index, id) }
     if corruptIndexFiles.isEmpty { return try await replaceDamagedPacks() }
-    // Two passes: first the packs that the remaining index files list, then the packs that the rebuilt index adds.
+    // Make two passes. The first handles the packs that the remaining index files list, and the second handles the
+    // packs that rebuilding the index has added.
     for _ in 1...2 {
       hasSalvaged = false
       packs = try await examinePacks(namedIn: restic.findDamage(reading: .all)?.damage ?? RepositoryDamage())
@@ -124,7 +125,8 @@ package struct RepositoryRepair: Sendable {
   private var presentPacks: [DamagedPack] { packs.filter { $0.digest != nil } }
 
   private mutating func replaceDamagedPacks() async throws {
-    // Record and salvage before rebuilding the index, which drops all blobs of a missing or truncated pack.
+    // Record the lost blobs and salvage the intact ones first, because rebuilding the index drops all blobs of a
+    // missing or truncated pack.
     let lost = Dictionary(packs.flatMap(\.lost).map { ($0.id, $0.plaintextLength) }) { first, _ in first }
     if !lost.isEmpty { try await restic.saveMarks(damaged: [], lostLengths: lost) }
     let salvaged = try await editor.salvage(presentPacks)

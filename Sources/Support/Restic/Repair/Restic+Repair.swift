@@ -32,9 +32,10 @@ extension Restic {
     packs.isEmpty ? [:] : try await index { packs.contains($0.id) }
   }
 
-  /// Returns the placeholder packs that a repair by Warren 0.5.0 has left, with their blobs. A backup would trust them.
+  /// Returns the placeholder packs that a repair by Warren 0.5.0 has left, with their blobs. A backup would wrongly
+  /// assume that those blobs are stored.
   ///
-  /// The search reads every index file. Later versions write no placeholders, so an empty result is cached in a note.
+  /// The search reads every index file. Later versions write no placeholders, so an empty result is cached in a file.
   func placeholderPacks(_ marks: DamageMarks) async throws -> [String: [Blob]] {
     let note = cacheDirectory.flatMap { cache in
       destinationID.map { URL(filePath: "\(cache)/no-placeholders/\($0)-\(part.rawValue)") }
@@ -42,7 +43,7 @@ extension Restic {
     if let note, !marks.namesPlaceholders, FileManager.default.fileExists(atPath: note.path) { return [:] }
     let packs = try await index { !$0.blobs.isEmpty && $0.blobs.allSatisfy(\.isPlaceholder) }
     guard let note else { return packs }
-    // Errors are ignored: without the note, the next search only takes longer.
+    // Ignore errors: without the cache file, the next search only takes longer.
     try? FileManager.default.createDirectory(at: note.deletingLastPathComponent(), withIntermediateDirectories: true)
     if packs.isEmpty { try? Data().write(to: note) } else { unlink(note.path) }
     return packs
@@ -68,8 +69,8 @@ extension Restic {
     if exit.status != 0 { throw exit.messages.error(status: exit.status, of: self) }
   }
 
-  /// The data blobs that snapshots need and the index lacks, with the lengths that `saveMarks` has stored. The length
-  /// is 1 if another program has dropped the blob, or if its record is damaged.
+  /// The data blobs that snapshots need and the index lacks, with the lengths that `saveMarks` has stored. An unknown
+  /// length is given as 1, as when another program dropped the blob, or the stored lengths are damaged.
   func lostBlobs(knownFrom marks: DamageMarks) async throws -> [String: UInt32] {
     var lengths: [String: UInt32] = [:]
     for record in marks.records {

@@ -62,8 +62,8 @@ struct ContainerCgroups: Sendable {
     kernelText("\(path)/cgroup.procs").split(separator: "\n").compactMap { Int32($0) }.filter { $0 > 1 }
   }
 
-  /// A runtime freezes a container to signal all its processes, and leaves it frozen if the runtime is killed
-  /// meanwhile. With cgroup v1, no signal ends a frozen process.
+  /// Thaws a cgroup, because no signal ends a frozen process under cgroup v1. A runtime freezes a container to signal
+  /// all its processes, and the container stays frozen if the runtime is killed meanwhile.
   /// https://docs.kernel.org/admin-guide/cgroup-v1/freezer-subsystem.html
   private static func thaw(_ path: String) {
     guard let state = FileHandle(forWritingAtPath: "\(path)/freezer.state") else { return }

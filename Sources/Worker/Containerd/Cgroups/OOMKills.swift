@@ -1,6 +1,7 @@
 /// Asks the kernel how many processes of a cgroup the out-of-memory killer has ended.
 ///
-/// The cgroup outlives its processes until the container is deleted, so this still answers when the event was missed.
+/// The cgroup outlives its processes until the container is deleted, so the count is available even if containerd's OOM
+/// event was missed.
 enum OOMKills {
   /// Returns 0 if the count cannot be read. `cgroup` is an absolute path, as in the container's spec.
   static func count(cgroup: String) async -> Int {

@@ -46,7 +46,7 @@ package final class ContainerdClient: Sendable {
     grpc = GRPCClient(transport: transport)
   }
 
-  /// Keeps the connection until the task is cancelled. Calls wait until this runs.
+  /// Maintains the connection until the task is cancelled. Calls to containerd wait until `run` has started.
   package func run() async {
     // A separate task, because a call can hang on cancelled connections; see `GRPCClient.whileConnected`.
     let connections = Task { try? await grpc.runConnections() }
@@ -65,7 +65,7 @@ package final class ContainerdClient: Sendable {
   /// Makes one call with the namespace, an optional lease, a timeout and this client's message limits.
   ///
   /// - Parameters:
-  ///   - action: completes "could not …" in errors: `create the container web.1`.
+  ///   - action: the text that follows "could not" in an error message, such as `create the container web.1`.
   ///   - timeout: nil for calls that may take any time, such as `Wait`. Waiting for the socket counts against it.
   ///   - lease: protects what the call creates from garbage collection.
   /// - Throws: `WarrenError`, and `CancellationError` when the calling task was cancelled.
@@ -109,9 +109,9 @@ package final class ContainerdClient: Sendable {
     }
   }
 
-  /// Makes a call that creates something. A cancelled caller still waits a while for the answer: otherwise containerd
-  /// could create the object after the caller has cleaned up.
-  /// - Throws: also `CancellationError`, in which case the object may exist.
+  /// Makes a call that creates an object in containerd. If the caller is cancelled, it still waits a while for the
+  /// answer, because containerd could otherwise create the object after the caller has cleaned up.
+  /// - Throws: the errors of `call`. After a `CancellationError`, the object may exist.
   @discardableResult
   func making<Request: Message, Response>(
     _ action: String, timeout: Duration? = .seconds(30), _ method: @escaping UnaryMethod<Request, Response>,

@@ -3,7 +3,7 @@ import GRPCCore
 import GRPCSupport
 
 extension WarrenError {
-  /// Converts the error of a call to containerd. `action` completes "could not …" in the message.
+  /// Converts the error of a call to containerd. `action` is the text that follows "could not" in the message.
   init(_ error: RPCError, action: String, socketPath: String) {
     let code = Code(error.code)
     switch code {

@@ -97,7 +97,8 @@ package final class AttachedProcess: Sendable {
     delivered.continuation.finish()
   }
 
-  /// Forwards the client's input. If the input breaks off, stdin stays open, so a partial file does not look complete.
+  /// Forwards the client's input. If the client disconnects, stdin stays open, so that the process does not mistake
+  /// partial input for a complete file.
   private func feed(_ input: AsyncStream<ExecInput>) async {
     for await event in input {
       switch event {

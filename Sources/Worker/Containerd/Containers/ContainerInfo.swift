@@ -17,7 +17,7 @@ package struct ContainerInfo: Hashable, Sendable, Identifiable {
   package var id: String
   package var labels: [String: String] = [:]
   package var image = ""
-  /// The recipe's memo; empty when only a snapshot or a process is left.
+  /// The data stored as `ContainerRecipe.memo`; empty when only a snapshot or a process is left.
   package var memo: [UInt8] = []
   package var state: State
   /// The first process's pid; 0 unless the container is created, running or paused.

@@ -13,9 +13,9 @@ extension Containers {
     let hasTerminal: Bool
   }
 
-  /// Checks that the sources of bind mounts exist. It can hang on an unreachable file server, so call it before
-  /// `prepare`, when no other task has to wait for it.
-  /// - Throws: `WarrenError(.failedPrecondition)` naming what is missing or does not answer.
+  /// Checks that the sources of bind mounts exist. The check can hang on an unreachable file server, so call it before
+  /// `prepare`: until then, a delay holds up no other task.
+  /// - Throws: `WarrenError(.failedPrecondition)` naming the source that is missing or does not respond.
   package func checkMounts(_ spec: ContainerSpec) async throws {
     for mount in spec.mounts where mount.kind == .bind {
       guard let isThere = try await NodePath.exists(mount.source, clock: .continuous) else {
@@ -35,8 +35,8 @@ extension Containers {
     try await createTask(try await prepare(recipe))
   }
 
-  /// Prepares the container's files and records it. Needs neither the network namespace nor the mounted files to exist
-  /// yet, so they can be made at the same time.
+  /// Prepares the container's files and creates its record in containerd. The network namespace and the mounted files
+  /// need not exist yet, so the caller can create them concurrently.
   ///
   /// - Throws: `WarrenError(.alreadyExists)` when there is a container or a leftover of that name: delete it first.
   package func prepare(_ recipe: ContainerRecipe) async throws -> Prepared {

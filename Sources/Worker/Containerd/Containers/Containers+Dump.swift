@@ -14,7 +14,7 @@ extension Containers {
       isDump: true)
   }
 
-  /// Kills a dump that has lost its reader, and would otherwise hold its database locks for ever.
+  /// Kills a dump command whose reader is gone. The command would otherwise hold its database locks for ever.
   package func endDump(in id: String) async {
     let directory = "\(configuration.runDirectory)/exec/\(Identifier<ExecCommand>.random())"
     guard let fifos = try? ExecFIFOs(directory: directory, hasErrorStream: false) else { return }

@@ -25,8 +25,8 @@ extension Containers {
     return stream
   }
 
-  /// containerd does not confirm a subscription, so this publishes a marker event until it comes back. From then on no
-  /// event is missed, and the containers are listed.
+  /// Subscribes to events, and then lists the containers. containerd does not confirm a subscription, so this method
+  /// publishes a marker event until it receives the marker back. From then on no event is missed.
   private func subscribe(_ continuation: AsyncStream<[ContainerInfo]>.Continuation) async throws {
     let mark = UInt64.random(in: .min ... .max)
     try await withThrowingTaskGroup(of: Void.self) { group in

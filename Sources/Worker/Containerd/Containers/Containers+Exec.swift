@@ -8,7 +8,8 @@ extension Containers {
   /// Runs a command in a running container.
   ///
   /// - Parameter input: the command's stdin, which closes at `.stdinClosed` or at the stream's end.
-  /// - Parameter leavesNoZombies: aborts through `ProcessTree`, which may let a script run one more step.
+  /// - Parameter leavesNoZombies: whether an aborted command is killed with `ProcessTree`, children first. That leaves
+  ///   no zombies, but a script may run one more step before it dies.
   /// - Returns: the output as it comes. `.exit` is last, with 127 when there is no such program and 126 when it cannot
   ///   be run. A reader that stops early ends the command, and what it has started, with SIGKILL.
   /// - Throws: `WarrenError` when the container does not run, or has no such user.
@@ -30,8 +31,8 @@ extension Containers {
       leavesNoZombies: leavesNoZombies,
       fifos: try ExecFIFOs(directory: "\(configuration.runDirectory)/exec/\(execID)", hasErrorStream: !command.tty))
     do {
-      // Cancellation must not interrupt the start: if nobody reads the output of a starting command, it blocks every
-      // other request to its container.
+      // Cancellation must not interrupt the start: a starting command whose output is not read blocks every other
+      // request to its container.
       let streams = try await freezer.whileThawed(id) { [process] in
         try await ContainerdClient.finishing { try await exec.start(process, size: command.size) }
       }

@@ -2,7 +2,7 @@ import ClusterModel
 
 extension Containers {
   /// Runs `work` while the containers are frozen. Starts, signals and commands wait meanwhile.
-  /// - Parameter work: cancelled at the limit, and must return at once then.
+  /// - Parameter work: is cancelled when `limit` expires, and must then return at once.
   /// - Returns: how long the containers were frozen.
   /// - Throws: `DeadlineExceeded` at the limit.
   package func whileFrozen(

@@ -3,7 +3,8 @@ import Foundation
 
 extension Containers {
   /// Runs `body` with the host path of a directory in the recipe's image, or with nil if there is no such directory.
-  /// Call it before `prepare`. It uses the container's snapshot, so that `delete` can clean up after a crash.
+  /// Call this method before `prepare`. The image is mounted from the container's own snapshot, so `delete` can clean
+  /// up after a crash.
   package func withImageDirectory(_ path: String, of recipe: ContainerRecipe, _ body: (String?) async throws -> Void)
     async throws
   {

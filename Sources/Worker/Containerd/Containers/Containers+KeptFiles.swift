@@ -3,7 +3,8 @@ import SwiftProtobuf
 
 /// Writable layers that outlive their container, so that the next container starts with the same files.
 extension Containers {
-  /// The label of a kept snapshot. With `containerLabel`, the snapshot would count as a leftover after its container.
+  /// The label of a kept snapshot. It differs from `containerLabel`, which would make the snapshot look like a leftover
+  /// once its container is deleted.
   static let keptFilesLabel = "warren.kept-files"
 
   /// The labels of each kept snapshot, by its name (`ContainerRecipe.keptFiles`).
@@ -12,7 +13,7 @@ extension Containers {
   }
 
   /// The directory that holds the files written to the kept snapshot `name`; nil if there is none. With the native
-  /// snapshotter it also holds a copy of the image.
+  /// snapshotter, the directory also holds a copy of the image.
   package func keptFilesDirectory(_ name: String) async throws -> String? {
     for snapshotter in Self.snapshotters {
       do {

@@ -14,8 +14,8 @@ extension Containers {
   }
 
   /// The bytes, by device, of deleted files that the container still has open. Blocks while reading /proc.
-  /// - Parameter rootDevice: the device that holds the container's own files. Their overlay reports another device
-  ///   number.
+  /// - Parameter rootDevice: the device that holds the container's own files. Files on the container's overlay report a
+  ///   different device number, and are counted under this device.
   package func deletedOpenBytes(of id: String, rootDevice: UInt64) -> [UInt64: Int64] {
     let pids = ContainerCgroups(namespace: client.namespace).members(of: id)
     var root = stat()

@@ -12,7 +12,7 @@ extension Containers {
     let files = LayeredFiles(try await mounts(of: container.snapshotKey, in: container.snapshotter))
     let names = ImageUsers(passwd: files.text("/etc/passwd")).namesByID
     let uptime = Duration.seconds(Double(kernelText("/proc/uptime").prefix { $0 != " " }) ?? 0)
-    // The list has to fit into one message.
+    // Limit the number of processes and the length of their commands, because the list must fit into one message.
     let pids = listed.map(\.pid).sorted().prefix(10_000)
     let commandBytes = min(4096, (1 << 20) / max(1, pids.count))
     return pids.compactMap { pid in

@@ -6,8 +6,9 @@ package import OCI
 import SwiftProtobuf
 
 extension Containers {
-  /// Runs `body` with a descriptor of a created or running container's root, with its mounts. `body` closes it.
-  /// - Throws: also when the container ends meanwhile, because its volumes vanish from below the root then.
+  /// Runs `body` with a descriptor of the root directory of a created or running container, including its mounts.
+  /// `body` must close the descriptor.
+  /// - Throws: an error if the container ends while `body` runs, because its volumes then disappear from that root.
   package func withRoot(of id: String, _ body: (Int32) async throws -> Void) async throws {
     let root = clinux_open_namespace_root(try await livePID(id))
     do {

@@ -15,7 +15,8 @@ package struct Containers: Sendable {
   let appArmor = AppArmor()
   package let freezer: ContainerFreezer
 
-  /// Labels a snapshot with its container's id, so that it is found when the container is gone.
+  /// The label that holds the container id of a snapshot, so that the snapshot can be found after the container is
+  /// gone.
   static let containerLabel = "warren.container"
   static let stopSignalLabel = "warren.stop-signal"
   /// The key of the memo among a container's extensions, which containerd stores unchanged.

@@ -30,7 +30,7 @@ struct ExecFIFOs {
     return descriptor
   }
 
-  /// Opens stdin for reading too, because a pipe that has no reader yet counts as broken.
+  /// Opens stdin in read-write mode, because a write-only pipe counts as broken until it has a reader.
   func openForWriting() throws -> Int32 {
     let descriptor = open(stdin, O_RDWR | O_NONBLOCK | O_CLOEXEC)
     guard descriptor >= 0 else { throw Self.failure("open", stdin) }

@@ -72,8 +72,8 @@ struct ExecProcess: Sendable {
     do {
       return try await startPrepared()
     } catch let error as WarrenError where error.code == .unavailable {
-      // containerd ended during the call, and the shim may have started the command. It is never started again: a
-      // second start after a failed one panics the shim, which ends the container (`execProcess.start` in containerd's
+      // containerd ended during the call, and the shim may have started the command. Never retry the start: a second
+      // start after a failed one makes the shim panic, which ends the container (`execProcess.start` in containerd's
       // pkg/process/exec.go closes a channel twice).
       guard let pid = try await startedPID() else { throw error }
       return pid
@@ -158,7 +158,7 @@ struct ExecProcess: Sendable {
         return result
       }
       let limit = Task {
-        // Extend the limit while a slow reader is still taking what the command wrote before it ended.
+        // Extend the time limit while a slow reader is still consuming output that the command wrote before it ended.
         let before = flow.withLockedValue { $0.taken }
         repeat {
           try await Task.sleep(for: Self.drainLimit)

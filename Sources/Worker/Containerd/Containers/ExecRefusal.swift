@@ -8,10 +8,10 @@ struct ExecRefusal: Error, Equatable {
   let exitCode: Int32
   let words: String
 
-  /// Nil unless the message blames the command, rather than the container or the runtime.
+  /// Parses an error message. Returns nil unless the error lies with the command, not the container or the runtime.
   ///
-  /// - Parameter words: containerd's message, which includes that of runc or crun: `OCI runtime exec failed: exec
-  ///   failed: …: exec: "x": executable file not found in $PATH: unknown`.
+  /// - Parameter words: containerd's message, which includes the message of runc or crun: `OCI runtime exec failed:
+  ///   exec failed: …: exec: "x": executable file not found in $PATH: unknown`.
   init?(_ words: String) {
     let text = words.lowercased()
     guard text.contains("oci runtime exec failed") else { return nil }

@@ -5,13 +5,13 @@ import NIOConcurrencyHelpers
 
 /// Checks whether paths that a user named exist on the node.
 ///
-/// A file system whose server is gone may block a thread for ever. So each check gets its own thread, instead of one of
-/// the few that all of Warren shares.
+/// A file system whose server is gone may block a thread for ever. So each check gets its own thread, instead of a
+/// thread from Swift's small shared pool.
 enum NodePath {
   /// The number of threads that are checking each path.
   private static let asking = NIOLockedValueBox<[String: Int]>([:])
-  /// The limit of threads for one path. The worker starts fewer checks at once, so reaching it means that the file
-  /// system hangs.
+  /// The maximum number of threads for one path. The worker runs fewer concurrent checks than this, so reaching the
+  /// limit means that the file system hangs.
   private static let mostAsking = 64
 
   /// - Parameter look: access(2), except in tests.

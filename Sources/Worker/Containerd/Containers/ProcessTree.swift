@@ -8,7 +8,7 @@ import Glibc
 struct ProcessTree {
   private let deadline: ContinuousClock.Instant
 
-  /// Returns after `limit` at the latest; processes may be left then.
+  /// Kills `root` and its descendants. Returns after `limit` at the latest, even if some processes are still alive.
   static func kill(_ root: Int32, within limit: Duration = .milliseconds(500)) async {
     await withCheckedContinuation { continuation in
       Thread.detachNewThread {
@@ -19,7 +19,7 @@ struct ProcessTree {
   }
 
   private func kill(_ pid: Int32) {
-    // A stopped process cannot fork between the listing of its children and its own kill.
+    // Stop the process first, so that it cannot fork after its children have been listed.
     while ContinuousClock.now < deadline, Glibc.kill(pid, SIGSTOP) == 0 {
       spin { [nil, "T", "Z"].contains(Self.state(of: pid)) }
       let children = Self.children(of: pid)

@@ -2,7 +2,8 @@ import ClusterModel
 import FoundationEssentials
 package import Logging
 
-/// The containerd that this node uses: the system's instance if it answers, or else a private one that Warren starts.
+/// The containerd that this node uses: the system's instance if it answers, or else a private instance that Warren
+/// starts.
 ///
 /// The private instance runs in a separate session, so it survives if Warren is killed, and the next daemon adopts it.
 /// Containers belong to their shims, so they outlive both Warren and containerd. Under systemd, Warren's unit needs
@@ -53,7 +54,7 @@ package struct ContainerdDaemon: Sendable {
     case .system: chosen = system
     case .own: chosen = try makeOwn(configuration, logger: logger)
     case nil:
-      // The probe waits for a missing socket to appear, which would only delay the node's start.
+      // Check that the socket exists first: the probe would wait for it to appear, and so delay the node's start.
       var useSystem = FileManager.default.fileExists(atPath: system.socketPath)
       if useSystem { useSystem = await ContainerdProbe.answers(system.socketPath, within: .seconds(3)) }
       chosen = useSystem ? system : try makeOwn(configuration, logger: logger)

@@ -102,7 +102,7 @@ struct OwnContainerd: Sendable {
     if let runDirectory {
       try FileManager.default.createDirectory(
         atPath: runDirectory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o711])
-      // The shims hand each command to runc in a temporary file.
+      // Set TMPDIR to a directory in memory, because the shims pass each command to runc in a temporary file.
       environment.append("TMPDIR=\(runDirectory)")
     }
     let state = stateDirectory
@@ -121,7 +121,8 @@ struct OwnContainerd: Sendable {
     return process
   }
 
-  /// The state directory. Earlier versions kept it on disk; it moves to memory once no shim uses it, as after a reboot.
+  /// The state directory. Earlier versions kept it on disk. A tmpfs is used instead as soon as no shim uses the
+  /// directory on disk, for example after a reboot.
   private var stateDirectory: String {
     let onDisk = directory + "/state"
     guard let runDirectory else { return onDisk }
@@ -132,7 +133,8 @@ struct OwnContainerd: Sendable {
     return isInUse ? onDisk : runDirectory + "/state"
   }
 
-  /// Moves the socket to a tmpfs and links to it. Each start recreates the socket, which fails on a disk out of inodes.
+  /// Makes `socketPath` a symbolic link into a tmpfs. containerd recreates its socket at each start, which would fail
+  /// on a disk that has no free inodes.
   /// - Returns: the path on which containerd is to listen.
   private func linkSocket() -> String {
     guard let target = runDirectory.map(Self.socketPath(in:)) else { return socketPath }
@@ -147,7 +149,8 @@ struct OwnContainerd: Sendable {
     if FileManager.default.contents(atPath: path) != data { try data.write(to: URL(filePath: path), options: .atomic) }
   }
 
-  /// Moves the end of a long log to `.1`. The log is truncated rather than replaced, because containerd has it open.
+  /// If the log is too long, copies its end to a file with the suffix `.1`, and empties the log. The log is truncated
+  /// rather than replaced, because containerd has it open.
   private func shortenLog() {
     var log = clinux_file()
     guard clinux_stat(logFile, &log), log.size > Self.mostLogBytes else { return }
@@ -180,8 +183,8 @@ struct OwnContainerd: Sendable {
   }
 
   /// containerd's `config.toml`, in version 2, which 1.6, 1.7 and 2.x read. It disables Kubernetes' plugins and the
-  /// snapshotters that need set-up. It extends the shim timeout, as 5 s is too short on a busy machine, and a starting
-  /// containerd kills the container of a shim that times out.
+  /// snapshotters that need set-up. It also extends the shim timeout: 5 s is too short on a busy machine, and when
+  /// containerd starts, it kills any container whose shim times out.
   private func configuration(state: String, address: String) -> String {
     """
     # Written by Warren at each start.

@@ -5,14 +5,14 @@ package import Glibc
 /// POSIX_SPAWN_SETSID, which the Glibc module leaves out.
 private let newSession: Int16 = 0x80
 
-/// Starts a program with no signal ignored or blocked, and with no descriptor of this process but its standard input,
-/// output and error.
+/// Starts a program with no signal ignored or blocked, and with no open descriptors except standard input, output and
+/// error.
 ///
 /// Descriptors that other threads open meanwhile do not leak, because the child closes all from 3 up.
 ///
 /// - Parameters:
 ///   - arguments: the program's path and its arguments.
-///   - environment: `NAME=value` each; nothing is inherited.
+///   - environment: `NAME=value` entries; nothing is inherited.
 ///   - inNewSession: lets the program outlive the session of this process.
 ///   - streams: sets up the program's descriptors 0 to 2.
 /// - Returns: the pid, which the caller must reap.

@@ -1,7 +1,7 @@
 import OCI
 
 /// One file of the Container Device Interface, which a vendor's tool writes. containerd applies such files only for
-/// Kubernetes, so its other clients do that themselves.
+/// Kubernetes, so other clients, such as Warren, must apply them themselves.
 ///
 /// https://github.com/cncf-tags/container-device-interface/blob/main/SPEC.md
 struct CDISpec: Decodable, Sendable {

@@ -45,7 +45,7 @@ package actor DeviceInventory {
 
   private func watch(_ path: String) {
     let changed = Self.changeTime(of: path)
-    // The ctime is in whole seconds, so do not trust a recent one: another change might not move it.
+    // The ctime has a resolution of one second, so do not cache a recent value: a second change might leave it equal.
     stamps.updateValue(abs(time(nil) - changed) < 2 ? nil : changed, forKey: path)
   }
 

@@ -23,7 +23,8 @@ package struct ContainerFreezer: Sendable {
     self.clock = clock
   }
 
-  /// Runs `work` while all the containers are frozen. `work` is cancelled at the limit, and must return at once then.
+  /// Runs `work` while all the containers are frozen. `work` is cancelled when `limit` expires, and must then return at
+  /// once.
   /// - Returns: how long the containers were frozen.
   /// - Throws: `DeadlineExceeded` at the limit.
   func whileFrozen(

@@ -4,7 +4,8 @@ import Foundation
 
 /// A process that thaws cgroups when the daemon dies, or stalls beyond the limit of a freeze.
 struct ThawWatchdog {
-  /// The script's stdin ends when the daemon dies. It thaws twice, as a stalled daemon may freeze a cgroup late.
+  /// The watchdog's script. Its stdin ends when the daemon dies. The script thaws the cgroups twice, because a stalled
+  /// daemon may still freeze one after the first thaw.
   private static let script = """
     trap '' HUP INT TERM
     limit=$1 word=$2

@@ -2,8 +2,8 @@ import ClusterModel
 import NIOCore
 import OCI
 
-/// Writes a download into containerd. An unfinished download has no lease, so that the next pull can resume it. A
-/// finished blob is protected by a lease that named its digest beforehand.
+/// Writes a download into containerd. An unfinished download has no lease, so that the next pull can resume it. The
+/// caller adds the digest to a lease beforehand, which protects the finished blob.
 struct ContentSink: BlobSink {
   typealias Body = @Sendable (_ offset: Int64, _ write: @escaping Write) async throws -> Void
 
@@ -14,7 +14,8 @@ struct ContentSink: BlobSink {
   /// Serialises the writers of each blob. All downloads into this containerd share it.
   let turns: DownloadTurns
 
-  /// - Throws: also `WarrenError(.dataLoss)` if the blob does not match its digest, in which case it is discarded.
+  /// - Throws: the errors of `body`, or `WarrenError(.dataLoss)` after discarding a blob that does not match its
+  ///   digest.
   func append(_ body: @escaping Body) async throws {
     try await turns.enter(descriptor.digest)
     defer { turns.leave(descriptor.digest) }

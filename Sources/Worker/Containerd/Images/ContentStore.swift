@@ -56,7 +56,7 @@ struct ContentStore: Sendable {
     }
   }
 
-  /// Stores a blob that is in memory, under a lease; it may be there already.
+  /// Stores an in-memory blob under a lease. It is not an error if containerd already has the blob.
   func store(_ bytes: [UInt8], as descriptor: Descriptor, labels: [String: String] = [:], lease: String) async throws {
     let ref = Ingest.reference(for: descriptor)
     do {
@@ -74,7 +74,7 @@ struct ContentStore: Sendable {
     }
   }
 
-  /// Adds labels to a blob, leaving its others.
+  /// Adds labels to a blob, and keeps its existing labels.
   func label(_ digest: Digest, _ labels: [String: String]) async throws {
     guard !labels.isEmpty else { return }
     try await client.unary("label content \(digest)", client.content.update) {

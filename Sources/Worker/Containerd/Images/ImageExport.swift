@@ -14,7 +14,8 @@ actor ImageExport {
   private let client: ContainerdClient
   private var pieces: ArraySlice<Piece>
 
-  /// - Parameter indexes: the indexes of `parts`, with their sizes. They preserve the digest that revisions pin.
+  /// - Parameter indexes: the image indexes of `parts`, with their sizes. Exporting them keeps the image's digest
+  ///   unchanged, which matters because service revisions are pinned to that digest.
   init(
     _ entry: ImageNames.Entry, _ parts: ImageInstaller.Parts, indexes: [(Digest, Int64)], client: ContainerdClient
   ) throws {

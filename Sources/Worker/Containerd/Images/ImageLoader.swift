@@ -41,13 +41,14 @@ struct ImageLoader: Sendable {
     throw WarrenError(.notFound, "there is no image \(digest) on this node: see warren image list.")
   }
 
-  /// Streams one file into the content store. A blob of a layout is checked against the digest that is its name.
+  /// Streams one file into the content store. A blob in an OCI layout is verified against the digest in its file name.
   private func store(_ entry: TarReader.Entry, _ reader: TarReader, lease: String) async throws
     -> ImageArchive.StoredFile
   {
     let expected = ImageArchive.digest(ofBlobAt: entry.path)
     var head = try await reader.read() ?? ByteBuffer()
-    // Read enough to detect the compression. It affects the manifest's digest, so it must not depend on chunk sizes.
+    // Read enough bytes to detect the compression. The result affects the manifest's digest, so it must not depend on
+    // how the input is split into chunks.
     while head.readableBytes < Decompression.magicBytes, let more = try await reader.read() {
       head.writeImmutableBuffer(more)
     }

@@ -13,7 +13,7 @@ struct ImageNames: Sendable {
     var createdAt: Timestamp
     /// When the image was last pulled, or last ceased to be used.
     var usedAt: Timestamp
-    /// Nil for an image that an earlier version or another program has named.
+    /// Where the image came from; nil if it was stored by an earlier version of Warren or by another program.
     var source: Source?
   }
 
@@ -68,7 +68,8 @@ struct ImageNames: Sendable {
     }
   }
 
-  /// When a tag moves, its previous image stays as `name@digest`: running revisions and rollbacks are pinned to that.
+  /// Before a tag moves to another image, keeps its previous image under the name `name@digest`. Running revisions and
+  /// rollbacks are pinned to that digest.
   func keepPrevious(_ name: String, unless digest: Digest, lease: String) async throws {
     guard !name.contains("@"), let previous = try await entry(name), previous.target.digest != digest else { return }
     try await copy(previous, to: "\(name)@\(previous.target.digest)", lease: lease)

@@ -85,8 +85,8 @@ struct ImagePuller: Sendable {
         while try await group.next() != nil { next() }
       }
     } catch let error as WarrenError where error.cause is ContentRefused {
-      // Discard the partial layers, which would keep a full disk full for as long as the pull is retried. Layers that
-      // another pull has begun or is writing stay.
+      // Discard the partial layers, which would otherwise occupy a full disk for as long as the pull is retried. Keep
+      // any layer that another pull began or is now writing.
       let ours = begun.withLockedValue { $0 }
       for layer in layers where ours.contains(layer.digest) && turns.enterIfFree(layer.digest) {
         await content.abort(Ingest.reference(for: layer))
@@ -107,7 +107,7 @@ struct ImagePuller: Sendable {
     try await client.download(blob, of: reference, into: sink, progress: progress)
   }
 
-  /// containerd's label for the origin of content. It always fits the 4096-byte limit of a label.
+  /// The label in which containerd records where content came from. It always fits the 4096-byte limit of a label.
   private func source(_ reference: ImageReference) -> [String: String] {
     ["containerd.io/distribution.source.\(reference.registry)": reference.repository]
   }

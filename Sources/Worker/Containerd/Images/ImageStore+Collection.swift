@@ -12,7 +12,7 @@ extension ImageStore {
   }
 
   /// Removes pulled images that are not in use, least recently used first. Images from archives always stay.
-  /// - Parameter inUse: asked again after each removal, because tasks arrive meanwhile.
+  /// - Parameter inUse: returns the images in use. It is called again after each removal, as new tasks may arrive.
   package func collect(while needsSpace: @Sendable () -> Bool, inUse: @Sendable () async throws -> Set<String>)
     async throws
   {

@@ -2,8 +2,9 @@ package import ClusterModel
 import OCI
 
 extension ImageStore {
-  /// Returns the disk usage of each image: its content and its unpacked layers. Shared data counts for the first image
-  /// that has it, and images in use come first. So the size of an unused image is what a prune frees.
+  /// Returns the disk usage of each image: its content and its unpacked layers. Shared data is charged to the first
+  /// image that contains it, and images in use are counted first. The sizes of the unused images therefore add up to
+  /// the space that a prune frees.
   package func diskItems(inUse: Set<String>) async throws -> [DiskItem] {
     let installer = try await installer()
     let used = Self.normalize(inUse)
@@ -29,6 +30,6 @@ extension ImageStore {
     return items
   }
 
-  /// Returns when containerd has deleted the files of removed snapshots, which it otherwise does a little later.
+  /// Makes containerd delete the files of removed snapshots now, and waits. Otherwise it deletes them a little later.
   package func collectGarbage() async throws { try await leases.with(collect: true) { _ in } }
 }

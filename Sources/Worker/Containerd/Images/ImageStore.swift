@@ -38,7 +38,8 @@ package actor ImageStore {
   ///   - refresh: whether to ask the registry for an unpinned tag's current digest. Without an answer, this node's copy
   ///     is used.
   ///   - fromPeer: copies the image from a node that loaded it from an archive, and returns whether this node's loaded
-  ///     image may now be used. Peers come before the registry, where the same name may be another image.
+  ///     image may now be used. Peers are tried before the registry, which may have a different image under the same
+  ///     name.
   package func ensure(
     _ reference: String, digest: String = "", refresh: Bool = false, mayPull: Bool = true, login: RegistryLogin? = nil,
     progress: @escaping @Sendable (PullProgress) -> Void = { _ in },
@@ -176,7 +177,8 @@ package actor ImageStore {
     }
   }
 
-  /// See `UpdateOperations.moveTag`. A node that lacks the new image forgets the tag, and so asks the registry next.
+  /// See `UpdateOperations.moveTag`. If this node lacks the new image, it removes the tag, so that the next request for
+  /// the tag goes to the registry.
   package func moveTag(to pinned: String) async throws {
     let reference = try Self.parse(pinned)
     guard let tag = reference.tag, let digest = reference.digest else { return }
@@ -205,8 +207,8 @@ package actor ImageStore {
     try await pull(try Self.parse(reference), login: login, progress: progress)
   }
 
-  /// Reads an OCI layout or `docker save` archive: tar, plain or compressed with gzip or zstd. All of it is loaded, or
-  /// nothing.
+  /// Reads an OCI layout or `docker save` archive: tar, plain or compressed with gzip or zstd. Either all of its images
+  /// are loaded, or none.
   package func load(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage] {
     let installer = try await installer()
     let names = try await ImageLoader(installer: installer).load(archive)
@@ -225,7 +227,7 @@ package actor ImageStore {
     let used = Self.normalize(inUse)
     var images: [NodeImage] = []
     for entry in try await names.all() {
-      // An image whose content is incomplete, or for another platform, is still listed: it can be removed.
+      // List an image even if it is incomplete or for another platform, so that the user can remove it.
       let size = (try? await installer.parts(of: entry.target, name: entry.name).size) ?? entry.target.size
       images.append(
         NodeImage(
@@ -245,8 +247,8 @@ package actor ImageStore {
   }
 
   /// Removes every image that is neither in use nor being pulled, with any content and snapshots no longer needed.
-  /// - Parameter inUse: references that must stay. Asked before each removal, because a removal waits for containerd's
-  ///   garbage collection and tasks arrive meanwhile.
+  /// - Parameter inUse: returns the references to keep. It is called before each removal, because new tasks may arrive
+  ///   while a removal waits for containerd's garbage collection.
   /// - Returns: the names removed, and the bytes of content and unpacked layers that were freed.
   package func prune(
     only references: [String] = [], inUse: @Sendable () async throws -> Set<String>
@@ -291,8 +293,8 @@ package actor ImageStore {
     }
   }
 
-  /// Returns the local image, if there is one. A reference with a tag and a digest also matches the bare tag at that
-  /// digest, because images loaded from archives have no digest in their name.
+  /// Returns the local image, if there is one. The reference `name:tag@digest` also matches an image named `name:tag`
+  /// that has this digest, because images loaded from archives have no digest in their name.
   private func local(_ reference: ImageReference) async throws -> PreparedImage? {
     let installer = try await installer()
     let tagged = reference.digest == nil ? nil : reference.tag.map { "\(reference.name):\($0)" }

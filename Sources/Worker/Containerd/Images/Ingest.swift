@@ -5,8 +5,8 @@ import NIOConcurrencyHelpers
 import NIOCore
 import OCI
 
-/// Writes one blob into containerd over the interactive `Write` stream. What was written stays under `ref` when the
-/// stream ends, and the next stream resumes from there.
+/// Writes one blob into containerd over the interactive `Write` stream. When the stream ends, containerd keeps the
+/// partial blob under `ref`, and the next stream resumes from there.
 struct Ingest: Sendable {
   typealias Request = Containerd_Services_Content_V1_WriteContentRequest
   typealias Response = Containerd_Services_Content_V1_WriteContentResponse
@@ -28,7 +28,7 @@ struct Ingest: Sendable {
     return "\(kind)-\(descriptor.digest)"
   }
 
-  /// Opens the blob for writing and runs `body`; its errors come out unchanged.
+  /// Opens the blob for writing and runs `body`. Errors from `body` are rethrown unchanged.
   /// - Throws: `WarrenError`: `.alreadyExists` if the content is there, `.unavailable` if another writer holds `ref`
   ///   for long.
   @discardableResult
@@ -82,7 +82,8 @@ struct Ingest: Sendable {
           })
       } catch {
         feed.finish(throwing: error)
-        // Unless this task was cancelled, the stream's end cancelled the body, so report the stream's error instead.
+        // Report the body's own error. The exception is a cancellation caused by the end of the stream rather than by
+        // this task: in that case the stream's error says more.
         if case .failure(let original)? = outcome.withLockedValue({ $0 }),
           !(original is CancellationError) || Task.isCancelled
         {

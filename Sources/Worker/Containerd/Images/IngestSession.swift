@@ -28,8 +28,8 @@ actor IngestSession {
     bytesToSkip = offset
   }
 
-  /// Writes from a source that starts at the blob's first byte. It skips the bytes that containerd already has, which
-  /// is all of them if another namespace, such as `moby`, has the blob.
+  /// Writes from a source that starts at the blob's first byte. Skips the bytes that containerd already has. If another
+  /// namespace, such as `moby`, has the blob, all bytes are skipped.
   func writeSkippingStored(_ chunk: ByteBuffer) async throws {
     var rest = chunk
     let skipped = min(bytesToSkip, Int64(rest.readableBytes))

@@ -48,7 +48,7 @@ struct Leases: Sendable {
   /// Removes the leases left by a killed process, and those whose earlier removal failed.
   func removeLeftovers() async throws {
     let leases = try await client.unary("list leases", client.leases.list).leases
-    // containerd does not keep a label without a value.
+    // containerd drops a label whose value is empty, so treat a missing owner label as the empty owner.
     let ours = leases.filter {
       $0.labels[Self.purposeLabel] == Self.purpose && $0.labels[Self.ownerLabel, default: ""] == owner
     }

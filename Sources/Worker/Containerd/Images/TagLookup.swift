@@ -19,7 +19,8 @@ struct TagLookup: Sendable {
 
   /// How many newer major versions are examined. Each costs requests, which registries count.
   private static let mostMajors = 4
-  /// How many months older a successor's image may be, since maintained versions are rebuilt at different times.
+  /// The number of months by which a newer tag's image may be older than the running image. Some tolerance is needed,
+  /// because maintained versions are rebuilt at different times.
   private static let toleratedMonths = 3
 
   let reference: ImageReference
@@ -82,7 +83,8 @@ struct TagLookup: Sendable {
   {
     guard let newer = version.successors(among: try await client.tags(of: reference)) else { return answer }
     let running = try? await monthBuilt(try Digest(query.runningDigests.first ?? answer.digest))
-    // Skip much older images: a repository that has changed its numbering keeps them under higher numbers.
+    // Skip tags whose image is much older than the running image. After a repository changes its version numbering, old
+    // images may have higher numbers than new ones.
     func first(of candidates: some Sequence<VersionTag>) async -> String {
       for tag in candidates.map(\.text) {
         guard let running, !query.comparedTags.contains(tag),
@@ -137,7 +139,7 @@ struct TagLookup: Sendable {
     throw WarrenError(.notFound, "manifest \(image.manifest) of \(reference) names no configuration; push it again")
   }
 
-  /// The registry is asked only if the node lacks the document.
+  /// Reads an index or a manifest from this node's content store, or from the registry if the node lacks it.
   private func document(_ digest: Digest) async throws -> Document {
     if try await installer.content.size(of: digest) != nil {
       return try await installer.content.decode(Document.self, digest)

@@ -11,7 +11,8 @@ struct Unpacker: Sendable {
   let client: ContainerdClient
   let snapshotter: String
 
-  /// Chooses overlayfs where it works, and otherwise native. Nil if the trial cannot run now, as on a full disk.
+  /// Chooses overlayfs where it works, and otherwise native. Returns nil if the trial mount cannot run now, for example
+  /// on a full disk.
   static func choose(_ client: ContainerdClient, leases: Leases) async throws -> String? {
     let overlay = Unpacker(client: client, snapshotter: "overlayfs")
     if try await overlay.isLoaded() {
@@ -44,7 +45,7 @@ struct Unpacker: Sendable {
     }.mounts
     let root = mounts.first?.source ?? ""
     var works = true
-    // Creating the directories fails if containerd has mounts that this process cannot see. Then assume success.
+    // If containerd uses mounts that this process cannot see, `mkdir` fails. In that case assume that overlayfs works.
     if root.hasPrefix("/"), ["lower", "upper", "work", "merged"].allSatisfy({ mkdir("\(root)/\($0)", 0o700) == 0 }) {
       let options = "lowerdir=\(root)/lower,upperdir=\(root)/upper,workdir=\(root)/work"
       works = options.withCString {
@@ -141,7 +142,7 @@ struct Unpacker: Sendable {
     let failure = await withCheckedContinuation { (continuation: CheckedContinuation<Int32, Never>) in
       Thread.detachNewThread { continuation.resume(returning: clinux_sync_file_system(folder)) }
     }
-    // ENOENT: containerd has mounts that this process does not see.
+    // Ignore ENOENT, which means that the folder is on a mount that only containerd can see.
     guard failure == 0 || failure == ENOENT else {
       throw WarrenError(
         .failedPrecondition,

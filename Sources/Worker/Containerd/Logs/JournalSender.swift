@@ -70,7 +70,7 @@ package struct JournalSender {
   }
 
   private mutating func enqueue(_ message: [UInt8], priority: Int32, extra: String = "") {
-    // A record holds no line feed, so no line can add a field.
+    // A record contains no line feed, so a container's output cannot inject a journal field.
     let entry = Array("PRIORITY=\(priority)\n\(extra)MESSAGE=".utf8) + message + [UInt8(ascii: "\n")]
     queue.append(entry)
     queuedBytes += entry.count

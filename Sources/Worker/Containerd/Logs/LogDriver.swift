@@ -6,23 +6,24 @@ import LogFiles
 /// The process that writes a container's output to its log files, and to journald if it is given journal fields.
 ///
 /// containerd's shim starts it, one per container, as `warren warren-log-driver <limits and folder>`, with the
-/// container's stdout as descriptor 3, its stderr as 4, and 5 to be closed when it is ready. The driver is the shim's
-/// child, so a restart or upgrade of Warren or containerd loses no output. The driver ends when the shim closes its
-/// ends, after everything was written.
+/// container's stdout as descriptor 3, and its stderr as descriptor 4. The driver closes descriptor 5 to signal that it
+/// is ready. The driver is the shim's child, so a restart or upgrade of Warren or containerd loses no output. The
+/// driver ends once the shim has closed the pipes and all output is written.
 /// https://github.com/containerd/containerd/blob/main/core/runtime/v2/README.md#logging
 package enum LogDriver {
-  /// The first argument; `main` looks for it before anything else, to keep the process small.
+  /// The subcommand that starts the driver. `main` checks for it before any other setup, to keep the process small.
   package static let argument = "warren-log-driver"
 
   private static let readSize = 64 << 10
-  /// Bursts up to this size do not wait for the disk.
+  /// The size of the output pipes. A container can write a burst of this size without waiting for the disk.
   private static let pipeSize: Int32 = 256 << 10
   /// F_SETPIPE_SZ, which the Glibc module leaves out.
   private static let setPipeSize: Int32 = 1031
   /// After this pause, an unterminated line, such as a prompt or a progress bar, is written as it is.
   private static let pauseMilliseconds: Int32 = 1000
 
-  /// The URI that containerd gets as a task's stdout. It has one query key, as the shim passes keys in no fixed order.
+  /// The URI that containerd gets as a task's stdout. All settings share one query key, because the shim passes
+  /// multiple keys in no fixed order.
   static func uri(program: String, directory: String, limits: LogLimits, journalFields: [String] = []) -> String {
     let value = (["\(limits.bytesPerFile),\(limits.files),\(directory)"] + journalFields).joined(separator: "\n")
     return "binary://\(program.percentEncoded(keeping: "/,"))?\(argument)=\(value.percentEncoded(keeping: "/,"))"

@@ -12,7 +12,7 @@ package struct ContainerRecipe: Sendable {
   /// 76 characters: letters, digits, and single `.`, `_` or `-` between them.
   package var id: String
   package var image: PreparedImage
-  /// Names a writable layer that outlives the container. It is made if it does not exist.
+  /// The name of a writable layer that outlives the container. The layer is created if it does not exist.
   package var keptFiles: String?
 
   package var spec: ContainerSpec

@@ -4,7 +4,7 @@ package import OCI
 package struct PreparedImage: Sendable, Hashable {
   /// The image's name in containerd: the normalised reference.
   package var reference: String
-  /// The image's digest as a registry reports it: that of the index, or of the manifest if there is no index.
+  /// The image's digest as a registry reports it: the digest of the index, or of the manifest if there is no index.
   package var digest: String
   package var config: ImageConfig
   /// The snapshot to prepare a container's file system on.

@@ -41,8 +41,9 @@ enum HostsFile {
     return endpoints
   }
 
-  /// Sorts hosts as the file lists them, since TOML tables have no order. A host's position is the first line naming it
-  /// such that the file up to there either defines the host, or ends inside a value.
+  /// Sorts hosts in the order of their definitions in the file, because parsed TOML tables have no order. To find a
+  /// host's definition, this parses the file up to each line that mentions the host. The definition is the first line
+  /// at which the parsed text contains the host, or fails to parse because it ends inside a value.
   private static func inWrittenOrder(_ hosts: [String], _ text: String) -> [String] {
     func place(_ host: String) -> String.Index {
       let definition = text.ranges(of: host).first { mention in

@@ -31,10 +31,10 @@ actor RegistryAuthorizer {
     answers[Key(origin: origin, repository: repository)]
   }
 
-  /// Answers a server's challenges with that server's own credentials. The registry's credentials must never go to a
-  /// realm named by the target of a redirect.
+  /// Answers a server's challenges with that server's own credentials. If the registry redirects to another server, the
+  /// token realm of that server must never get the registry's credentials.
   /// - Parameters:
-  ///   - origin: the server that asks: `endpoint`, or one that it redirected to.
+  ///   - origin: the server that sent the challenges: `endpoint`, or the target of its redirect.
   ///   - rejected: the Authorization header the server has just refused, nil if none was sent.
   /// - Returns: whether `authorization` now has a header worth trying.
   func answer(
@@ -62,7 +62,7 @@ actor RegistryAuthorizer {
     do {
       if try await accepts(login) { return true }
     } catch let failure as RegistryFailure where failure.error.code == .unauthenticated { refusal = failure }
-    // A login can expire, as ECR's does after 12 hours, and must not hide the node's credential helper.
+    // Fall back to the node's Docker credentials, because the cluster's login can expire (after 12 hours for ECR).
     if let own = try? await credentials.credential(for: registry) { return try await accepts(own) }
     if let refusal { throw refusal }
     return false

@@ -6,7 +6,7 @@ import NIOCore
 import NIOHTTP1
 package import OCI
 
-/// A manifest or an index as the registry sent it, its digest checked.
+/// A manifest or an index, exactly as the registry sent it. Its digest has been verified.
 package struct FetchedManifest: Sendable {
   package var descriptor: Descriptor
   package var bytes: [UInt8]

@@ -40,7 +40,8 @@ extension RegistryClient {
     throw WarrenError(.resourceExhausted, "the list of \(subject) does not end: look at the registry's own pages.")
   }
 
-  /// Only the query of the link (RFC 8288) is used, so a registry cannot direct the request to another server.
+  /// Returns the query of the `next` link (RFC 8288). The rest of the link is ignored, so a registry cannot direct the
+  /// request to another server.
   static func nextQuery(in links: [String]) -> String? {
     let link = links.joined(separator: ",").firstMatch(of: /<[^>?]*\?([^>]*)>[^<]*rel="?next/)
     return link?.1.split(separator: "&").filter { !$0.hasPrefix("ns=") }.joined(separator: "&")

@@ -51,7 +51,7 @@ package struct RegistryClient: Sendable {
   }
 
   /// Runs `attempt` until it works, fails for good, or has failed too often without progress.
-  /// - Parameter progress: a counter, such as the bytes received. Its growth resets the count of failures.
+  /// - Parameter progress: a counter, such as the bytes received. Whenever it grows, the failure count is reset.
   func retrying<R: Sendable>(progress: @Sendable () -> Int64 = { 0 }, _ attempt: () async throws -> R) async throws -> R
   {
     var failures = 0
@@ -101,7 +101,7 @@ package struct RegistryClient: Sendable {
         "no server is configured to \(capability.rawValue) images of \(registry): "
           + "correct certs.d/\(registry)/hosts.toml.")
     }
-    // The registry itself is asked last. Retry for a mirror's transient failure only if the registry did not answer.
+    // The registry itself is asked last. If it did not answer, a transient failure of any mirror justifies a retry.
     if failures.last?.isUnanswered == true { failure.isTransient = failures.contains { $0.isTransient } }
     throw failure
   }

@@ -8,7 +8,8 @@ struct RegistryFailure: Error {
   var error: WarrenError
   var isTransient: Bool
   var retryAfter: Duration?
-  /// Whether part of the answer was consumed. The next attempt resumes after it, so no other server is tried now.
+  /// Whether part of the answer was consumed. If so, no other server is tried now; the next attempt resumes the
+  /// download.
   var isPartial = false
   /// The server's certificate was not accepted.
   var isDistrust = false
@@ -32,8 +33,8 @@ struct RegistryFailure: Error {
       error: WarrenError(.unavailable, message, cause: cause), isTransient: true, isUnanswered: true)
   }
 
-  /// The server answered, but not with what was asked for.
-  /// - Parameter subject: what was asked for: `image docker.io/library/nginx:latest`.
+  /// Makes the failure for a response with an error status.
+  /// - Parameter subject: the requested object, such as `image docker.io/library/nginx:latest`.
   static func answered(
     _ status: HTTPResponseStatus, headers: HTTPHeaders, body: [UInt8], endpoint: String, subject: String
   ) -> RegistryFailure {

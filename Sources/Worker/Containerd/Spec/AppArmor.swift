@@ -38,7 +38,8 @@ actor AppArmor {
   /// The profile's name, or nil where it cannot be used. The first call replaces the profile of an earlier version.
   func ensureLoaded(logger: Logger) async -> String? {
     guard kernelText("/sys/module/apparmor/parameters/enabled").hasPrefix("Y") else { return nil }
-    // An LXC guest sees AppArmor as enabled, but cannot load a profile. The guest's profile confines its containers.
+    // An LXC guest sees AppArmor as enabled, but cannot load a profile. Its containers are confined by the profile that
+    // the host applies to the guest.
     let isGuest = !IDMap(kernelText("/proc/self/uid_map")).isComplete
     if isGuest, access("/sys/kernel/security/apparmor", F_OK) != 0 { return nil }
     if let loading {

@@ -17,7 +17,7 @@ enum CapabilitySet {
     "CAP_CHECKPOINT_RESTORE",
   ]
 
-  /// What Docker and containerd give a container.
+  /// The capabilities that Docker and containerd give a container by default.
   static let defaults: Set<String> = [
     "CAP_CHOWN", "CAP_DAC_OVERRIDE", "CAP_FSETID", "CAP_FOWNER", "CAP_MKNOD", "CAP_NET_RAW", "CAP_SETGID", "CAP_SETUID",
     "CAP_SETFCAP",

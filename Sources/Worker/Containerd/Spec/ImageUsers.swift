@@ -53,8 +53,8 @@ struct ImageUsers {
       }
       additional.append(gid)
     }
-    // Listing the primary group as supplementary keeps a process from shedding a file's group restrictions by changing
-    // its group (CVE-2022-2990).
+    // List the primary group as a supplementary group too. Otherwise a process could switch groups to bypass file
+    // permissions that deny access to its group (CVE-2022-2990).
     user.additionalGids = [user.gid] + additional
     return Resolved(user: user, home: known.flatMap { $0.home.isEmpty ? nil : $0.home })
   }

@@ -6,7 +6,7 @@ import OCI
 import Sockets
 
 extension NodeFacts {
-  /// Looks at this node and at the containerd behind the socket.
+  /// Gathers the facts about this node and about the containerd that listens on `socketPath`.
   static func probe(socketPath: String) -> NodeFacts {
     let daemon = peerPID(socketPath).map { "/proc/\($0)" } ?? "/proc/self"
     let status = fileText(daemon + "/status") ?? ""

@@ -20,7 +20,7 @@ struct NodeFacts: Sendable {
   var hasRecursiveReadOnly = false
   /// The highest group id that `ping_group_range` accepts, which is lower in a user namespace.
   var highestGroupID = Int(Int32.max)
-  /// Nil where AppArmor is off.
+  /// The name of the containers' AppArmor profile; nil if AppArmor is off.
   var appArmorProfile: String?
   /// The devices at each `--device` path, by path on the node. A folder's devices are listed one by one.
   var devices: [String: [RuntimeSpec.Device]] = [:]

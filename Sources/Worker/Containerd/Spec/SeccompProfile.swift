@@ -1,6 +1,6 @@
 import OCI
 
-/// The system calls a container may make. Everything else fails with EPERM.
+/// The system calls a container may make. Other calls fail with EPERM, except `clone3` (ENOSYS).
 ///
 /// This is Docker's default profile (https://docs.docker.com/engine/security/seccomp). A call that needs a capability
 /// is allowed only when the container has that capability.
@@ -13,7 +13,8 @@ enum SeccompProfile {
   private static let addressFamilyVsock: UInt64 = 40
   /// CLONE_NEWNS | NEWCGROUP | NEWUTS | NEWIPC | NEWUSER | NEWPID | NEWNET.
   private static let cloneNamespaceFlags: UInt64 = 0x7e02_0000
-  /// The allowed arguments of personality(2): Linux, with PER_LINUX32 or UNAME26 or both; 0xffffffff only queries.
+  /// The allowed arguments of personality(2): plain Linux, optionally with PER_LINUX32 or UNAME26 or both, and
+  /// 0xffffffff, which only queries the current value.
   private static let personalities: [UInt64] = [0x0, 0x8, 0x20000, 0x20008, 0xffff_ffff]
 
   /// - Parameters:

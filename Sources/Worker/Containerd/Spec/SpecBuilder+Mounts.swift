@@ -2,8 +2,8 @@ import ClusterModel
 import OCI
 
 extension SpecBuilder {
-  /// Where the init program is mounted: in the container's own `/dev`, which leaves no trace in its files, or in its
-  /// root if `/dev` is a bind mount from the node.
+  /// The path at which the init program is mounted. It is normally in the container's `/dev`, a tmpfs, so that no mount
+  /// point is left in the container's files. If `/dev` is a bind mount from the node, the path is in `/` instead.
   var initPath: String {
     recipe.spec.mounts.contains { $0.kind == .bind && Self.isInside("/dev/init", $0.target) }
       ? "/.warren-init" : "/dev/init"
@@ -88,8 +88,8 @@ extension SpecBuilder {
     }
   }
 
-  /// Whether the mounts below the source are made read-only too, as in Docker 25. That covers the mounts that
-  /// exist when the container is created, whatever the propagation.
+  /// Whether the mounts below the source are made read-only too, as in Docker 25. This applies to the mounts that exist
+  /// when the container is created, with any propagation mode.
   private func isRecursivelyReadOnly(_ mount: ClusterModel.Mount) throws(WarrenError) -> Bool {
     guard mount.readOnly, mount.recursive != "writable" else { return false }
     if mount.recursive == "readonly", !facts.hasRecursiveReadOnly {

@@ -43,7 +43,7 @@ extension SpecBuilder {
       cpu.quota = max(Self.minimumQuota, Self.scaled(recipe.limits.nanoCPUs, by: Self.cpuPeriod))
       cpu.period = UInt64(Self.cpuPeriod)
     }
-    // Each reserved core adds the default weight, so a reservation never yields less weight than having none.
+    // Add the default weight once more for each reserved core, so a reservation never lowers a container's weight.
     let reserved = min(recipe.reservations.nanoCPUs, Self.mostWeightedNanoCPUs)
     if options.cpuShares > 0, facts.cgroupV2 {
       result.unified = ["cpu.weight": "\(min(max(options.cpuShares * 100 / 1024, 1), 10_000))"]
@@ -86,8 +86,8 @@ extension SpecBuilder {
     }
   }
 
-  /// - Throws: `WarrenError(.invalidArgument)` for text that is not `HOST[:CONTAINER[:rwm]]`, or no device on this
-  ///   node.
+  /// - Throws: `WarrenError(.invalidArgument)` if a device is not given as `HOST[:CONTAINER[:rwm]]`, or does not exist
+  ///   on this node.
   func devices() throws(WarrenError) -> [GrantedDevice] {
     var result: [GrantedDevice] = []
     for text in recipe.spec.devices where !CDIName.isValid(text) {

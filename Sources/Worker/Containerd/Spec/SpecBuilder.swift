@@ -14,7 +14,7 @@ struct SpecBuilder {
 
   var options: ContainerOptions { recipe.spec.options }
 
-  /// - Throws: `WarrenError` naming the field that cannot be met on this node or with this image.
+  /// - Throws: `WarrenError` naming the setting that this node or this image cannot satisfy.
   func build() throws(WarrenError) -> RuntimeSpec {
     let (add, drop) = options.isPrivileged ? (["ALL"], []) : (recipe.spec.capAdd, recipe.spec.capDrop)
     let capabilities = try CapabilitySet.resolve(add: add, drop: drop, available: facts.capabilities)
@@ -63,7 +63,8 @@ struct SpecBuilder {
     return chosen.isEmpty ? "/" : chosen
   }
 
-  /// The command line, by Docker's rules: an explicit entrypoint drops the image's command, and arguments replace it.
+  /// The command line, by Docker's rules: an explicit entrypoint discards the image's command, and explicit arguments
+  /// replace that command.
   private func arguments() throws(WarrenError) -> [String] {
     let image = recipe.image.config
     let entrypoint = recipe.spec.entrypoint ?? image.entrypoint
@@ -97,8 +98,8 @@ struct SpecBuilder {
     return result
   }
 
-  /// The container's sysctls. As in Docker, any user in its own network namespace may ping and listen on low ports.
-  /// With the node's network, the node's settings apply.
+  /// The container's sysctls. As in Docker, a container with its own network namespace lets any user ping and listen on
+  /// low ports. A container on the host network uses the node's settings.
   private var kernelSettings: [String: String]? {
     let own = ["net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 \(facts.highestGroupID)"]
     let usual = recipe.network == .host ? [:] : own

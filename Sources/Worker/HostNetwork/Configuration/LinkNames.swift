@@ -3,7 +3,7 @@ package import ClusterModel
 /// The names of a daemon's interfaces. They derive from its bridge name, so two daemons on one machine do not collide.
 package struct LinkNames: Sendable, Equatable {
   package let bridge: String
-  /// The prefix of the name of each task's link, at the node's end.
+  /// The name prefix of the node's end of each task's veth pair.
   package let taskPrefix: String
   /// The WireGuard device.
   package let mesh: String
@@ -19,7 +19,7 @@ package struct LinkNames: Sendable, Equatable {
   /// The WireGuard device of a manager that runs no containers.
   package static func relay(of node: NodeID) -> String { relayPrefix + tag(node.rawValue) }
 
-  /// The label of the floating address. getifaddrs(3) gives it as the interface's name.
+  /// The label of the floating address. getifaddrs(3) reports the label as the interface name.
   var floatingLabel: String { bridge == "warren0" ? "warren-float" : "wfloat\(Self.tag(bridge))" }
 
   /// The node's end of the veth pair to the IPv6 relay.

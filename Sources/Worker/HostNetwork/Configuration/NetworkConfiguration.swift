@@ -2,12 +2,12 @@ package import ClusterModel
 
 /// How a node's container network is laid out. Two daemons on one machine need different bridges and subnets.
 package struct NetworkConfiguration: Sendable, Equatable {
-  /// Name of the bridge; also the prefix of the network namespaces and the name of the nftables table, so at most 15
-  /// characters.
+  /// The name of the bridge, at most 15 characters. It also prefixes the network namespaces and names the nftables
+  /// table.
   package var bridge: String
   /// The subnet for tasks outside the cluster network. The bridge has its first address.
   package var subnet: IPv4Subnet
-  /// Where the addresses of containers, and the endpoints of peers, are kept.
+  /// The directory that stores the addresses of containers and the endpoints of peers.
   package var stateDirectory: String
   /// The IPv4 addresses of the tasks' name servers; if empty, the node's name servers are used.
   package var nameServers: [String]

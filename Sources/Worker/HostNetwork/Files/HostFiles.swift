@@ -68,11 +68,12 @@ package struct HostFiles: Sendable, Equatable {
   /// The name of the empty file that is mounted as `/.dockerenv`.
   package static let marker = "dockerenv"
 
-  /// The name of a copy of the last `resolv.conf` written. If the two differ, the container has changed the file.
+  /// The name of a file that holds a copy of the last `resolv.conf` that Warren wrote. If the copy differs from
+  /// `resolv.conf`, the container has changed that file.
   private static let memory = "resolv.conf.written"
 
-  /// Replaces the `resolv.conf` in a folder, in place, unless the container has changed it. Returns whether there was
-  /// anything to do.
+  /// Replaces the `resolv.conf` in a folder, in place, unless the container has changed it. Returns whether the file
+  /// was rewritten.
   package static func renew(resolver text: String, in folder: String) throws -> Bool {
     let (path, copy, new) = ("\(folder)/resolv.conf", "\(folder)/\(Self.memory)", Data(text.utf8))
     guard let written = FileManager.default.contents(atPath: copy), written != new,
@@ -93,7 +94,7 @@ package struct HostFiles: Sendable, Equatable {
     try file.truncate(atOffset: UInt64(data.count))
   }
 
-  /// Rewrites `hosts`, which holds the task's address, in place: the container has the inode mounted, not the name.
+  /// Rewrites `hosts`, which holds the task's address. The write is in place, because a bind mount follows the inode.
   package func writeHosts(to folder: String) throws { try Self.write(hosts, to: "\(folder)/hosts") }
 
   private static func write(_ text: String, to path: String) throws {

@@ -10,7 +10,7 @@ package enum KernelFile {
     return String(decoding: data ?? Data(), as: UTF8.self)
   }
 
-  /// Writes a setting under /proc/sys, unless it has this value.
+  /// Writes a setting under /proc/sys, unless the setting already has this value.
   static func set(_ name: String, to value: String) throws {
     let path = "/proc/sys/\(name)"
     if FileManager.default.contents(atPath: path)?.first == value.utf8.first { return }

@@ -3,9 +3,9 @@ import ClusterModel
 
 /// A task's `/etc/resolv.conf`, derived from the node's file.
 package enum ResolverConfiguration {
-  /// Leaves out the node's loopback and IPv6 name servers, which a task cannot reach from its IPv4-only namespace. If
-  /// none is left, the servers of `upstream` (those that systemd-resolved asks) are used. There is no public fallback,
-  /// so that private names are never sent to a third party.
+  /// Returns the node's `resolv.conf` without its loopback and IPv6 name servers, which a task cannot reach from its
+  /// IPv4-only namespace. If none is left, the servers of `upstream` (those that systemd-resolved asks) are used. There
+  /// is no public fallback, so that private names are never sent to a third party.
   ///
   /// - Parameter chosen: the administrator's name servers for this node's tasks. If there are any, no others are used.
   package static func text(host: String, upstream: String?, chosen: [String] = []) -> String {
@@ -18,8 +18,8 @@ package enum ResolverConfiguration {
     return own
   }
 
-  /// The `resolv.conf` of a task in the cluster network. The cluster's domain is searched first, so that the name of a
-  /// service never waits for a server outside.
+  /// The `resolv.conf` of a task in the cluster network. The cluster's domain is searched first, so that resolving a
+  /// service name never waits for an external DNS server.
   package static func clusterText(host: String) -> String {
     let lines = words(in: host)
     // The last `search` or `domain` line wins: resolv.conf(5).

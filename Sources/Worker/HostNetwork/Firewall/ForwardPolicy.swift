@@ -1,9 +1,9 @@
 /// Lets containers' packets through where iptables drops forwarded packets by default: by its policy (Docker, ufw), or
 /// by a last rule (the images of Oracle Cloud).
 ///
-/// An accept in Warren's own table cannot undo a drop in another, so these rules go into that chain. They follow the
-/// administrator's rules, which take precedence. They admit all packets from a container, but only replies and
-/// connections to published ports towards it.
+/// An accept in Warren's own table cannot override a drop in another table, so these rules go into iptables' FORWARD
+/// chain. They follow the administrator's rules, which take precedence. They admit all packets from a container.
+/// Packets to a container are admitted only if they are replies or are addressed to a published port.
 struct ForwardPolicy: Sendable {
   /// The name in the comment that marks Warren's rules.
   let bridge: String
@@ -24,14 +24,15 @@ struct ForwardPolicy: Sendable {
 
   func commands(opening tables: IPTables) -> [[String]] {
     if case .finalRule = tables.ending(of: "FORWARD"), isAllowList(tables) {
-      // Remove Warren's rules if they predate the allow list, because they would keep admitting every client.
+      // Remove any rules that Warren added before the allow list existed, because they would admit every client.
       return tables.commands(removing: rules, from: "FORWARD")
     }
     return tables.commands(adding: rules, to: "FORWARD")
   }
 
-  /// Whether the administrator accepts only certain sources, or some packets of Warren's links, and relies on the final
-  /// rule to reject the rest. Warren's rules would then admit every client. libvirt's rules do not count.
+  /// Whether the administrator uses the FORWARD chain as an allow list. Such a chain accepts only certain sources, or
+  /// certain packets on Warren's links, and its final rule rejects the rest. Adding Warren's rules would admit every
+  /// client. libvirt's rules are ignored.
   private func isAllowList(_ tables: IPTables) -> Bool {
     tables.reachableRules(from: "FORWARD").contains { rule in
       guard rule.hasSuffix("-j ACCEPT"), !rule.contains("--comment \"warren ") else { return false }

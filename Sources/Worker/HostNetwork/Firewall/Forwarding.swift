@@ -3,13 +3,15 @@ import Foundation
 
 /// Turns on IP forwarding, which containers need, without making the machine a router.
 ///
-/// The kernel has one switch for all interfaces. If it is already on, that is taken as intended and nothing is added.
-/// If Warren turns it on, packets between the machine's own interfaces are still dropped: those that existed at that
-/// moment, and hardware added later. Bridges of containers and virtual machines (Docker, libvirt) and later tunnels are
-/// left alone, since their owners rely on forwarding. Docker solves the same problem with the policy of iptables'
-/// FORWARD chain, which affects the whole machine.
+/// The kernel has one switch for all interfaces. If forwarding is already on, Warren assumes that this is intended and
+/// adds no rules. If Warren turns it on, it adds rules that drop packets forwarded between the machine's own
+/// interfaces. The rules cover the interfaces that existed at that moment, and hardware added later. Bridges of
+/// containers and virtual machines (Docker, libvirt) and later tunnels are left alone, since their owners rely on
+/// forwarding. Docker solves the same problem with the policy of iptables' FORWARD chain, which affects the whole
+/// machine.
 struct Forwarding: Sendable {
-  /// The file that lists the uplinks from when Warren turned forwarding on. A reboot resets both it and the setting.
+  /// The file that lists the machine's uplinks at the time when Warren turned forwarding on. A reboot removes the file
+  /// and also resets the kernel's setting.
   var record = "/run/warren/forwarding"
   var setting = "/proc/sys/net/ipv4/ip_forward"
   var interfaces = "/sys/class/net"
@@ -61,7 +63,8 @@ struct Forwarding: Sendable {
     } catch { throw WarrenError(.failedPrecondition, "Cannot write \(path); run as root", cause: error) }
   }
 
-  /// The interfaces that lead out of the machine. A bridge without hardware serves containers or virtual machines.
+  /// The interfaces that lead out of the machine. A bridge without a hardware port is left out, because it only serves
+  /// containers or virtual machines.
   private func uplinks() -> [String] {
     names().filter {
       $0 != "lo" && !own.owns($0) && !exists("\($0)/master")

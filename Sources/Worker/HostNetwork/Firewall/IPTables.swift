@@ -14,12 +14,14 @@ struct IPTables {
 
   init(listing: String) { lines = listing.split(separator: "\n") }
 
-  /// The programs for both backends: the kernel applies the rules of both, but `iptables` shows only one.
+  /// The iptables programs to run, one for each backend in use (nft and legacy). The kernel applies the rules of both
+  /// backends, but each program shows only its own.
   static var programs: [String] {
     ["iptables"] + (KernelFile.text("/proc/net/ip_tables_names").isEmpty ? [] : ["iptables-legacy"])
   }
 
-  /// Lists a table. Empty if the program is missing or fails, since it then cannot have set a policy. A timeout throws.
+  /// Lists a table. The result is empty if the program is missing or fails, because such a program cannot have set a
+  /// policy. Throws on a timeout.
   static func current(_ program: String, table: String = "filter") async throws -> IPTables {
     guard SearchPath().find(program) != nil else { return IPTables(listing: "") }
     let listing = try await Tool.run(program, ["-w", "-t", table, "-S"], outputLimit: 1 << 26)
@@ -68,8 +70,8 @@ struct IPTables {
     return lines.contains("-P \(chain) DROP") ? .dropPolicy : .accepts
   }
 
-  /// Whether a rule drops every packet. A jump counts only if its chain does nothing else, as with ufw's policy
-  /// "reject". A longer chain is an administrator's allow list, which must not be bypassed.
+  /// Whether a rule drops every packet. A jump counts only if the target chain starts by dropping everything, as with
+  /// ufw's policy "reject". Any other target chain is an administrator's allow list, which must not be bypassed.
   private func dropsAll(_ rule: Substring) -> Bool {
     guard let target = Self.unconditionalTarget(of: rule) else { return false }
     let verdict = rules(of: target).first.flatMap(Self.unconditionalTarget) ?? target
@@ -101,7 +103,8 @@ struct IPTables {
     return unwanted.flatMap { rule in present.filter(Self.matcher(for: rule)).map { _ in ["-D", chain] + rule } }
   }
 
-  /// A rule is known by its interface and its comment, since versions of iptables list other arguments differently.
+  /// Returns a predicate that recognizes `rule` in a listing. It compares only the interface and the comment, because
+  /// versions of iptables print the other arguments differently.
   private static func matcher(for rule: [String]) -> (Substring) -> Bool {
     let interface = rule.prefix(2).joined(separator: " ")
     let comment = rule.drop { $0 != "--comment" }.dropFirst().first ?? ""

@@ -89,7 +89,7 @@ struct Ruleset {
     }
   }
 
-  /// A pattern of interfaces ends in `*` for nftables, and in `+` for iptables.
+  /// Whether an interface name matches a pattern. A trailing wildcard is `*` in nftables, and `+` in iptables.
   static func pattern(_ pattern: String, matches name: String) -> Bool {
     pattern.hasSuffix("*") || pattern.hasSuffix("+") ? name.hasPrefix(pattern.dropLast()) : name == pattern
   }

@@ -32,7 +32,8 @@ struct RulesetMonitor {
       close(netlink)
       return nil
     }
-    // Use a large buffer: a port range sends thousands of messages, and an overflow looks like a foreign change.
+    // Use a large buffer: a port range sends thousands of messages, and an overflow must be treated as a change by
+    // another program.
     var size: Int32 = 16 << 20
     setsockopt(netlink, SOL_SOCKET, SO_RCVBUFFORCE, &size, 4)
     let (events, sink) = AsyncStream.makeStream(of: Event.self)

@@ -8,7 +8,8 @@ enum UnnamedExtensions {
 
   static func occur(in json: String) -> Bool { json.contains(#""xt": null"#) }
 
-  /// Fills in the unnamed extensions from iptables' table `filter`. Both list a chain's rules in the same order.
+  /// Fills in the unnamed extensions from iptables' table `filter`. nft and iptables list a chain's rules in the same
+  /// order, so rules are matched by position.
   static func describing(_ json: String, from filter: IPTables) -> String {
     let root = (try? JSONSerialization.jsonObject(with: Data(json.utf8))) as? Object
     var objects = root?["nftables"] as? [Object] ?? []

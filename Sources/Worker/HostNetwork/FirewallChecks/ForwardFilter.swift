@@ -19,9 +19,10 @@ package struct ForwardFilter: Sendable, Hashable {
     return parse(json, links: network.links, hasBridge: hasBridge, own: network.table, uplinks: uplinks.map(\.name))
   }
 
-  /// The chains that certainly drop the connections of containers, or those of clients to published ports.
+  /// Returns the chains that are certain to drop connections from containers, or from clients to published ports.
   ///
-  /// iptables' chain is left out until the bridge exists, because `ForwardPolicy` will open it then.
+  /// iptables' FORWARD chain is ignored while the bridge does not exist, because `ForwardPolicy` will add its rules
+  /// later.
   static func parse(
     _ json: String, links: LinkNames, hasBridge: Bool, own: String, uplinks: [String] = ["eth0"]
   ) -> [ForwardFilter] {

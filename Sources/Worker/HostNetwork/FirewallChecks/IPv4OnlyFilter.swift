@@ -5,7 +5,7 @@ import ClusterModel
 package struct IPv4OnlyFilter: Sendable, Hashable {
   /// The rule as `iptables -S` lists it, or a description of its place in nftables.
   package var rule: String
-  /// The rule to add, which does the same to IPv6 clients.
+  /// A suggested rule that applies the same restriction to IPv6 clients.
   package var remedy: String
 
   /// Finds the first such rule. Nil if there is none, or if IPv6 clients cannot arrive on any interface.

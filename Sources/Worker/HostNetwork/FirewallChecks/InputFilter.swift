@@ -11,8 +11,8 @@ package struct InputFilter: Sendable, Hashable {
     await Ruleset.json().map { parse($0, ports: ports, transport: transport) }
   }
 
-  /// Finds the chains that drop by default and reach no rule that admits a port. A rule for any source or link counts
-  /// as admitting, because the other nodes' addresses are not known here.
+  /// Finds the chains that drop by default and have no rule that admits one of the ports. A rule that is limited to
+  /// some source address or interface still counts as admitting, because the other nodes' addresses are not known here.
   static func parse(_ json: String, ports: [Int], transport: String = "tcp") -> [InputFilter] {
     Ruleset(json).chains(hook: "input").filter { $0.hasDropPolicy || $0.endsInDrop }.compactMap { chain in
       let rules = chain.reachedRules + chain.calledRules

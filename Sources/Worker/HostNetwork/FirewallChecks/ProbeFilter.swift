@@ -8,7 +8,8 @@ package struct ProbeFilter: Sendable, Hashable {
     await Ruleset.json().flatMap { parse($0, device: device, range: range) }
   }
 
-  /// The first chain that drops by default, and reaches no rule that accepts ICMP, the device or the cluster's range.
+  /// Returns the first chain that drops by default and has no rule that accepts ICMP, the WireGuard device or the
+  /// cluster's range. Rules in the chains that it jumps to count too.
   static func parse(_ json: String, device: String, range: String) -> ProbeFilter? {
     let admitted: Set<String> = ["icmp", device, String(range.prefix { $0 != "/" })]
     func admits(_ value: Any) -> Bool {

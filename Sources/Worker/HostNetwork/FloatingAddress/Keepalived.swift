@@ -72,7 +72,8 @@ package struct Keepalived: VRRPHost {
     try await lan.resolve(ip, clock: clock)
   }
 
-  /// The file that marks the node as fit for traffic. It is outside `directory`, which is closed to the check script.
+  /// The file that marks the node as fit for traffic. The file is outside `directory`, because keepalived's check
+  /// script cannot read that directory.
   private var fitMark: String { "\(directory).fit" }
   private var configurationFile: String { "\(directory)/keepalived.conf" }
   private var instanceFile: String { "\(directory)/instance.json" }

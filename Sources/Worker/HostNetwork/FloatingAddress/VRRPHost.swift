@@ -15,7 +15,7 @@ package protocol VRRPHost: Sendable {
   func reload(_ instance: VRRPInstance) throws
   /// Stops VRRP so that another node takes the address, and cleans up after a killed process.
   func stop() async throws
-  /// Raises this node's VRRP priority for `AddressFitness.lifetime`, or ends the raise if `isFit` is false.
+  /// Raises this node's VRRP priority for `AddressFitness.lifetime`. If `isFit` is false, restores the base priority.
   func mark(isFit: Bool)
   /// The MAC address that answers ARP for the address.
   func resolve(_ ip: IPv4Address, on lan: LANInterface) async throws -> String?

@@ -8,8 +8,8 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   package let interface: String
   package let source: IPv4Address
   package let peers: [IPv4Address]
-  /// Suppresses the periodic gratuitous ARP while an unreachable node may also hold the address, so that clients use
-  /// that node. Optional, because earlier releases did not store it.
+  /// Whether to suppress the periodic gratuitous ARP. Set while an unreachable node may also hold the address, so that
+  /// clients keep using that node. Optional, because earlier releases did not store it.
   package var isQuiet: Bool?
 
   package init(_ plan: AddressPlan, on lan: LANInterface) {
@@ -19,7 +19,8 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
     peers = plan.peers.filter { $0 != lan.address }
   }
 
-  /// The virtual router id. It avoids the low ids common in examples, as another local keepalived sees the packets too.
+  /// The virtual router id. It avoids the low ids that example configurations use, because another keepalived on this
+  /// machine would receive the packets too.
   var routerID: UInt32 { 128 + ip.rawValue % 127 }
 
   /// The base priority, which differs by node: VRRP backups of equal priority would all take the address at once.
@@ -28,8 +29,9 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
     return max(1, AddressFitness.highestRank - step * peers.count { $0 < source })
   }
 
-  /// The proxy's health check in bash, which works without Warren and has no character that keepalived would expand. It
-  /// accepts the same answers as the proxy's readiness check, so that a successful update never moves the address.
+  /// A bash command that checks the proxy's health. It works without Warren, and contains no character that keepalived
+  /// would expand. It accepts the same answers as the proxy's readiness check, so that a successful update never moves
+  /// the address.
   private static let check =
     "exec 3<>/dev/tcp/127.0.0.1/80 && (echo GET \(IngressProxy.healthPath) HTTP/1.0; echo Host: localhost; echo) >&3"
     + " && grep -q -e ^HTTP/1...2 -e ^HTTP/1...3 <&3"
@@ -37,7 +39,8 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   /// See keepalived.conf(5). The address is a /32, so the kernel does not choose it as the source of a connection.
   /// - Parameter fitMark: a file that the daemon keeps touching while the node is fit.
   func configuration(label: String, fitMark: String) -> String {
-    // Without a peer, keepalived would use multicast, so target the floating address, which stays on this machine.
+    // Without a peer, keepalived would use multicast. Give it the floating address as its peer instead, so that
+    // advertisements stay on this machine.
     let targets = peers.isEmpty ? [ip] : peers
     let lifetime = AddressFitness.lifetime.components.seconds
     return """

@@ -9,8 +9,8 @@ struct FlowRecovery {
   private(set) var deletions: Set<[String]> = []
   private(set) var tickles: [TrackedFlow.Direction] = []
 
-  /// Plans the recovery from a dead node. Once a flow is deleted, its next packet is refused or reaches another
-  /// backend.
+  /// Plans the recovery from a dead node. After a flow is deleted, the client's next packet is refused or routed to
+  /// another backend.
   init(_ flows: [TrackedFlow], lost blocks: [IPv4Subnet]) {
     for flow in flows {
       if blocks.contains(where: { $0.contains(flow.reply.source) }) {
@@ -29,8 +29,9 @@ struct FlowRecovery {
     deletions = []
   }
 
-  /// Plans the recovery after the rules were missing. A server that sent data in that time was reset without its client
-  /// noticing. A flow that began in that time stays untranslated for as long as its client retries.
+  /// Plans the recovery after Warren's nftables rules were missing for a while. If a server sent data in that time, its
+  /// connection was reset but the client was not told. A flow that began in that time got no NAT, and stays that way
+  /// for as long as its client retries.
   /// - Parameter subnets: the subnets of containers.
   /// - Parameter udpPorts: the published UDP ports.
   init(_ flows: [TrackedFlow], afterFlushOf subnets: Set<IPv4Subnet>, udpPorts: Set<UInt16>) {

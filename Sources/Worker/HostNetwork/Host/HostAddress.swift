@@ -4,8 +4,8 @@ import Sockets
 
 /// The IPv4 addresses that programs of this machine can listen on.
 enum HostAddress {
-  /// Whether a server could listen on the address. IPv4 is tested by binding, so all of 127.0.0.0/8 counts. So does any
-  /// address if `ip_nonlocal_bind` is set, which is common with floating addresses.
+  /// Whether a server could listen on the address. An IPv4 address is tested by binding to it, so all of 127.0.0.0/8
+  /// passes. Every IPv4 address passes if `ip_nonlocal_bind` is set, which is common with floating addresses.
   static func canListen(on text: String) -> Bool {
     if let wanted = ipv6Bytes(text) { return interfaces().contains { ipv6Bytes($0.address) == wanted } }
     var address = [UInt8](repeating: 0, count: 4)

@@ -13,9 +13,9 @@ package enum HostRoutes {
     var isSpecific: Bool { subnet.prefixLength >= 8 }
   }
 
-  /// The default subnets of the bridge. Podman and buildah use 10.88.0.0/16 and up, and CRI-O uses 10.85.0.0/16. The
-  /// small subnets are for machines that route all of 10.0.0.0/8. They lie at the end of their ranges, which Docker and
-  /// home networks fill from the start.
+  /// The candidates for the bridge's subnet. They avoid 10.88.0.0/16 and up (Podman, buildah) and 10.85.0.0/16 (CRI-O).
+  /// The small subnets are for machines that route all of 10.0.0.0/8. They lie at the end of their private ranges,
+  /// because Docker and home networks allocate from the start.
   package static let bridgeSubnets = [
     "10.87.0.0/16", "10.86.0.0/16", "10.84.0.0/16", "10.71.0.0/16", "192.168.252.0/22", "172.31.252.0/22",
     "100.127.252.0/22",
@@ -57,7 +57,7 @@ package enum HostRoutes {
     .sorted { ($0.prefixLength, $0.network) < ($1.prefixLength, $1.network) }
   }
 
-  /// The subnets that this machine routes over links that do not belong to the daemon with this bridge.
+  /// The subnets that this machine routes, except those on the interfaces of the Warren daemon that uses `bridge`.
   package static func subnets(besideBridge bridge: String) -> [IPv4Subnet] {
     let links = LinkNames(bridge: bridge)
     return parse(table()).filter { !links.owns($0.interface) && $0.isSpecific }.map(\.subnet)

@@ -1,6 +1,7 @@
 package import ClusterModel
 
-/// Finds the hosts that this machine uses behind its default gateway. Its routes do not show their networks.
+/// Finds hosts that this machine reaches through its default gateway, and whose networks are therefore not in its
+/// routing table.
 package enum RemoteHosts {
   private static let privateSubnets = [
     "10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16", "198.18.0.0/15",

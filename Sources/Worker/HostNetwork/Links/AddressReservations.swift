@@ -2,8 +2,8 @@ import ClusterModel
 import Foundation
 import Sockets
 
-/// Which container of this node has which address: one file for each address, whose first line is the container's id.
-/// That is the format of CNI's host-local plugin, which addressed the containers of Warren 0.1.0.
+/// Records which container of this node has which address. Each address has a file whose first line is the container's
+/// id. This is the format of CNI's host-local plugin, which assigned the addresses in Warren 0.1.0.
 struct AddressReservations: Sendable {
   let directory: String
 

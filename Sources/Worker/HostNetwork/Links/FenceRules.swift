@@ -1,14 +1,15 @@
 import Glibc
 
-/// A change to the fence of a network namespace, which drops all but loopback traffic unless a kernel timer runs.
+/// A change to a network namespace's fence. The fence drops all traffic except loopback unless a kernel timer is
+/// running.
 ///
-/// The rules are inside the namespace. So they cover every path to it, and a firewall reload on the host leaves them. A
-/// timer starts before the lease is requested, and the fence switches to it after the grant. However long the daemon or
-/// `nft` is held up at any point, the fence closes no later than the lease ends.
+/// The rules are inside the namespace, so they cover all of its traffic and survive a firewall reload on the host. A
+/// timer starts before the lease is requested, and the fence switches to that timer once the lease is granted. However
+/// long the daemon or `nft` is held up at any point, the fence closes no later than the lease ends.
 package enum FenceRules: Hashable, Sendable {
   /// Starts a numbered kernel timer, which does not affect traffic until `open` names it.
   case startTimer(UInt32, Duration)
-  /// Lets traffic pass while that timer runs.
+  /// Lets traffic pass while the timer with this number is running.
   case open(timer: UInt32)
   case close
   case remove

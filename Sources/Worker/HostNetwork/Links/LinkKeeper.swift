@@ -3,7 +3,7 @@ import Logging
 
 /// Tracks the links, addresses and routes that the node should have, and restores any that another program removes.
 ///
-/// No method suspends, so a repair cannot bring back the link of a container that was forgotten.
+/// No method suspends, so a repair cannot race with `forget` and recreate the link of a removed container.
 package actor LinkKeeper {
   private struct Container {
     var address: IPv4Address
@@ -69,7 +69,8 @@ package actor LinkKeeper {
       let address = container.address
       attempt(address.description) {
         if links.configuration.subnet.contains(address) { return try links.repairBridged(address, in: namespace) }
-        // The kernel removes this route with the link or its source address, and when the link goes down.
+        // The route shows that the link is intact: the kernel removes the route if the link is deleted or goes down, or
+        // if the route's source address is removed.
         if routed.contains(IPv4Subnet(address: address, prefixLength: 32)) { return false }
         if try links.repairRouted(address, fixed: container.fixed, in: namespace) { try allowFragments(in: namespace) }
         return true

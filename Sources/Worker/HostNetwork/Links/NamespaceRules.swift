@@ -23,7 +23,8 @@ package struct NamespaceRules {
   }
 
   /// The chains that translate between the task's cluster address, which the node uses, and its fixed addresses, which
-  /// its programs use. A connection goes to the first fixed address, unless `socket` finds a socket bound to another.
+  /// its programs use. A connection goes to the first fixed address, unless nftables' `socket` match finds a socket
+  /// that is bound to another fixed address.
   ///
   /// The priorities place these rules after a VPN container's own port forwarding, and before its masquerading.
   private var translation: String {

@@ -8,7 +8,7 @@ package struct NodeRoutes: Equatable, Sendable {
   var range: IPv4Subnet
   /// This node's own blocks.
   var blocks: [IPv4Subnet]
-  /// The blocks and lanes of all nodes.
+  /// The subnets of all nodes: their task address blocks, and the lanes that carry relayed traffic.
   var subnets: Set<IPv4Subnet>
   var virtualIPs: Set<IPv4Subnet>
 }

@@ -4,15 +4,16 @@ import Sockets
 
 /// Makes and removes the veth pairs of containers.
 ///
-/// In the cluster network a link is routed: the container has a /32 and a default route, and the node a route to it.
-/// All traffic then passes the same firewall hook, whether it is local or not. Outside that network a link is a port of
-/// the node's bridge. The system calls block.
+/// In the cluster network a link is routed: the container has a /32 address and a default route, and the node has a
+/// route to that address. Local and remote traffic then pass the same firewall hook. Outside the cluster network a link
+/// is a port of the node's bridge. All methods make blocking system calls.
 struct TaskLinks: Sendable {
   /// The MAC address of the node's end of every routed link. It is locally administered.
   private static let gatewayHardwareAddress: [UInt8] = [0x02, 0x77, 0, 0, 0, 1]
   /// The metric of the fallback routes, which is higher than that of the routes over the mesh.
   private static let fallbackMetric: UInt32 = 4000
-  /// The MTU of routes to virtual IPs. It is low, as the node sizes packets before it knows if the backend is remote.
+  /// The MTU of routes to virtual IPs. It is low because the node chooses the packet size before it knows whether the
+  /// backend is on another node.
   private static let virtualIPMTU = 1280
 
   let configuration: NetworkConfiguration
@@ -24,7 +25,7 @@ struct TaskLinks: Sendable {
     try addVeth(name, to: namespace, hardwareAddress: Self.gatewayHardwareAddress, bridge: nil, node)
     // Disable IPv6, so that the container can neither bypass the IPv4 rules nor advertise routes to the node.
     try? KernelFile.set("net/ipv6/conf/\(name)/disable_ipv6", to: "1")
-    // Needed for ports published on 127.0.0.1. The guard chain keeps the container itself off that address.
+    // Needed for ports published on 127.0.0.1. The `guard` chain stops the container from reaching the node's loopback.
     try KernelFile.set("net/ipv4/conf/\(name)/route_localnet", to: "1")
     try addRoute(to: address, node)
     let container = try RoutingSocket(in: namespace)
@@ -35,19 +36,20 @@ struct TaskLinks: Sendable {
     try container.add(Self.defaultRoute(link, via: gateway))
   }
 
-  /// Adds a route that lets the node fragment a container's datagrams. By default Linux sets "don't fragment", and
-  /// loses a datagram to learn each tunnel's MTU. TCP is not affected, because its segment size is clamped.
+  /// Adds a route that lets the node fragment a container's datagrams. By default Linux sets "don't fragment", so one
+  /// datagram is lost each time the sender discovers a tunnel's MTU. TCP is not affected, because its segment size is
+  /// clamped.
   func allowFragments(from address: IPv4Address, to range: IPv4Subnet, in namespace: String) throws {
     let container = try RoutingSocket(in: namespace)
     let gateway = IPv4Subnet(address: address, prefixLength: 24).gateway
     let link = try container.bringUp("eth0")
-    // A locked route with a gateway and no MTU of its own gets 576; see ip_dst_mtu_maybe_forward in Linux.
+    // Set an MTU explicitly: Linux uses 576 for a locked gateway route that has none (ip_dst_mtu_maybe_forward).
     let mtu = HostRoutes.defaultMTU() ?? 1500
     try container.add(.init(destination: range, link: link, gateway: gateway, mtu: mtu, locksMTU: true))
   }
 
-  /// Restores a routed link. If it still exists, the container's side is left alone: a VPN container has its own
-  /// routes.
+  /// Restores a routed link. If the link still exists, only the node's side is repaired, because a VPN container
+  /// manages its own routes.
   /// - Returns: whether the link is new.
   func repairRouted(_ address: IPv4Address, fixed: [IPv4Address], in namespace: String) throws -> Bool {
     let node = try RoutingSocket()
@@ -67,7 +69,7 @@ struct TaskLinks: Sendable {
   func repairBridged(_ address: IPv4Address, in namespace: String) throws -> Bool {
     let node = try RoutingSocket()
     let bridge = try bridge(node)
-    // Find the node's end through its peer, because the CNI plugin named it at random.
+    // Find the node's end through its peer, because the CNI plugin of Warren 0.1.0 gave it a random name.
     guard let port = try RoutingSocket(in: namespace).link(named: "eth0").flatMap({ node.link(at: $0.peer) }) else {
       try addBridged(address, to: namespace)
       return true
@@ -98,7 +100,7 @@ struct TaskLinks: Sendable {
 
   /// Deletes a container's link. `namespace` is nil when the namespace is gone.
   func remove(_ address: IPv4Address?, from namespace: String?) throws {
-    // Delete from inside too, because the CNI plugin named the node's end at random.
+    // Also delete the link from inside, because the CNI plugin of Warren 0.1.0 gave the node's end a random name.
     if let namespace { try RoutingSocket(in: namespace).deleteLink("eth0") }
     guard let address else { return }
     for name in [names.task(address), names.bridgePort(address)] { try RoutingSocket().deleteLink(name) }
@@ -125,7 +127,7 @@ struct TaskLinks: Sendable {
     LinkAddress(address: configuration.subnet.gateway, prefixLength: configuration.subnet.prefixLength)
   }
 
-  /// Makes the bridge if it is not there. It holds the node's addresses, also when no container is on it.
+  /// Creates the bridge if it is missing. The bridge holds the node's addresses, even when no container is attached.
   private func bridge(_ node: RoutingSocket) throws -> Int32 {
     // Without a fixed MAC address, a bridge changes its address whenever its ports change.
     let hardwareAddress = [0x06, 0x77] + configuration.subnet.gateway.bytes

@@ -64,10 +64,11 @@ package actor Mesh {
   private var nextOpening = Duration.zero
   private var echo: UDPEcho?
   private var echoing: Task<Void, any Error>?
-  /// The ports that tasks no longer publish, although `reservedPorts` still lists them.
+  /// The ports that the mesh has moved back to. Tasks no longer publish them, although `reservedPorts` may still list
+  /// them.
   private var returnedPorts: Set<UInt16> = []
-  /// The mesh port that a new device skipped because a task publishes it. The device must still move to that port's
-  /// `OwnPort.secondPort`, the only alternative that firewalls admit.
+  /// The mesh port that a new device skipped because a task publishes it. The device then still has to move to the
+  /// matching `OwnPort.secondPort`, because firewalls admit no other port.
   package private(set) var displacedPort: UInt16?
 
   private var now: Duration { .now - start }
@@ -118,7 +119,7 @@ package actor Mesh {
     events.continuation.yield(.tick)
   }
 
-  /// Puts back the device's routes, which the kernel removes with the node's address.
+  /// Restores the device's routes, which the kernel deletes when the node's address is removed.
   package func repair() {
     isConfigured = false
     nextOpening = .zero
@@ -147,8 +148,8 @@ package actor Mesh {
     }
   }
 
-  /// After adopting an earlier daemon's device, waits up to a second for the peers to report which tasks serve: that
-  /// daemon's rules may be newer than its journal.
+  /// After adopting an earlier daemon's device, waits up to a second for the peers to report their serving tasks. The
+  /// earlier daemon's firewall rules may be newer than the journal, so the journal alone could undo them.
   package func settle() async throws {
     let end = now + .seconds(1)
     while now < end, report.problem == nil, link?.wasAdopted != false, paths?.isSettled == false {
@@ -167,7 +168,8 @@ package actor Mesh {
     }
   }
 
-  /// Moves the device to its second port if `own.isYielded`, and otherwise to its first. WireGuard sessions survive.
+  /// Moves the device to its second port if a service has taken the first (`own.isYielded`), and otherwise to the first
+  /// port. WireGuard sessions survive.
   /// - Throws: `failedPrecondition` when another program has the port.
   package func move(_ own: OwnPort) throws {
     let port = own.isYielded ? own.secondPort : own.port
@@ -189,7 +191,7 @@ package actor Mesh {
   /// Answers other nodes' `reaches` checks on this port for 15 seconds, long enough for one round of checks.
   /// - Returns: false when another program has the port.
   package func answerProbes(on port: UInt16) -> Bool {
-    // A node outside the mesh is not probed, and another daemon on its host may need the port.
+    // Do not bind the port on a node outside the mesh: no peer probes it, and another daemon may need the port.
     if paths == nil || report.port == port { return true }
     echo = echo ?? (try? UDPEcho(port: port))
     echoing?.cancel()
@@ -208,7 +210,7 @@ package actor Mesh {
   package func reaches(_ peer: NodeID, on port: UInt16) async -> Bool {
     let hosts = paths?.dialedHosts(of: peer) ?? []
     if hosts.isEmpty { return true }
-    // A peer that has already moved to the port no longer echoes, but was checked before it moved.
+    // A peer that already uses the port no longer echoes. Accept it, because the port was checked before the move.
     return await UDPEcho.answers(at: hosts.map { HostPort(host: $0, port: Int(port)) })
       || paths?.plan.peers[peer]?.port == port
   }
@@ -230,7 +232,7 @@ package actor Mesh {
       if exchange(&report.problem, with: problem) != problem {
         logger.error("mesh.failed", metadata: ["error": "\(problem)"])
       }
-      // A device that has just been lost is made again at once.
+      // Recreate a device that was just lost at once, but wait before retrying a failed open.
       nextOpening = now + (link == nil ? .seconds(2) : .zero)
       (link, socket) = (nil, nil)
       signal.continuation.yield()
@@ -280,7 +282,7 @@ package actor Mesh {
     guard let paths else { return }
     let mtus = plan.peers.values.flatMap { peer in peer.blocks.map { ($0, paths.mtu(to: peer.id)) } }
     try link?.setMTUs(Dictionary(mtus) { $1 }, plan)
-    // Save only endpoints that the cluster's view lacks, so that an idle node writes nothing.
+    // Save only the endpoints that the managers did not supply, so that an idle node writes nothing.
     let learned = paths.surroundings.remembered.filter { plan.peers[$0.key]?.hosts.contains($0.value.host) == false }
     if exchange(&savedEndpoints, with: learned) != learned {
       try? MeshSurroundings.save(learned, to: settings.endpointsFile)
@@ -291,7 +293,7 @@ package actor Mesh {
   private func lookAround(_ plan: MeshPlan) {
     nextLookup = now + .seconds(10)
     paths?.surroundings.readInterfaces(outside: plan.range)
-    // A route or an address may have been flushed.
+    // Reconfigure the device, because another program may have flushed a route or an address.
     isConfigured = false
     let isLost = report.paths.values.contains(.unreachable)
     let names = Set(plan.peers.values.flatMap(\.hosts) + settings.managerHosts).filter {
@@ -327,7 +329,7 @@ package actor Mesh {
         case .restart(let id, let endpoint): if let peer = plan.peers[id] { try link.restart(peer, at: endpoint, plan) }
         }
       } catch {
-        // The next tick finds out whether the device is gone.
+        // Only log the error: the next tick finds out whether the device is gone.
         logger.debug("mesh.change-failed", metadata: ["error": "\(error)"])
       }
     }

@@ -2,9 +2,9 @@ import ClusterModel
 import Glibc
 import Sockets
 
-/// A node's WireGuard device with its addresses and routes. Calls block.
+/// A node's WireGuard device with its addresses and routes. All calls block.
 struct MeshLink {
-  /// The bytes that WireGuard adds to a packet over IPv6. Allowing for them covers IPv4 too.
+  /// The bytes that WireGuard adds to a packet over IPv6. The overhead over IPv4 is smaller.
   private static let overhead = 80
   /// Keeps a NAT's mapping open while the daemon is stopped and sends no probes.
   private static let keepaliveSeconds: UInt16 = 25
@@ -28,7 +28,7 @@ struct MeshLink {
       routing.index(of: settings.device) == nil ? [] : [userspace, try? KernelWireGuard(name: settings.device)]
     for case let device? in present {
       guard let port = try? device.read().port else { continue }
-      // A daemon may have stopped before it moved the device back from a second port.
+      // Do not keep a second (fallback) port: the earlier daemon may have stopped before it could move the device back.
       let isStale = port == 0 || (OwnPort.mesh.secondPort..<OwnPort.mesh.secondPort + 100).contains(port)
       let wanted = settings.port ?? (isStale ? freePort(avoiding: reserved) : port)
       return try MeshLink(device, settings, port: wanted == port ? nil : wanted, wasAdopted: true)
@@ -54,7 +54,7 @@ struct MeshLink {
     mtu = min(HostRoutes.defaultMTU() ?? 1500, 1500) - Self.overhead
     try? KernelFile.set("net/ipv6/conf/\(settings.device)/disable_ipv6", to: "1")
     index = try RoutingSocket().bringUp(settings.device, mtu: mtu)
-    // Set the port after the link is up, because only then does a port that is taken cause an error.
+    // Set the port after the link is up, because the kernel reports a port in use only for a link that is up.
     try device.setIdentity(privateKey: settings.privateKey, port: port)
     // A worker needs `route_localnet` for mesh ports on 127.0.0.1. A relay enables forwarding for this device only, so
     // that the machine does not become a router.
@@ -85,7 +85,8 @@ struct MeshLink {
   }
 
   func move(_ peer: MeshPeer, to endpoint: HostPort, _ plan: MeshPlan) throws {
-    // If the new path cannot carry lanes, remove them in the same change. `configure` adds them back when it can.
+    // If the new path cannot carry relayed traffic, remove the lanes from the allowed IPs in the same change.
+    // `configure` adds them back once the path allows it.
     let allowed = plan.carriesLanes(to: peer, at: endpoint) ? nil : plan.allowedIPs(of: peer, at: endpoint)
     try device.apply([WireGuardChange(publicKey: peer.publicKey, endpoint: endpoint, allowedIPs: allowed)])
   }
@@ -106,7 +107,8 @@ struct MeshLink {
   /// Routes only the subnets that the cluster has handed out: the rest of its range may be in use behind the gateway.
   private func setRoutes(_ plan: MeshPlan) throws {
     let subnets = plan.range.subnets(of: [plan.own] + plan.peers.values).subtracting(plan.own.blocks)
-    // These metrics rank the kernel's own lane route first, then a worker's routes, then those of a local relay.
+    // These metrics make the kernel's own lane route win, then a worker's routes, then a relay's routes on this
+    // machine.
     let metric: UInt32 = settings.isRelayOnly ? 5000 : 1
     let laneAddresses = plan.laneAddresses.map(\.address)
     let routes = subnets.map { subnet in

@@ -19,7 +19,8 @@ struct MeshPaths {
   private static let overhead = 60
   /// Every IPv6 path carries 1,280 bytes, of which the tunnel takes 80.
   private static let safeMTU = 1200
-  /// The largest MTU that fits `safeMTU` inside a second tunnel. WireGuard pads to multiples of 16.
+  /// The largest MTU whose packets still fit `safeMTU` when wrapped in a second tunnel. WireGuard pads to multiples of
+  /// 16.
   private static let safeRelayedMTU = (safeMTU - overhead) / 16 * 16
   private static let probesPerSecond = 50
   /// How long after a peer's last probe its daemon is assumed to be only restarting.
@@ -60,14 +61,16 @@ struct MeshPaths {
     for (id, peer) in new.peers.sorted(on: \.key) {
       guard let before = old.peers[id]?.port, before != peer.port else { continue }
       if surroundings.remembered[id]?.port == Int(before) { surroundings.remembered[id]?.port = Int(peer.port) }
-      // Move only an endpoint on the old port. Any other port belongs to a NAT, or was already updated by WireGuard.
+      // Update an endpoint only if it has the old port. A different port is a NAT mapping, or WireGuard already updated
+      // it.
       guard let endpoint = peers[id]?.path.endpoint, endpoint.port == before else { continue }
       actions.append(.move(id, HostPort(host: endpoint.host, port: Int(peer.port))))
     }
     return actions
   }
 
-  /// Probes all connected peers after this node has changed its port, so that their WireGuard learns the new one.
+  /// Probes all connected peers after this node has changed its port, so that their WireGuard devices learn the new
+  /// port.
   mutating func greetPeers(now: Duration) -> [Action] {
     peers.filter(\.value.path.isConnected).keys.sorted().flatMap { probe($0, now: now) }
   }
@@ -86,7 +89,7 @@ struct MeshPaths {
   /// Forgets all paths, because the device is new.
   mutating func reset() { for id in peers.keys { peers[id]?.path = PeerPath() } }
 
-  /// Records this node's state, and probes at once the peers that the change concerns.
+  /// Records this node's state, and immediately probes the peers that the change affects.
   mutating func announce(
     serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>], tasks: PeerTasks? = nil, now: Duration
   ) -> [Action] {
@@ -104,7 +107,7 @@ struct MeshPaths {
       guard var peer = peers[id], let description = plan.peers[id] else { continue }
       let isWanted = isWanted(id, now: now)
       let isNew = isWanted && peer.wantedSince == nil
-      // Discard a status from before the peer was wanted, because it has not been kept up to date.
+      // When this node starts to need a peer, discard the peer's old status, which has not been kept up to date.
       if isNew, peer.status?.probe.isInterested != true { peer.status = nil }
       peer.wantedSince = isWanted ? peer.wantedSince ?? now : nil
       let idle: Duration? =
@@ -142,7 +145,7 @@ struct MeshPaths {
     }.keys.sorted()
   }
 
-  /// Whether every wanted peer has reported its serving tasks, or is silent.
+  /// Whether every peer that this node needs has either reported its serving tasks or gone silent.
   var isSettled: Bool { plan.wanted.allSatisfy { peers[$0].map { $0.status != nil || $0.path.isSilent } ?? true } }
 
   /// - Parameter wantsStatus: asks the peer for a probe in return.
@@ -176,7 +179,7 @@ struct MeshPaths {
     deviceMTU - (plan.isRelayed(peers[id]?.path.endpoint) ? Self.overhead : 0)
   }
 
-  /// Whether this node needs a tunnel to the peer, or the peer's recent probes ask for one, such as for a mesh port.
+  /// Whether this node needs a tunnel to the peer, or the peer's recent probes ask for a tunnel (as for a mesh port).
   private func isWanted(_ id: NodeID, now: Duration) -> Bool {
     plan.wanted.contains(id) || peers[id]?.status.map { $0.probe.isInterested && now - $0.at < .seconds(60) } ?? false
   }

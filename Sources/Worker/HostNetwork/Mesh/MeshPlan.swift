@@ -7,7 +7,7 @@ package struct MeshPlan: Equatable, Sendable {
   let peers: [NodeID: MeshPeer]
   /// The peers with tasks that this node may need to reach.
   let wanted: Set<NodeID>
-  /// The other relays, by their lane.
+  /// The other relays, keyed by lane number. A lane is the part of the cluster's range that one relay forwards within.
   let relays: [Int: MeshPeer]
 
   /// Nil when the node needs no mesh: it is outside the cluster network, or alone in it.
@@ -26,9 +26,9 @@ package struct MeshPlan: Equatable, Sendable {
       })
   }
 
-  /// Whether the tunnel to this endpoint may carry other tunnels. A relayed tunnel may do so only if its lane is lower
-  /// than the lanes of both its ends. Otherwise two relays could each reach a dead node through the other, and its
-  /// packets would circle for ever, wrapped once more each time.
+  /// Whether relayed traffic may pass through the tunnel to this endpoint. A tunnel that is itself relayed qualifies
+  /// only if the lane it uses has a lower number than the lanes that its two ends own. Otherwise two relays could each
+  /// route to a dead node through the other, and packets would loop for ever, gaining a WireGuard header each time.
   func carriesLanes(to peer: MeshPeer, at endpoint: HostPort?) -> Bool {
     guard let lowest = [own.relayLane, peer.relayLane].compactMap(\.self).min(),
       let host = endpoint.flatMap({ IPv4Address($0.host) }), range.lanes.contains(host)
@@ -36,7 +36,8 @@ package struct MeshPlan: Equatable, Sendable {
     return host < range.lane(lowest).network
   }
 
-  /// The subnets that WireGuard routes to the peer: always its blocks, and lanes if the path may carry them.
+  /// The subnets that WireGuard routes to the peer: the peer's address blocks, and relay lanes if `carriesLanes`
+  /// allows.
   func allowedIPs(of peer: MeshPeer, at endpoint: HostPort?) -> Set<IPv4Subnet> {
     var allowed = Set(peer.blocks)
     guard carriesLanes(to: peer, at: endpoint) else { return allowed }
@@ -47,7 +48,8 @@ package struct MeshPlan: Equatable, Sendable {
     return allowed
   }
 
-  /// The peer's endpoint through each other relay. Low lanes come first: a relay of 0.2.0 uses no others.
+  /// The peer's endpoint through each other relay. Low lane numbers come first, because a relay of Warren 0.2.0 uses
+  /// only those.
   func relayedEndpoints(of peer: MeshPeer) -> [(relay: NodeID, endpoint: HostPort)] {
     relays.sorted(on: \.key).filter { $0.value.id != peer.id }.map { lane, relay in
       (relay.id, HostPort(host: range.address(of: peer.firstBlock, inLane: lane).description, port: Int(peer.port)))
@@ -58,7 +60,8 @@ package struct MeshPlan: Equatable, Sendable {
     endpoint.flatMap { IPv4Address($0.host) }.map(range.lanes.contains) ?? false
   }
 
-  /// Tunnels to relays are always open: a node behind NAT can be reached only after it has sent.
+  /// Whether the tunnel stays open without traffic. Tunnels to and from relays do, because a node behind NAT can be
+  /// reached only after it has sent a packet.
   func isAlwaysOpen(to peer: MeshPeer) -> Bool { peer.relayLane != nil || own.relayLane != nil }
 }
 

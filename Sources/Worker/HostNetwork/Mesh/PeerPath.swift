@@ -1,9 +1,10 @@
 import ClusterModel
 
-/// Chooses the path to one peer. Pure: times are durations since any fixed moment.
+/// Chooses the path to one peer. It does no I/O and reads no clock: `now` is the time since an arbitrary fixed moment.
 ///
-/// A path is an endpoint of the WireGuard peer, and a relay is one more endpoint. WireGuard moves a peer's endpoint to
-/// wherever its last packet came from, so when one end finds a path, the other end switches too.
+/// A path is an endpoint of the WireGuard peer. The peer's address through a relay is just another endpoint. WireGuard
+/// moves a peer's endpoint to wherever its last packet came from, so when one end finds a path, the other end switches
+/// too.
 struct PeerPath {
   /// The peer's state as read from the WireGuard device.
   struct Reading {
@@ -61,8 +62,8 @@ struct PeerPath {
 
   private var reading: Reading?
   private var wasHeard = false
-  /// Whether a probe was answered in this WireGuard session. From then on only replies prove the path, because other
-  /// packets still arrive when it is cut in one direction.
+  /// Whether a probe was answered in this WireGuard session. From then on, only probe replies prove that the path
+  /// works, because other packets still arrive when the path fails in one direction only.
   private var answersProbes = false
   /// The time since which the tunnel has carried data without any probe being answered.
   private var unconfirmedSince: Duration?
@@ -76,7 +77,8 @@ struct PeerPath {
   /// The send times of recent unanswered probes, by sequence number.
   private var outstanding: [UInt16: Duration] = [:]
   private var lastReply = Duration.zero
-  /// The probe bytes not yet seen in the device's count of sent bytes. Any growth beyond them is real traffic.
+  /// The bytes of sent probes that the device's counter does not show yet. If the counter grows by more, the tunnel is
+  /// carrying real traffic.
   private var probeBytes = 0
   private var busyUntil = Duration.zero
   private var largeProbe: (sequence: UInt16, at: Duration, losses: Int, isOpen: Bool)?
@@ -149,10 +151,11 @@ struct PeerPath {
     } else {
       probeBytes += packet.size + 64
       receivedData(now: now)
-      // The peer may have found a path. A reply confirms it before the search moves on.
+      // The peer may have found a working path. Probe it now, so that a reply can confirm it before the search moves
+      // on.
       if isSilent, now - (lastProbe ?? .zero) >= Self.tickInterval / 2 { return [probe(now: now)] }
     }
-    // The proposing end starts its trial when the reply arrives, so both ends start within half a round trip.
+    // Start a proposed trial now. The peer starts when the reply arrives, so both ends start within half a round trip.
     return packet.probe.trial.map { beginTrial(Int($0), candidates, now: now) } ?? []
   }
 
@@ -161,7 +164,8 @@ struct PeerPath {
     if new.endpoint != endpoint, trial == nil { largeProbe = nil }
     endpoint = new.endpoint
     guard let old = reading else { return wasHeard = new.receivedBytes > 0 }
-    // A restart resets the counters. A peer that receives nothing from this node sends only handshake initiations.
+    // Allow for counters that a restart has reset. Do not count handshake initiations as data, because a peer sends
+    // them even when it receives nothing from this node.
     let received = new.receivedBytes - (new.receivedBytes < old.receivedBytes ? 0 : old.receivedBytes)
     if !received.isMultiple(of: Self.initiationSize) { receivedData(now: now) }
     probeBytes = min(probeBytes - Int(clamping: new.sentBytes - min(old.sentBytes, new.sentBytes)), 3000)
@@ -178,11 +182,11 @@ struct PeerPath {
   private func deadline(ofProbeAt sent: Duration) -> Duration {
     if unconfirmedSince != nil { return sent + Self.keepaliveTimeout }
     let timeout = max(Self.shortestTimeout, min(roundTrip ?? .zero, .seconds(2)) * 3)
-    // A saturated link loses probes too, so arriving data extends the wait, up to twice its length.
+    // A saturated link loses probes too, so extend the deadline while data arrives, up to twice the timeout.
     return min(max(sent, lastData), sent + timeout) + timeout
   }
 
-  /// Extends the deadlines by any time for which this process did not run, and so could not read replies.
+  /// Extends the deadlines by the time this process was paused, since it could not read replies then.
   private mutating func skipOwnPause(now: Duration) {
     let pause = now - (lastTick ?? now) - Self.tickInterval * 2
     lastTick = now
@@ -229,7 +233,8 @@ struct PeerPath {
     return [.probe(sequence: sequence, isFullSize: true)]
   }
 
-  /// Proposes a trial of a direct path when one is due. A failed trial loses a few packets, so the pauses grow.
+  /// Proposes a trial of a direct path when one is due. The pauses between trials grow, because each failed trial loses
+  /// a few packets.
   private mutating func proposal(_ candidates: Candidates, now: Duration) -> Action? {
     guard candidates.isRelayed else {
       nextTrial = nil
@@ -244,8 +249,8 @@ struct PeerPath {
     return probe(trial: UInt8(truncatingIfNeeded: trials - 1), now: now)
   }
 
-  /// Starts a trial on both ends at once. That opens port-preserving NATs, and packets in flight cannot undo the
-  /// switch.
+  /// Starts this end's part of a trial of a direct path. Both ends switch at the same time, which opens port-preserving
+  /// NATs, and keeps packets in flight from moving the endpoint back.
   private mutating func beginTrial(_ number: Int, _ candidates: Candidates, now: Duration) -> [Action] {
     let listed = candidates.direct.isEmpty ? nil : candidates.direct[number / 2 % candidates.direct.count]
     guard trial == nil, candidates.isRelayed, let fallback = endpoint,
@@ -259,7 +264,7 @@ struct PeerPath {
 
   private mutating func continueTrial(now: Duration) -> [Action] {
     guard var current = trial, now >= current.nextStep else { return [] }
-    // The peer's own packets may have moved the endpoint to a direct one that is not the target.
+    // Move only from the relayed endpoint: the peer's packets may already have selected another direct endpoint.
     let moves: [Action] = endpoint == current.fallback ? [.move(current.target)] : []
     guard current.stepsLeft > 0 else {
       (trial, largeProbe, unansweredSince) = (nil, nil, nil)

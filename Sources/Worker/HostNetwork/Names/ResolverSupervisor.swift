@@ -7,8 +7,8 @@ import Sockets
 
 /// Starts the node's resolver process and gives it the zone and each container's sockets.
 ///
-/// Both processes hold the sockets, so queries wait in them while either is replaced. A starting daemon takes the
-/// sockets from the running resolver, and replaces it with one of its own version.
+/// Both the daemon and the resolver hold the sockets, so no query is lost while either process is replaced. A starting
+/// daemon takes the sockets from the running resolver, and then starts a new resolver of the daemon's version.
 package actor ResolverSupervisor {
   package struct Container: Sendable {
     let address: IPv4Address
@@ -165,7 +165,8 @@ package actor ResolverSupervisor {
     for id in clients.keys { serve(id) }
   }
 
-  /// A container's own servers are asked from its namespace: they may be on its loopback, or behind its VPN.
+  /// Sends a container's sockets to the resolver. If the container has its own DNS servers, also sends sockets in its
+  /// network namespace, because those servers may be on its loopback or behind its VPN.
   private func serve(_ id: String) {
     guard channel != nil, let client = clients[id] else { return }
     if let container = containers[id], !container.servers.isEmpty {
@@ -212,7 +213,8 @@ package actor ResolverSupervisor {
   private func send(_ message: ResolverChannel.Message, with sockets: ResolverSockets? = nil) {
     guard let channel else { return }
     do { try channel.send(message, with: sockets) } catch {
-      // The resolver may only have stalled. Take its sockets again, so that it cannot keep answering from an old zone.
+      // The resolver may be stalled rather than dead. Take it over again, so that it cannot keep answering from an old
+      // zone.
       hasTakenOver = false
       lost(channel)
     }

@@ -27,7 +27,7 @@ struct RoutingSocket {
   }
 
   private static let mainTable: UInt8 = 254
-  /// `RTPROT_STATIC`. The kernel and `ip route` mark their routes otherwise.
+  /// `RTPROT_STATIC`, which identifies Warren's routes. The kernel and `ip route` use other protocol values.
   private static let staticProtocol: UInt8 = 4
 
   private typealias Attribute = NetlinkAttribute
@@ -143,7 +143,7 @@ struct RoutingSocket {
     try socket.request(Request.newRoute, [.create, .replace], Self.encode(route))
   }
 
-  /// The routes of the kind that `add` makes, without those over a gateway.
+  /// Lists the static routes of the main table, such as `add` creates, except those that have a gateway.
   func routes() throws(SystemError) -> Set<Route> {
     let clonedFlag: UInt32 = 0x200
     var routes: Set<Route> = []

@@ -3,8 +3,8 @@ import Foundation
 import Glibc
 import Sockets
 
-/// Finds what prevents a task from publishing its ports: another program that listens on one, whose connections the
-/// rules would silently take, or an address that this machine does not have.
+/// Checks whether a task can publish its ports. It cannot if this machine lacks the host address, or if another program
+/// listens on one of the ports, because Warren's rules would silently take that program's connections.
 package enum HostPorts {
   /// - Throws: `WarrenError(.failedPrecondition)` naming the port and, where it can be found, the program that listens
   ///   on it.
@@ -24,7 +24,8 @@ package enum HostPorts {
   }
 
   private static func checkAddress(_ port: PublishedPort) throws {
-    // Check an IPv6 address only if the relay serves it. A host-network program gets the bind error itself.
+    // Check an IPv6 address only if the relay serves it. A program on the host network binds its own ports, and sees
+    // the error itself.
     let isChecked = port.hostIP.contains(":") ? port.isIPv6Only && port.servesIPv6 : !port.hostIP.isEmpty
     guard isChecked, !HostAddress.canListen(on: port.hostIP) else { return }
     throw WarrenError(
@@ -39,8 +40,9 @@ package enum HostPorts {
     listening().first { $0.blocks(port) }.map { owner(of: $0.inode) ?? "another program" }
   }
 
-  /// A fast check that binds the TCP port briefly, since listing the kernel's sockets takes milliseconds. False is
-  /// inconclusive. UDP is not tried, because a bound UDP socket would look like a listener to a concurrent check.
+  /// Tests whether a TCP port is free by binding it briefly, which is faster than listing the kernel's sockets. A
+  /// result of false does not prove that the port is in use. UDP is not tried, because a bound UDP socket would look
+  /// like a listener to a concurrent check.
   private static func isFree(_ port: PublishedPort) -> Bool {
     if port.servesIPv6 { return false }
     guard port.transport == .tcp, let ip = port.hostIP.isEmpty ? 0 : IPv4Address(port.hostIP)?.rawValue else {
@@ -71,7 +73,8 @@ package enum HostPorts {
     ]
     return tables.flatMap { name, transport in
       ListeningSocket.parse(KernelFile.text("/proc/net/\(name)"), transport: transport)
-        // Skip the relay's sockets, which are the IPv6 sockets with the same owner as the reservations.
+        // Skip the IPv6 relay's sockets. They are recognized by their owner uid, which the relay shares with the
+        // reservations.
         .filter { !(name.hasSuffix("6") && $0.isReservation) }
     }
   }

@@ -14,7 +14,8 @@ package struct PeerPort: Sendable {
     ]
   }
 
-  /// Opens the port where iptables drops input by default, as with ufw. The administrator's own rules come first.
+  /// The commands that open the port if iptables drops input by default, as with ufw. The administrator's own rules
+  /// come first.
   func commands(opening tables: IPTables) -> [[String]] { tables.commands(adding: [rule], to: "INPUT") }
 
   func forbid() async throws { try await IPTables.change { $0.commands(removing: [rule], from: "INPUT") } }

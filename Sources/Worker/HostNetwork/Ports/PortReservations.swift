@@ -44,9 +44,10 @@ struct PortReservations {
     var interface = Int32.max
     guard setsockopt(socket.descriptor, SOL_SOCKET, SO_BINDTOIFINDEX, &interface, 4) == 0 else { throw SystemError() }
     socket.set(SO_REUSEPORT, to: Int32(1))
-    // Bind even if the address is absent now, because it may move between machines.
+    // Bind even if the machine does not have the address now, because a floating address may arrive later.
     socket.set(IP_FREEBIND, level: Int32(IPPROTO_IP), to: Int32(1))
-    // Allow old connections on a port that Warren has given up. On UDP the option would let any program bind.
+    // Bind despite lingering connections on a port that Warren itself has just released. This is for TCP only: on a UDP
+    // socket the option would let any program bind the port.
     if port.transport == .tcp { socket.set(SO_REUSEADDR, to: Int32(1)) }
     try socket.bind(to: RawAddress(IPv4Address(port.hostIP) ?? IPv4Address(rawValue: 0), port: port.hostPort))
     if port.transport == .tcp { try socket.listen() }

@@ -14,17 +14,17 @@ package struct PublishedTask: Hashable, Sendable {
 
 /// Builds the nftables rules that route a node's published ports to its tasks, and block other access to the tasks.
 ///
-/// CNI's portmap plugin gives a host port to exactly one container: the first rule wins. Here tasks of one service on
-/// one node share its port and take new connections in turn, so two replicas serve behind one port and a task can leave
-/// it before it is stopped. Destination NAT keeps the client's address; only connections that come from the node's
-/// loopback, or from a container of the same bridge, are masqueraded, because their answers would not come back
-/// otherwise.
+/// CNI's portmap plugin gives a host port to exactly one container: the first rule wins. With these rules, a service's
+/// tasks on one node share the port and get new connections round-robin. So two replicas can serve one port, and a task
+/// can be removed from the port before it is stopped. Destination NAT keeps the client's address. Only connections from
+/// the node's loopback, or from a container on the same bridge, are masqueraded, because their replies would not find
+/// the way back otherwise.
 ///
-/// Any host with a route through the node could otherwise reach every port of every container. So the forward chain
-/// admits only connections to a published port (of this table or another), replies, and traffic within the bridge. The
-/// guard chain keeps containers off the node's own loopback, which `route_localnet` (needed for publishing on
-/// 127.0.0.1) would open to them (CVE-2020-8558), and drops spoofed sources: containers must send from the bridge's
-/// subnet, and no other host may. Syntax: https://wiki.nftables.org/wiki-nftables/index.php/Load_balancing
+/// Without a filter, any host with a route through the node could reach every port of every container. So the forward
+/// chain admits only connections to a published port (of this table or another), replies, and traffic within the
+/// bridge. The guard chain blocks containers from the node's loopback addresses, which `route_localnet` (needed for
+/// publishing on 127.0.0.1) would expose (CVE-2020-8558). It also drops spoofed sources: containers must send from the
+/// bridge's subnet, and no other host may. Syntax: https://wiki.nftables.org/wiki-nftables/index.php/Load_balancing
 package struct PortRules: Sendable {
   /// The table's name. Warren owns the whole table, so each change replaces it and leaves no stale rules.
   package var table: String
@@ -35,7 +35,8 @@ package struct PortRules: Sendable {
   private var relayLink: String { LinkNames(bridge: bridge).ipv6 }
 
   /// Returns an `nft -f -` transaction that publishes exactly these tasks, and gives all tasks outbound access.
-  /// - Parameter trustingLoopback: the addresses of proxies that must tell the node's loopback clients from others.
+  /// - Parameter trustingLoopback: the addresses of proxies that must distinguish clients on the node's loopback from
+  ///   other clients.
   package func script(publishing tasks: [PublishedTask], trustingLoopback: [String] = []) -> String {
     let loopbackRules = trustingLoopback.sorted().map {
       "    ct status dnat ip saddr 127.0.0.0/8 ip daddr \($0) snat to \(IngressProxy.loopbackSource)\n"
@@ -104,7 +105,8 @@ package struct PortRules: Sendable {
     var port: UInt16
   }
 
-  /// The match for a port's address. A port on one IPv6 address is matched only as it arrives from the relay.
+  /// The match for a port's address. A port that is published on one IPv6 address matches only traffic from the IPv6
+  /// relay.
   private func selector(of port: PublishedPort) -> String {
     guard port.isIPv6Only else { return ["", "0.0.0.0", "::"].contains(port.hostIP) ? "" : "ip daddr \(port.hostIP) " }
     return HostAddress.isIPv6Loopback(port.hostIP)
@@ -140,7 +142,7 @@ package struct PortRules: Sendable {
   private struct Run {
     let first: Listener
     let addresses: [String]
-    /// For each host port, the port at each address.
+    /// For each host port, the container port of each task, in the order of `addresses`.
     var containerPorts: [[UInt16]] = []
 
     private var hostPorts: Range<Int> { Int(first.port)..<Int(first.port) + containerPorts.count }
@@ -161,8 +163,9 @@ package struct PortRules: Sendable {
       }
     }
 
-    /// One rule for each task, because nftables loads thousands of maps in quadratic time. With three tasks, the first
-    /// takes a third of the connections, and the second takes half of the rest.
+    /// The rules for a port range. There is one rule per task rather than a map per port, because nftables takes
+    /// quadratic time to load thousands of maps. With three tasks, the first takes a third of the connections, and the
+    /// second takes half of the rest.
     var rangeRules: [String] {
       addresses.enumerated().map { index, address in
         let turn = index < addresses.count - 1 ? "numgen inc mod \(addresses.count - index) 0 " : ""

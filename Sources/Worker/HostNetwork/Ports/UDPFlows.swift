@@ -1,15 +1,16 @@
 import ClusterModel
 
-/// Deletes UDP flows from connection tracking. The kernel keeps a flow while its client sends, whatever the rules say,
-/// so a client that never pauses would keep sending to a removed container, or never reach a new one. Needs the program
-/// `conntrack`; without it such clients have to pause for half a minute.
+/// Deletes UDP flows from connection tracking. The kernel keeps a flow's NAT mapping for as long as its client keeps
+/// sending, even if the rules change. So a client that never pauses would keep sending to a removed container, or never
+/// reach a new one. Needs the program `conntrack`; without it such clients have to pause for half a minute.
 package enum UDPFlows {
   /// Deletes the flows to a container that is gone, or no longer serves its published ports.
   package static func forget(to address: String) async { await delete(["--reply-src", address]) }
 
   /// Deletes the flows from a virtual IP or a fixed address to backends that were removed from it.
   static func forget(_ departed: [(virtualIP: IPv4Address, backend: IPv4Address)], of all: IPv4Subnet) async {
-    // Each call scans the kernel's whole table, so delete many flows in one call, although that hits healthy ones too.
+    // Each call scans the kernel's whole table, so batch many deletions into one call, even if it deletes healthy flows
+    // too.
     var departed = departed
     if departed.count(where: { $0.virtualIP == $0.backend }) > 16 {
       // Select by source NAT: flows to an unknown virtual IP were masqueraded, and healthy flows rarely are.
@@ -28,7 +29,8 @@ package enum UDPFlows {
     if ports.count <= 16 {
       for port in ports { await delete(["--orig-port-dst", "\(port)"]) }
     } else {
-      // conntrack accepts no port range, so delete all flows to the node itself. They have no translation to lose.
+      // conntrack accepts no port range, so delete all flows to the node itself. These flows have no NAT mapping, so
+      // deleting them is harmless.
       for address in HostAddress.all() { await delete(["--orig-dst", address, "--reply-src", address]) }
     }
   }

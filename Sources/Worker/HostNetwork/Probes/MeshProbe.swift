@@ -6,7 +6,7 @@ import Sockets
 /// The peer's kernel answers the request, so a node whose daemon is stopped is not taken for dead, and no firewall
 /// needs another port. The peer's daemon reads a copy.
 struct MeshProbe: Equatable {
-  /// Whether the sender needs to reach the receiver's tasks, and so wants to hear which of them serve.
+  /// Whether the sender needs to reach the receiver's tasks, and so wants to know which of them are serving.
   var isInterested = false
   /// Whether the receiver should answer at once with a probe of its own.
   var wantsStatus = false
@@ -38,7 +38,8 @@ struct ProbePacket: Equatable {
   /// The encoded packet, starting at the ICMP header.
   var bytes: [UInt8] {
     let flags: UInt8 = (probe.isInterested ? 1 : 0) | (probe.wantsStatus ? 2 : 0) | (probe.trial == nil ? 0 : 4)
-    // Use identifier 1: earlier versions may have left a masqueraded flow for 0, which probes would keep alive.
+    // Use ICMP identifier 1. An earlier version may have left a masqueraded conntrack entry for identifier 0, and
+    // probes with that identifier would keep the entry alive.
     var bytes: [UInt8] = [isReply ? 0 : 8, 0, 0, 0, 0, 1] + sequence.bigEndian.nativeBytes
     bytes += Self.magic + [flags, probe.trial ?? 0]
     for text in [probe.yourEndpoint, probe.myEndpoint].map({ $0?.description.utf8.prefix(255) ?? ""[...].utf8 }) {
@@ -55,7 +56,8 @@ struct ProbePacket: Equatable {
     return bytes
   }
 
-  /// The number of /24 blocks, and for each its first three bytes, a count, and the addresses' last bytes.
+  /// Encodes a set of addresses as the number of /24 blocks, followed by each block: its first three bytes, the number
+  /// of its addresses, and the last byte of each address.
   private static func encode(_ addresses: Set<IPv4Address>) -> [UInt8] {
     let blocks = Dictionary(grouping: addresses.sorted(), by: { $0.rawValue >> 8 }).sorted(on: \.key).prefix(255)
     var bytes = [UInt8(blocks.count)]

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// A node's report of its containers to its peers, with which a peer can correct an outdated view.
+/// A node's list of its containers, sent in probes so that a peer can correct an outdated view.
 package struct PeerTasks: Hashable, Sendable {
   /// The most entries of `owners` that fit into one probe.
   private static let maximumOwners = 180

@@ -18,7 +18,7 @@ final class ProbeSocket {
     guard setsockopt(socket.descriptor, SOL_SOCKET, SO_BINDTODEVICE, device, socklen_t(device.utf8.count)) == 0 else {
       throw SystemError()
     }
-    // IP_PMTUDISC_OMIT: a full-size probe must be sent whole though the route's MTU has been lowered.
+    // IP_PMTUDISC_OMIT: send a full-size probe unfragmented, even if the route's MTU has been lowered.
     socket.set(IP_MTU_DISCOVER, level: Int32(IPPROTO_IP), to: Int32(5))
     try socket.bind(to: RawAddress(address))
     source = DispatchSource.makeReadSource(fileDescriptor: socket.descriptor)

@@ -5,10 +5,10 @@ import NIOPosix
 
 /// The process `warren relay FILE`, which forwards a node's published ports from IPv6 to the same ports on IPv4.
 ///
-/// Containers have no IPv6 address, and the kernel does not translate between the two. The process outlives the daemon,
-/// and ends when the file that lists its ports is gone, or was written by a daemon of an earlier release.
+/// Containers have no IPv6 address, and the kernel does not translate IPv6 to IPv4. The process outlives the daemon. It
+/// exits when FILE, which lists its ports, is deleted or is written by a daemon of an earlier release.
 package enum PortRelay {
-  /// The first argument; `main` looks for it before anything else, to keep the process small.
+  /// The subcommand that starts the relay. `main` checks for it before any other setup, to keep the process small.
   package static let argument = "relay"
 
   private struct Listener: Hashable {

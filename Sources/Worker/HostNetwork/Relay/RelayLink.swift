@@ -13,13 +13,15 @@ struct RelayLink: Sendable {
   var hasNamespace: Bool { NetworkNamespace.isMounted(at: network.namespacePath) }
 
   /// Creates the namespace, link and routes, or repairs those that another program has removed.
-  /// - Parameter servesProxy: adds the route for the proxy's answers, which only one daemon of a machine can have.
+  /// - Parameter servesProxy: whether to add the route for the ingress proxy's replies. Only one daemon on a machine
+  ///   can have that route.
   func ensure(servesProxy: Bool) async throws {
     let routed = [network.clients] + (servesProxy ? [IPv4Subnet(address: ownAddress, prefixLength: 32)] : [])
     let present = HostRoutes.parse(HostRoutes.table()).filter { $0.interface == name }.map(\.subnet)
     if routed.allSatisfy(present.contains) { return }
     if !hasNamespace { try await NetworkNamespace.make(network.namespace) }
-    // Release 0.4.0 made this address local, and the kernel drops packets from a link that claim a local address.
+    // Delete the local route that release 0.4.0 added for this address. The kernel drops incoming packets whose source
+    // address is local.
     _ = try await Tool.run("ip", ["route", "delete", "local", IngressProxy.relaySource, "table", "local"])
     try await offloaded {
       if present.isEmpty { try addLink() }

@@ -16,7 +16,8 @@ package struct RelaySupervisor: Sendable {
     self.program = program
   }
 
-  /// Makes the relay close these TCP ports. It served them while the node was a worker, but the daemon now needs them.
+  /// Makes the relay close these TCP ports. The relay served them while the node was a worker, but the daemon itself
+  /// now needs them.
   package func release(_ numbers: [Int]) throws {
     let ports = listed
     let kept = ports.filter { $0.isUDP || !numbers.contains(Int($0.port)) }
@@ -52,7 +53,8 @@ package struct RelaySupervisor: Sendable {
   private func start() async throws {
     guard let descriptor = takeLock() else { return }
     defer { close(descriptor) }
-    // The relay holds the lock as its stdin. Once in its namespace, it keeps only the right to bind low ports.
+    // The relay inherits the locked file as its stdin. After entering its namespace, it keeps only
+    // CAP_NET_BIND_SERVICE.
     let owner = PortReservations.owner
     let capabilities = "+net_bind_service,+sys_admin,+dac_read_search"
     let confined = [

@@ -21,10 +21,13 @@ struct ClusterLayout {
   /// The set of a network's members; nil when no local task is in it.
   func set(of network: String) -> String? { sets[network].map { "net\($0)" } }
 
-  /// The table's script. A new connection between tasks is checked after its virtual IP is resolved, on both nodes: the
-  /// sending node checks the destination, and the receiving node the source. Denied packets are dropped, so a late
-  /// membership only causes a delay. A segment of an unknown connection is reset instead, as no retry can help. The
-  /// forward chain runs before those of other tables, which would silently drop the packets that it rejects.
+  /// Returns the table's nftables script.
+  ///
+  /// Both nodes check a new connection between tasks, after its virtual IP is resolved: the sending node checks the
+  /// destination, and the receiving node checks the source. Denied packets are dropped, so the client's retry succeeds
+  /// if a node was only late to learn of a network member. A TCP segment of an unknown connection gets a reset instead,
+  /// because no retry can help. The forward chain runs before the chains of other tables, because they would silently
+  /// drop the packets that should get a reset.
   func table(named name: String, links: LinkNames) -> String {
     let (tasks, mesh) = ("\"\(links.tasks)\"", "\"\(links.mesh)\"")
     let (own, node) = (
@@ -44,7 +47,8 @@ struct ClusterLayout {
     // Match the allocated blocks only: the rest of the range may be in use behind the default gateway.
     let inCluster = "& 255.255.255.0 @blocks"
     let outside = "& 255.255.255.0 != @blocks"
-    // Only a connection's first translation applies, so this no-op stops a published port from capturing the peer port.
+    // Translate the peer port to itself. Only the first NAT rule that matches applies, so no published port can capture
+    // it.
     let peerPort = "iifname \(mesh) ip daddr \(node) tcp dport \(PeerPort.number) dnat to \(node)"
     return """
       table ip \(name) {

@@ -1,9 +1,11 @@
 import ClusterModel
 
-/// The nftables table of the cluster network: virtual IPs and isolation. Pure: updates in, transactions out.
+/// The nftables table of the cluster network: virtual IPs and isolation. It turns updates into transactions, and does
+/// no I/O.
 ///
-/// No service has a chain or a map of its own, which would take minutes to load for 10,000 of them. A change to a
-/// service is a few elements of shared sets. The table is replaced only when its layout changes, or when it was lost.
+/// No service has a chain or a map of its own, because that would take minutes to load for 10,000 services. Changing a
+/// service changes only a few elements of shared sets. The table is replaced only when its layout changes, or when it
+/// was lost.
 struct ClusterRules {
   private struct Element: Hashable {
     var set: String
@@ -36,8 +38,8 @@ struct ClusterRules {
   /// Makes the next script replace the whole table.
   mutating func invalidate() { isWritten = false }
 
-  /// - Returns: the backends that have left a virtual IP or a fixed address. A new address is listed as its own
-  ///   backend, because earlier flows to it were not translated.
+  /// - Returns: the backends that have left a virtual IP or a fixed address. The caller deletes their UDP flows. A new
+  ///   address is paired with itself, because flows that began earlier have no NAT mapping and must be deleted too.
   mutating func apply(_ update: RoutingUpdate) -> [(virtualIP: IPv4Address, backend: IPv4Address)] {
     node = update.node
     let groups = Set(update.routes.values.flatMap { local($0.endpoints).map(\.networks) })
@@ -143,7 +145,8 @@ struct ClusterRules {
         Element(set: $0, key: "\(endpoint.address)")
       }
       if route.absent.contains(endpoint.id) { elements.append(Element(set: "idle", key: "\(endpoint.address)")) }
-      // A node may connect to networks that it has a task in. Not the reverse, or internal tasks could reach outside.
+      // A node may connect to any network in which it has a task. Tasks may not connect to the node in return, because
+      // tasks on internal networks could then reach the outside.
       guard let address = route.nodeAddresses[endpoint.node] else { continue }
       elements += endpoint.networks.compactMap(layout.set).map { Element(set: "\($0)_nodes", key: "\(address)") }
     }
@@ -162,10 +165,11 @@ struct ClusterRules {
     return elements
   }
 
-  /// `pickN` chooses one of N backends. While N changes, a packet may miss in the map, and then gets the first backend.
+  /// Returns the script for the missing `pickN` chains, each of which chooses one of N backends at random. While a
+  /// service's N is changing, a map lookup may fail; the packet then goes to the first backend.
   ///
-  /// The random number passes through the packet's priority, because nftables 1.0.2 cannot concatenate an untyped
-  /// integer. Only a connection's first packet is affected, and the kernel sets its priority again when it forwards it.
+  /// The random number is stored in the packet's priority field, because nftables 1.0.2 cannot concatenate an untyped
+  /// integer. Only a connection's first packet is affected, and the kernel resets the field when forwarding.
   private mutating func takePickers() -> String {
     let counts = exchange(&missingPickers, with: []).subtracting(pickers).filter { $0 > 0 }.sorted()
     pickers.formUnion(counts)

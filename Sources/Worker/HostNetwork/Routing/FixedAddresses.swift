@@ -2,8 +2,9 @@ import ClusterModel
 
 /// How a node translates the fixed addresses of services. Pure.
 ///
-/// A fixed address is never routed. The sending node replaces it with the task's address in the cluster's range, and
-/// the receiving node restores it as the source address. So it moves with its task, and only its networks see it.
+/// A fixed address is never routed. The sending node replaces a fixed destination with the task's address in the
+/// cluster's range, and the receiving node rewrites a sender's cluster address to that sender's fixed address. A fixed
+/// address therefore moves with its task, and is visible only inside the service's networks.
 struct FixedAddresses: Equatable {
   struct Key: Hashable {
     /// The network to whose members the translation applies.
@@ -18,12 +19,14 @@ struct FixedAddresses: Equatable {
 
   var networks: Set<String> { Set(destinations.keys.map(\.network)) }
 
-  /// Two services may claim one address, as after an automatic rollback. The same one wins on every node.
+  /// Builds the translations. Two services may claim one address, for example after an automatic rollback. Routes are
+  /// processed in sorted order, so that the same service wins on every node.
   init(_ routes: [ServiceID: ServiceRoute] = [:]) {
     for (_, route) in routes.sorted(on: \.key) {
       guard let record = route.record else { continue }
       let tasks = route.endpoints.filter { !$0.hasHostNetwork }
-      // Without a task, map to the virtual IP, which refuses the connection. It must not take the default route.
+      // Without a task, map to the virtual IP, which refuses connections. Unmapped packets would take the default
+      // route.
       let target = (route.targets.first ?? tasks.first { $0.state != .stopping })?.address ?? record.virtualIP
       for network in record.networks {
         // Translate in every network of the service: a program advertises its interface's address in all of them.

@@ -1,12 +1,14 @@
 package import ClusterModel
 
-/// Decides when a silent peer counts as dead, so that its connections are reset. Until then they only wait. Pure.
+/// Decides when a silent peer counts as dead, so that its connections are reset. Until then the connections just stall.
+/// This type does no I/O.
 ///
 /// Ticks are counted rather than time, so a pause of this node does not count against a peer.
 package struct PeerLoss: Sendable {
   /// The ticks of silence after which a peer is lost: 15 to 20 s, with a tick every 5 s.
   private static let limit = 4
-  /// How many ticks to check a suspect peer's connections for. A rebooted node answers only once a task's link is up.
+  /// For how many ticks a suspect peer's connections are checked. One check is not enough, because a rebooted node
+  /// answers only once the task's link is up.
   private static let checkTicks = 4
 
   private var silentTicks: [NodeID: Int] = [:]
@@ -31,10 +33,11 @@ package struct PeerLoss: Sendable {
   /// - Returns: the blocks of the peers that have just been lost or removed.
   package mutating func update(_ health: [NodeID: PeerHealth], in router: ServiceRouter) -> [IPv4Subnet] {
     let wanted = router.wantedPeers
-    // A silent peer that is no longer needed gets no more probes, and the managers consider its tasks lost.
+    // Give up on a silent peer that is no longer needed: it gets no more probes, and the managers consider its tasks
+    // lost.
     let abandoned = Set(silentTicks.keys).subtracting(wanted)
     let silent = wanted.filter { health[$0]?.isSilent == true }
-    // A quick reboot may fall between two probes. It shows as a node without containers.
+    // A quick reboot may fall between two probes, so also suspect a peer that suddenly reports no containers.
     let wereOccupied = exchange(&occupied, with: wanted.filter { health[$0]?.tasks?.owners.isEmpty == false })
     let suspects = Set(silentTicks.keys).subtracting(silent).union(wereOccupied.subtracting(occupied))
     for peer in suspects { checksLeft[peer] = Self.checkTicks }

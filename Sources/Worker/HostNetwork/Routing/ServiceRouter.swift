@@ -37,7 +37,7 @@ package struct RoutingUpdate: Sendable {
   package var blocks: [IPv4Subnet]
   /// The blocks and lanes of all nodes.
   var subnets: Set<IPv4Subnet> = []
-  /// The virtual IPs that were removed from the node's view of the network. Connections to them are refused.
+  /// The virtual IPs that were recently removed from the node's view of the network. Connections to them are refused.
   var withdrawn: Set<IPv4Address> = []
   /// The new route of each changed service. An empty route means that the service is gone.
   package var routes: [ServiceID: ServiceRoute]
@@ -47,7 +47,8 @@ package struct RoutingUpdate: Sendable {
 /// on the services that it affects, not on the total number of services.
 package struct ServiceRouter: Sendable {
   private static let maximumWithdrawn = 128
-  /// How long a withdrawn virtual IP is kept: five minutes of ticks, longer than resolvers and runtimes cache a name.
+  /// How many ticks a removed virtual IP stays in the rules: five minutes, which is longer than resolvers and runtimes
+  /// cache a name.
   static let withdrawnTicks = 60
 
   private let node: NodeID
@@ -65,7 +66,8 @@ package struct ServiceRouter: Sendable {
   private var backends: [ServiceID: [TaskEndpoint]] = [:]
   /// The addresses of the local containers.
   private var attached: Set<IPv4Address> = []
-  /// Tasks that the managers reported as serving after their node's last probe changed. This covers a lost probe.
+  /// Tasks that the managers have reported as serving since their node's probes last changed. Such a task can be a
+  /// backend even if the probe that announced it was lost.
   private var newlyServing: Set<TaskID> = []
   private var lost: Set<NodeID> = []
   /// Recently removed virtual IPs. Clients may have cached them, and their packets must not reach the default gateway.
@@ -186,7 +188,8 @@ package struct ServiceRouter: Sendable {
     for endpoint in route.endpoints { route.nodeAddresses[endpoint.node] = peers[endpoint.node]?.address }
     route.confined = Set(route.endpoints.filter(isConfined).map(\.id))
     let reachable = route.endpoints.filter(isReachable)
-    // Prefer tasks that their own node confirms, then the managers' view: a peer's report may be late or lost.
+    // Prefer tasks that their own node reports as serving. Fall back to the managers' view, as a probe may be late or
+    // lost.
     let choices = [
       reachable.filter { (health[$0.node] ?? PeerHealth()).confirms($0) },
       reachable.filter(mayServe),
@@ -198,7 +201,8 @@ package struct ServiceRouter: Sendable {
     if route.backends.contains(where: isReachable) { return route }
     let candidates = inStack.filter { mayBeFallback($0) && !route.absent.contains($0.id) }
     route.fallback = candidates.filter { $0.isRunning || hasLocalLink($0) }
-    // While no manager is reachable, a remote task may start unreported. If it has not started, its node refuses.
+    // As a last resort, use tasks that are not known to run: while no manager is reachable, a remote task may have
+    // started unreported. If the task has not started, its node refuses the connection.
     if route.targets.isEmpty { route.fallback = candidates.filter { !$0.hasHostNetwork } }
     return route
   }
@@ -270,7 +274,8 @@ extension PeerHealth {
     return endpoint.state != .stopping && serving.contains(endpoint.address)
   }
 
-  /// Whether the task is dead or not ready. A draining task still answers peers that do not know its replacement.
+  /// Whether the peer reports that the task is dead or not ready. A draining task does not count, because it still
+  /// answers nodes that do not know of its replacement yet.
   fileprivate func denies(_ endpoint: TaskEndpoint) -> Bool {
     tasks?.draining.contains(endpoint.address) == false && !confirms(endpoint)
   }

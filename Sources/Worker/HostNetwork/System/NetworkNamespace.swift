@@ -7,8 +7,8 @@ import Glibc
 enum NetworkNamespace {
   static let folder = "/run/netns"
 
-  /// Makes a namespace with its loopback up, on a separate thread: the system calls wait for the kernel's other work on
-  /// networks.
+  /// Creates a namespace with its loopback up. This uses a separate thread, because the system calls can block while
+  /// the kernel is busy with other network changes.
   /// - Throws: `WarrenError(.internalError)` with the system's message.
   static func make(_ name: String) async throws {
     try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in

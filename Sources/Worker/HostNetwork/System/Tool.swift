@@ -27,7 +27,7 @@ package enum Tool {
   }
 
   /// Starts a program that outlives this process, and inherits only `PATH` of its environment.
-  /// - Parameter input: the descriptor that is its standard input.
+  /// - Parameter input: the descriptor to use as the program's standard input.
   package static func detach(_ program: String, _ arguments: [String], input: Int32? = nil) async throws {
     let script = #"exec setsid --fork "$@" >/dev/null 2>&1"#
     var command = ChildCommand("sh", ["-c", script, "sh", program] + arguments, input: input.map { .descriptor($0) })

@@ -8,7 +8,7 @@ struct UserspaceWireGuard: WireGuardDevice {
   let implementation = "wireguard-go"
   let name: String
 
-  /// Starts the process, which outlives this one. It ends when its device is deleted.
+  /// Starts the wireguard-go process, which outlives the daemon and exits when its device is deleted.
   func start() async throws {
     guard let program = SearchPath().find("wireguard-go") else {
       throw WarrenError(

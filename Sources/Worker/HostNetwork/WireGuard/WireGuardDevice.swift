@@ -23,7 +23,7 @@ struct WireGuardPeer {
   var lastHandshake: Timestamp?
 }
 
-/// A change to one peer, which is added if it is not there. Nil keeps a setting.
+/// A change to one WireGuard peer. A missing peer is added. A nil field leaves that setting unchanged.
 struct WireGuardChange {
   var publicKey: [UInt8]
   var removes = false

@@ -1,10 +1,10 @@
 import Foundation
 
-/// For each inode of a kept copy, the version of the original that it equals.
+/// Maps each inode of a kept copy to the version of the original file from which it was copied.
 ///
-/// The index only saves work: a file without a matching entry is compared by content. So a missing, damaged or unknown
-/// file reads as empty. The file is the format number, then five 64-bit numbers for each entry, in the machine's byte
-/// order.
+/// The index only saves work: a file without a matching entry is compared by content. So an index file that is missing,
+/// damaged or of an unknown format reads as empty. The index file holds the format number, then five 64-bit numbers for
+/// each entry, in the machine's byte order.
 struct CopyIndex: Sendable {
   /// The file's format. Format 1, of Warren 0.3.0, may list files that were read during a write, so it is ignored.
   private static let format: UInt64 = 2

@@ -7,7 +7,7 @@ import SystemPackage
 
 /// The point-in-time copies (`ID.copy/`) and dumps (`ID.dump/`) of a node. See docs/design/copies.md.
 ///
-/// They are beside the volumes, because a reflink cannot cross file systems.
+/// They are stored in the same directory as the volumes, because a reflink cannot cross file systems.
 package final class CopyStore: Sendable {
   /// Runs the work while nothing writes to the originals, or throws.
   package typealias Freeze = @Sendable (_ work: @escaping @Sendable () async throws -> Void) async throws -> Void
@@ -26,9 +26,10 @@ package final class CopyStore: Sendable {
   private let pinned = Mutex<Set<String>>([])
 
   /// - Parameters:
-  ///   - settleTime: longer than a tick of any file system's clock.
-  ///   - leastSkippedEntries: how many entries a short freeze must leave out to be worth the risk of a second freeze.
-  ///     Visiting 5,000 takes about 50 ms.
+  ///   - settleTime: how old a file's last change must be before its stamp is trusted. It must be longer than a tick of
+  ///     any file system's clock.
+  ///   - leastSkippedEntries: the minimum number of entries that a short freeze must skip. A short freeze risks a
+  ///     second freeze, so it has to save enough time. Visiting 5,000 entries takes about 50 ms.
   package init(directories: VolumeDirectories, settleTime: Duration = .seconds(2), leastSkippedEntries: Int = 5000) {
     self.directories = directories
     self.leastSkippedEntries = leastSkippedEntries
@@ -43,7 +44,7 @@ package final class CopyStore: Sendable {
     }
   }
 
-  /// The path without links; the path itself when it is missing or its file system does not answer.
+  /// Resolves the symbolic links in a path. Returns the path unchanged if it is missing or its file system hangs.
   package func realPath(_ path: String) async -> String {
     (try? await lookups.run(path, path) { OriginalData.realPath(path) }) ?? path
   }
@@ -72,7 +73,7 @@ package final class CopyStore: Sendable {
     return await isUnwritable(path, ownFile: hostPath == nil ? "\(path)/../name" : nil)
   }
 
-  /// - Parameter ownFile: a file of Warren's on the same file system.
+  /// - Parameter ownFile: one of Warren's own files on the same file system, which is safe to open for writing.
   func isUnwritable(_ path: String, ownFile: String?) async -> Bool {
     let isUnwritable = try? await lookups.run("writes to \(path)", path) {
       let isRefused = { (result: Int) in result < 0 && (errno == EROFS || errno == EIO) }
@@ -86,10 +87,12 @@ package final class CopyStore: Sendable {
     return isUnwritable == true
   }
 
-  /// Makes copies of one point in time. Calls `freeze` only if the originals keep changing, and at most twice.
+  /// Copies the originals as of one point in time, and runs `body`. Calls `freeze` only if the originals keep changing,
+  /// and at most twice.
   /// - Parameters:
   ///   - originals: keyed by the id under which each copy is kept.
-  ///   - isOfStandby: see `CopyRoom.bytes(besideKeptCopyOf:)`.
+  ///   - isOfStandby: whether the copies stay on the disk, as for replication, which requires more free space. See
+  ///     `CopyRoom.bytes(besideKeptCopyOf:)`.
   ///   - body: gets the path of each copy.
   package func withCopy<Value: Sendable>(
     of originals: [String: OriginalData], isOfStandby: Bool = false, freeze: Freeze,
@@ -118,7 +121,8 @@ package final class CopyStore: Sendable {
     return Dictionary(uniqueKeysWithValues: ids.map { ($0, isInUse($0) ? $0 + Self.secondSuffix : $0) })
   }
 
-  /// Keeps these copies until only the disk's reserve is free, because replication would remake them within a minute.
+  /// Protects these copies from cleanup until the disk's free space falls to its reserve. Removing them earlier would
+  /// be wasteful, because replication would recreate them within a minute.
   package func pin(_ ids: Set<String>) { pinned.withLock { $0 = ids } }
 
   /// Durably copies trees that have no writers.
@@ -151,7 +155,7 @@ package final class CopyStore: Sendable {
     } catch let error as WarrenError where !isCopied { return error }
   }
 
-  /// Saves what `source` writes in a file, which lasts until `body` returns.
+  /// Saves the output of `source` to a file, and passes the file's path to `body`. The file lasts until `body` returns.
   package func withDump<Value: Sendable>(
     of id: String, name: String, from source: ArchiveSource, _ body: (String) async throws -> Value
   ) async throws -> Value {
@@ -167,11 +171,12 @@ package final class CopyStore: Sendable {
     return try outcome.get()
   }
 
-  /// Whether there are unpinned copies or dumps, whose space will be freed, and the disk has enough room until then.
+  /// Whether waiting will free disk space: there are unpinned copies or dumps, and the disk has enough room to last
+  /// until they are removed.
   package var willFreeRoom: Bool { !names.allSatisfy(isPinned) && hasRoom }
 
   /// Removes the dumps and copies that are not in use.
-  /// - Parameter isKept: asked just before each copy would be removed.
+  /// - Parameter isKept: called just before each copy is removed. Return true to keep the copy.
   package func removeIdle(keeping isKept: (_ id: String) -> Bool) async throws {
     for name in names {
       if isPinned(name), hasRoom { continue }
@@ -223,8 +228,9 @@ package final class CopyStore: Sendable {
       if let last, took > last / 2 { break }
       last = took
     }
-    // The frozen pass compares the busy files anyway. One pass just before it writes most of their changes, and brings
-    // them into the page cache.
+    // The live passes skipped large files that keep changing, and the pass under the freeze must compare those anyway.
+    // One extra live pass copies most of their changes first, and loads them into the page cache, which shortens the
+    // freeze.
     if group.hasDeferred { try await livePass(.everything) }
     // If a pass finds no changes, the copies match the originals as of the start of that pass.
     if group.wasBehind, group.inactiveCount >= leastSkippedEntries {

@@ -3,13 +3,14 @@ import Foundation
 
 /// The files that a process of this node has open for writing with `O_DIRECT`, from proc_pid_fdinfo(5).
 ///
-/// Only such files can have an asynchronous write under way that holds no lock, as with InnoDB. No system call waits
-/// for such a write of another process.
+/// Only these files can have an asynchronous write in progress that holds no inode lock, as InnoDB's files do. No
+/// system call can wait for another process to finish such a write.
 struct DirectWriters: Sendable {
   /// The ctime comes from a clock that lags by up to one tick.
   private static let clockTick = Duration.milliseconds(30)
 
-  /// The inodes of the open files. Their devices are unknown, as stat(2) may hang. A false match costs a comparison.
+  /// The inode numbers of the open files. Device numbers are not collected, because stat(2) may hang. An inode number
+  /// that matches on the wrong device only causes an extra comparison.
   private var inodes: Set<UInt64> = []
   private var listedAt = 0
 

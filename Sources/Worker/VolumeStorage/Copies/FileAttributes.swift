@@ -10,7 +10,7 @@ enum FileAttributes {
   /// XATTR_SIZE_MAX and XATTR_LIST_MAX.
   private static let mostBytes = 65536
 
-  /// Sets only what differs, because restic reads a file again when its ctime has moved.
+  /// Sets only the attributes that differ. Setting an attribute changes the ctime, which makes restic reread the file.
   static func copy(of original: Inode, _ stamp: FileStamp, to copy: Inode) throws {
     // In this order: chown clears the set-ID bits and capabilities, and an ACL changes the mode.
     let present = try FileStamp(copy)

@@ -11,7 +11,7 @@ struct FilePatch: Sendable {
   var ranges: [Range<Int>]
 }
 
-/// Gives a file the contents of another: by a reflink, or by writing the blocks that differ. All calls block.
+/// Copies one file's contents to another file, by a reflink or by writing the blocks that differ. All calls block.
 struct FileContents: Sendable {
   // The ioctl FICLONE, which the Glibc module lacks.
   private static let ficlone: UInt = 0x4004_9409
@@ -47,7 +47,7 @@ struct FileContents: Sendable {
 
   /// - Parameters:
   ///   - ranges: the parts to compare; nil for the whole file.
-  ///   - inParallel: compares several segments at once, on the cores that frozen writers leave idle.
+  ///   - inParallel: whether to compare several segments at once, using the CPU cores that are idle during a freeze.
   func update(only ranges: [Range<Int>]?, inParallel: Bool = false) throws {
     let size = try FileStamp(original).version.size
     if try FileStamp(copy).version.size != size { try Errno.check(ftruncate(copy.descriptor, size)) }
@@ -111,7 +111,8 @@ struct FileContents: Sendable {
     return errno == ENXIO ? .max : offset
   }
 
-  /// Pads with zeros if the file has shrunk. Its stamp has changed then, so the next pass corrects the copy.
+  /// Reads `count` bytes, padded with zeros if the file has shrunk. Shrinking changes the file's stamp, so the next
+  /// pass corrects the copy.
   private static func read(_ file: Inode, into buffer: UnsafeMutableRawPointer, count: Int, at offset: Int) throws {
     let done = try file.fill(UnsafeMutableRawBufferPointer(start: buffer, count: count), from: offset)
     memset(buffer + done, 0, count - done)

@@ -3,7 +3,8 @@ import Foundation
 
 /// The mount points below a path when it was last copied. A backup must fail if one of them is no longer mounted.
 struct InnerMounts {
-  /// The file that lists the mount points, separated by NUL. It is beside the path's note, as copies may be deleted.
+  /// The file that lists the mount points, separated by NUL. It is stored beside the path's `PathNotes` file rather
+  /// than in the copy, because copies may be deleted.
   let file: String
   private let directory: String
 

@@ -1,7 +1,7 @@
 import FileCopy
 import SystemPackage
 
-/// SystemPackage has a type of the same name.
+/// Selects FileCopy's `Inode`, because SystemPackage has a type of the same name.
 typealias Inode = FileCopy.Inode
 
 extension Inode {

@@ -7,9 +7,9 @@ import SystemPackage
 /// The copy of one volume or path: `data` and its `index`, in a directory that only root can enter. All calls block.
 ///
 /// The index is durably removed before the copy changes, and written only after the copy is synced. So after a crash at
-/// any step, the index is either true or missing.
+/// any step, the index is either correct or missing.
 struct KeptCopy: Sendable {
-  /// The room that an update takes.
+  /// The additional disk space and inodes that an update of the copy needs.
   struct Growth {
     var bytes: Int
     var files: Int
@@ -52,7 +52,7 @@ struct KeptCopy: Sendable {
     } catch let error as Errno { throw failure(error, at: []) }
   }
 
-  /// Runs one pass. Returns whether any entry was not already known to be equal.
+  /// Runs one pass. Returns whether the pass had to compare or copy any entry.
   mutating func update(_ scope: MirrorPass.Scope, trust: StampTrust, _ cancellation: ThreadCancellation) throws -> Bool
   {
     var position: [RawPath] = []
@@ -93,7 +93,7 @@ struct KeptCopy: Sendable {
     guard hasChanged else { return }
     let code = clinux_sync_file_system(claim.path)
     if code != 0 { throw failure(Errno(rawValue: code), at: []) }
-    // Without an index the next copy only takes longer.
+    // Ignore a failed write: without an index, the next copy only takes longer.
     try? index.write(to: indexFile)
   }
 

@@ -5,16 +5,16 @@ import SystemPackage
 
 /// One walk that makes a copy equal to its original. All calls block.
 ///
-/// The original may change meanwhile. Each step names one entry of an open directory and follows no link, so a
-/// container cannot lead the walk out of its data.
+/// The original may change meanwhile. Each step opens one entry of an already open directory and follows no symbolic
+/// link, so a container cannot redirect the walk outside its own data.
 struct MirrorPass {
   static let topName = RawPath("data".utf8)
 
   enum Scope {
     case everything
-    /// Leaves out the contents of large files that have a copy and are still changing.
+    /// Skips the contents of large files that were copied before and are still changing.
     case exceptBusyFiles
-    /// Visits only the active entries of a directory that has not changed. `SkippedEntryCheck` must follow.
+    /// In an unchanged directory, visits only the `ActiveEntries`. A `SkippedEntryCheck` must follow the pass.
     case activeEntries
   }
 
@@ -30,7 +30,8 @@ struct MirrorPass {
   private let cancellation: ThreadCancellation
   private let beforeFirstChange: () throws -> Void
   private var firstLinks: [FileStamp.Identity: FirstLink] = [:]
-  /// The active entries seen so far. If the count grows while a name is being walked, that name becomes active too.
+  /// The number of active entries seen so far. If it grows during the walk of an entry, that entry is marked active
+  /// too.
   private var activeCount = 0
 
   private(set) var index = CopyIndex()
@@ -39,7 +40,7 @@ struct MirrorPass {
   private(set) var hasDeferred = false
   /// Known changes to the originals, which make comparing those files unnecessary.
   var patches: [FileStamp.Identity: FilePatch] = [:]
-  /// The number of entries that were not known to be equal.
+  /// The number of entries that had to be compared or copied, because the index did not show them as unchanged.
   private(set) var changes = 0
   /// The path of the current entry, below `directory`. After an error it names the entry that failed.
   private(set) var path: [RawPath] = []
@@ -92,7 +93,7 @@ struct MirrorPass {
     record(stamp, at: inode, isTrusted: isTrusted)
   }
 
-  /// - Parameter copied: the version that the copy had; nil if the copy is new.
+  /// - Parameter copied: the version of the original that the copy currently holds; nil if the copy is new.
   private mutating func update(
     _ contents: FileContents, to version: FileStamp.Version, from copied: FileStamp.Version?, isTrusted: Bool
   ) throws {
@@ -106,7 +107,7 @@ struct MirrorPass {
   }
 
   /// - Parameter inode: the inode number of `copy`.
-  /// - Parameter isCurrent: whether the directory has had the same entries since the previous pass.
+  /// - Parameter isCurrent: whether the directory's list of entries is unchanged since the previous pass.
   private mutating func mirrorEntries(of original: Inode, in copy: Inode, inode: UInt64, isCurrent: Bool) throws {
     if path.count > Inode.mostDepth { throw Errno.fileNameTooLong }
     let names: Set<RawPath>
@@ -133,7 +134,8 @@ struct MirrorPass {
     }
   }
 
-  /// Whether a file's copy is current, recording it if so. Opens nothing, because a pass spends most of its time here.
+  /// Returns whether a file's copy is up to date, and if so adds it to the index. For speed it opens no file, because a
+  /// pass spends most of its time here.
   private mutating func keepsUnchanged(_ stamp: FileStamp, as name: RawPath, in parent: Inode) throws -> Bool {
     guard stamp.type != S_IFDIR else { return false }
     // Mark hard links as active, so that all names of an inode are visited together: the index is keyed by inode.

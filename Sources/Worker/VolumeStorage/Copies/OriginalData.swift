@@ -4,13 +4,13 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// A volume's directory, or a directory or file of the user, that was found on this node.
+/// The data to be copied, as found on this node: a volume's directory, or a user's directory or file.
 package struct OriginalData: Sendable {
   /// The data's name in messages.
   package let name: String
   /// The data's path, with links resolved.
   package let path: String
-  /// The path as the user gave it; nil for a directory of Warren's.
+  /// The path as the user gave it; nil for a directory that Warren manages.
   package private(set) var hostPath: String?
   /// A value that changes when the directory is recreated. Nil for a file, as programs replace files on saving.
   package private(set) var identity: String?
@@ -31,7 +31,8 @@ package struct OriginalData: Sendable {
       return
     }
     let notes = PathNotes(directories: directories).all()
-    // Treat all noted paths as writable, because the notes also cover paths that an earlier release mounted.
+    // Treat every path that this node has mounted as writable by containers. `WritablePaths` alone would miss the paths
+    // that an earlier release mounted.
     let noted = real == given ? [] : notes.values.compactMap(\.path).compactMap(Self.realPath)
     path = try WritablePaths(directories: directories).resolve(given, to: "copy", alsoWritable: noted).path
     if let point = notes[id]?.mountPoint, (try? firstNames(1, in: path))?.isEmpty == true,

@@ -15,7 +15,7 @@ package struct ReserveWatch: Sendable {
   /// Polls more often as the room shrinks, so that even a fast writer cannot get far into the reserve.
   package func waitUntilReached() async throws {
     try await BlockingExecutor.run {
-      // A disk that is below its reserve from the start, such as a small /run, is not being filled by the copy.
+      // Ignore a disk that is already below its reserve, such as a small /run, because the copy is not what filled it.
       let watched = directories.filter { Self.room(in: $0) > 0 }
       while case let room = watched.map(Self.room).min() ?? .max, room > 0 {
         let interval = min(max(room / Self.bytesPerMillisecond, Self.intervals.lowerBound), Self.intervals.upperBound)

@@ -4,8 +4,8 @@ import Glibc
 /// The walk after a short freeze, which proves that the entries skipped during the freeze have not changed. It blocks,
 /// and writes nothing.
 ///
-/// A trusted stamp changes with every write. So an entry that has the same stamp before the freeze and after the thaw
-/// equalled its copy during the freeze.
+/// A trusted stamp changes with every write. So if an entry has the same stamp before the freeze and after the thaw, it
+/// was equal to its copy during the freeze.
 struct SkippedEntryCheck {
   private let beforeFreeze: CopyIndex
   private let cancellation: ThreadCancellation

@@ -15,12 +15,12 @@ struct StampTrust: Sendable {
 
   var isUnderFreeze: Bool { settleTime == nil }
 
-  /// - Parameter settleTime: how old a file's last change must be. Two changes within one tick of the file system's
-  ///   clock share a ctime.
+  /// - Parameter settleTime: how old a file's last change must be for its stamp to be trusted. Two changes within one
+  ///   tick of the file system's clock share a ctime.
   init(settleTime: Duration?) { self.settleTime = settleTime }
 
-  /// Waits for writes in progress to end. The kernel sets the ctime when a write begins, so the stamp does not show its
-  /// end. Call it after taking the stamp, and before reading the file.
+  /// Waits for writes in progress to end. The kernel sets the ctime when a write begins, so a stamp does not show
+  /// whether the write has finished. Call this method after taking the stamp, and before reading the file.
   /// - Returns: whether any later change to the contents is certain to change the stamp.
   mutating func settle(_ entry: Inode, _ stamp: FileStamp, at now: Int) throws -> Bool {
     defer { withExtendedLifetime(entry) {} }
@@ -31,8 +31,9 @@ struct StampTrust: Sendable {
     if stamp.age(at: now) < Self.longestAsynchronousWrite, try directWriters.haveOpen(stamp) { return false }
     let file = try Inode(open(entry.path, O_RDONLY | O_CLOEXEC))
     defer { withExtendedLifetime(file) {} }
-    // A write(2) holds the inode's lock until it returns. vfs_removexattr() in Linux's fs/xattr.c takes that lock
-    // before it looks at the name. No file can have this name, so the call waits, fails and changes nothing.
+    // Wait for any write(2) in progress, which holds the inode's lock until it returns. vfs_removexattr() in Linux's
+    // fs/xattr.c takes that lock before it checks the attribute's name. No attribute can have this name, so the call
+    // waits, fails and changes nothing.
     fremovexattr(file.descriptor, "warren.barrier")
     // Flush the file: a write to a dirty mapped page updates no timestamp, but the first write after writeback does.
     if fdatasync(file.descriptor) != 0, errno != EINVAL, errno != EROFS { throw Errno(rawValue: errno) }

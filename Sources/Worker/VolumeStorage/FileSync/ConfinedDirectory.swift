@@ -48,7 +48,8 @@ struct ConfinedDirectory {
     }
   }
 
-  /// Reads a regular file; nil if it no longer is one. Opening a device or pipe could block or have side effects.
+  /// Reads a regular file. Returns nil for any other file type, as opening a device or pipe could block or have side
+  /// effects.
   func contents(of path: String, atMost count: Int) throws -> Data? {
     try inParent(of: path) { parent, name in
       let handle = try checked(openat(parent, name, Inode.pathOnly | O_NOFOLLOW | O_CLOEXEC))

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Recognises the files of a database, which are corrupt when those of two versions are mixed.
+/// Recognises database files, because mixing files from two versions of a database corrupts it.
 enum DatabaseFiles {
   /// The suffixes of the files that SQLite keeps beside a database.
   static let journalSuffixes = ["-wal", "-shm", "-journal"]

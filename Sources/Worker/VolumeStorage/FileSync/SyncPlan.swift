@@ -2,7 +2,8 @@ import ClusterModel
 
 /// Compares three file trees: the last one sent (the base), the client's current files, and the volume's files. Pure.
 struct SyncPlan {
-  /// Paths that are sent as a whole: one file, a database, or a directory that is a file on the other side.
+  /// Paths that are sent as a whole: one file, a database, or a path that is a directory on one side and a file on the
+  /// other.
   private struct Unit {
     var base: FileTree = [:]
     var local: FileTree = [:]
@@ -13,7 +14,8 @@ struct SyncPlan {
       !isDatabase && [local, cluster].allSatisfy { $0.values.allSatisfy { $0.kind == .directory } }
     }
 
-    /// Whether the client has removed the unit, or has only a database's directory without its files, as in a checkout.
+    /// Whether the client has removed the unit. A database also counts as removed if the client has only its empty
+    /// directories, as in a fresh checkout.
     var isRemoved: Bool {
       local.isEmpty || isDatabase && !base.isEmpty && local.values.allSatisfy { $0.kind == .directory }
     }
@@ -32,14 +34,14 @@ struct SyncPlan {
   }
 
   private(set) var report = FileSyncReport()
-  /// The base once the plan has been carried out.
+  /// The new last-sent tree (the base), to be stored once the plan has been carried out.
   private(set) var base: FileTree
   /// The paths to remove, children before their directory.
   private(set) var removals: [String] = []
-  /// The cluster's versions that must be saved first. Directories come before their children.
+  /// The paths whose current version in the volume must be saved before the sync. Directories precede their children.
   private(set) var saved: [String] = []
 
-  /// - Parameter base: nil when it is not known what was sent.
+  /// - Parameter base: the tree that was last sent; nil if it is unknown.
   init(_ sync: FileSync, base known: FileTree?, cluster: FileTree) {
     base = known ?? [:]
     let trees = [base, sync.files, cluster].map { $0.filter { sync.rule(for: $0.key) != .skip } }
@@ -51,7 +53,8 @@ struct SyncPlan {
       }
       decide(name, unit, overwrites: sync.rule(for: name) == .overwrite)
     }
-    // Forget removed files, or the base would grow without bound. They then count as created in the cluster.
+    // When the last-sent tree grows too large, drop the files that the client has removed. If the volume still has such
+    // a file, it then counts as created in the cluster.
     if base.count > 2 * FileSync.mostFiles || base.nameBytes > FileSync.mostNameBytes {
       base = base.filter { sync.files[$0.key] != nil }
     }
@@ -113,7 +116,8 @@ struct SyncPlan {
     }
   }
 
-  /// Plans to write all of the unit's files, even unchanged ones, because the saved versions are hard links to them.
+  /// Plans to write all of the unit's files. Unchanged files are replaced too, because the saved versions are hard
+  /// links, and would otherwise share later writes with the live files.
   private mutating func write(_ unit: Unit) {
     report.written += unit.local.keys
     if unit.isDatabase, !unit.cluster.isEmpty { report.replacesDatabase = true }
@@ -127,8 +131,8 @@ struct SyncPlan {
 }
 
 extension FileSync {
-  /// The nearest rule that covers a path. A skipped path that the client lists is a mount point, and takes its
-  /// directory's rule.
+  /// The nearest rule that covers a path. If a path has the rule `skip` but is in the client's file list, it is a mount
+  /// point, and gets the rule of its parent directory.
   func rule(for path: String) -> Rule {
     let isMountPoint = rules[path] == .skip && files[path] != nil
     return path.treePaths.dropLast(isMountPoint ? 1 : 0).reversed().lazy.compactMap { rules[$0] }.first ?? .skip

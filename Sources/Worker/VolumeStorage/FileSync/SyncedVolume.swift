@@ -26,7 +26,8 @@ struct SyncedVolume {
   }
 
   func plan(_ sync: FileSync) throws -> SyncPlan {
-    // A volume that started empty has no base either, but nothing in it can be lost.
+    // An empty volume has no last-sent tree either. Treat that tree as empty rather than unknown, as nothing can be
+    // lost.
     let base = try self.base ?? (data.names(in: "").isEmpty ? [:] : nil)
     return SyncPlan(sync, base: base, cluster: try scan(sync, base: base ?? [:]))
   }
@@ -71,8 +72,9 @@ struct SyncedVolume {
 
   static func digest(of bytes: Data) -> String { Data(SHA256.hash(data: bytes)).base64EncodedString() }
 
-  /// Writes the request's contents where no container sees them, so that a full disk changes nothing in the volume.
-  /// - Returns: the staged files, by the path that they are for.
+  /// Writes the request's files to a staging directory outside the volume's data, so that a full disk cannot leave the
+  /// volume half updated.
+  /// - Returns: the staged files, keyed by their destination path.
   func stage(_ sync: FileSync, _ contents: Data) throws -> [String: String] {
     discardStaged()
     try checked(mkdir(incoming, 0o700))
@@ -143,7 +145,7 @@ struct SyncedVolume {
     guard let status = try data.status(of: path) else { return }
     let flags = status.st_mode & S_IFMT == S_IFDIR ? AT_REMOVEDIR : 0
     do { try data.inParent(of: path) { _ = try checked(unlinkat($0, $1, flags)) } } catch Errno.directoryNotEmpty {
-      // The directory stays, with the files that the cluster has added.
+      // Keep the directory, because it holds files that were added in the cluster.
     }
   }
 }

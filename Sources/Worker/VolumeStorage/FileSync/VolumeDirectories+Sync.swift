@@ -36,7 +36,7 @@ extension VolumeDirectories {
     guard flock(lock, LOCK_EX | LOCK_NB) == 0 else {
       throw WarrenError(.conflict, "another deploy is sending files to the volume; deploy again")
     }
-    // A child process that is being spawned shares the descriptor until its exec, so closing may not release the lock.
+    // Unlock explicitly. A child process being spawned shares the descriptor until its exec, so closing is not enough.
     defer { flock(lock, LOCK_UN) }
     defer { volume.discardStaged() }
     let staged = try await onOwnThread { try volume.stage(sync, contents) }

@@ -4,7 +4,7 @@ import Foundation
 import SystemPackage
 
 /// Computes block digests, each a prefix of a Poly1305 tag (RFC 8439) under a random key. The verification after the
-/// transfer uses another key, so it finds a block that this comparison has missed.
+/// transfer uses another key, so it detects a changed block whose digest happened to collide here.
 struct BlockDigester {
   private let key: SymmetricKey
   private let nonce: ChaChaPoly.Nonce
@@ -21,7 +21,7 @@ struct BlockDigester {
 
 /// A regular file at either end of a `BlockTransfer`. All calls block.
 struct BlockFile: Sendable {
-  /// The bytes read at a time, which fit the processor's cache.
+  /// The number of bytes to read at a time, small enough to fit the processor's cache.
   private static let chunkBytes = 8 * BlockTransfer.blockBytes
 
   private let file: Inode

@@ -33,7 +33,8 @@ final class BlockReceiver: Sendable {
   func run() async throws {
     try await withThrowingDiscardingTaskGroup { group in
       group.addTask {
-        // Ignore this error: on a broken connection `receiveRecords` fails too, and knows if zstd was the cause.
+        // Ignore this error. If the connection broke, `receiveRecords` fails too, and can tell whether zstd was the
+        // cause.
         do { try await BlockingExecutor.run(self.sendRequests) } catch is WarrenError {}
       }
       group.addTask { try await BlockingExecutor.run(self.receiveRecords) }
@@ -70,14 +71,15 @@ final class BlockReceiver: Sendable {
   private static func digests(
     of segment: Range<Int>, in file: BlockFile, key: Data, known: TransferNotes.Blocks?
   ) throws -> [UInt8] {
-    // A file that has shrunk may now end within a block.
+    // Reuse the noted digests unless the file has shrunk and now ends inside a block, which changes that block's
+    // digest.
     let endsWithBlock = segment.upperBound % BlockTransfer.blockBytes == 0
     if let known, segment.upperBound == known.size || segment.upperBound < known.size && endsWithBlock {
       return Array(known.digests[digestRange(of: segment)])
     }
     return try ThreadPriority.background.run {
       var digests: [UInt8] = []
-      // A segment that this disk cannot read gets too few digests, so the sender resends the remaining blocks.
+      // If a read fails, send only the digests computed so far. The sender then resends the segment's remaining blocks.
       try? file.forEachBlock(in: segment, key: key) { _, _, digest in digests += digest }
       return digests
     }

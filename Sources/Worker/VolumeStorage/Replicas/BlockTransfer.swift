@@ -11,8 +11,8 @@ package protocol FrameChannel: Sendable {
 
 /// The protocol that updates large files by comparing aligned blocks. See docs/design/copies.md.
 ///
-/// rsync searches every changed block byte by byte for data that has moved. Databases do not move data, yet that search
-/// is nine tenths of rsync's work on them.
+/// rsync searches every changed block byte by byte for data that has moved. Databases do not move data within a file,
+/// yet that search takes 90 % of rsync's time on database files.
 ///
 /// - For each file, the receiver sends a `Request`, and then one frame of digests for each segment.
 /// - Meanwhile the sender sends one zstd stream of records: a `RecordHeader` and a block, for each block that differs.
@@ -41,7 +41,7 @@ package enum BlockTransfer {
     var bytes: [UInt8] { [Int64(file).littleEndian, Int64(offset).littleEndian].withUnsafeBytes { Array($0) } }
   }
 
-  /// The size of a block, which is that of a database page.
+  /// The size of a block, chosen to match a database page.
   static let blockBytes = 8 << 10
   static let segmentBytes = 4 << 20
   static let recordBytes = RecordHeader.byteCount + blockBytes

@@ -9,7 +9,7 @@ package struct IncomingTree: Sendable {
 
   private let directory: OriginalData
   private let notes: TransferNotes
-  /// For each local inode with hard links, the sender's link group that keeps the inode.
+  /// For each local inode that has hard links, the sender's link group (`ListedFile.linkGroup`) that may keep using it.
   private var linkGroups: [UInt64: Int?] = [:]
   /// The settings for both ends, once all files are prepared.
   package private(set) var rsync = Rsync()
@@ -23,8 +23,8 @@ package struct IncomingTree: Sendable {
     self.notes = notes
   }
 
-  /// Makes rsync compare the changed files by content, and splits hard links that the sender no longer has, since a
-  /// write in place would change both names.
+  /// Prepares the tree for rsync. Marks the changed files so that rsync compares their contents. Also breaks the hard
+  /// links that the sender no longer has, because an in-place write would change the file under both names.
   package mutating func prepare(_ files: [ListedFile]) async throws {
     self = try await BlockingExecutor.run { [self] in
       var tree = self

@@ -1,8 +1,8 @@
 import Foundation
 
-/// A file that the receiver has to look at before rsync runs. See `IncomingTree`.
+/// A file that the receiver has to prepare before rsync runs. See `IncomingTree.prepare`.
 package struct ListedFile: Codable, Sendable {
-  /// The file's names joined by slashes, starting with `data`.
+  /// The file's path, with components separated by slashes. The first component is `data`.
   var path: Data
   /// A number that all hard links of one file share; nil when the file has one name.
   var linkGroup: Int?

@@ -23,7 +23,8 @@ package struct NodeTime: Codable, Equatable, Sendable {
   package var uptime: Duration { .nanoseconds(uptimeNanoseconds) }
   var date: Timestamp { Timestamp(nanosecondsSinceEpoch: dateNanoseconds) }
 
-  /// The time since `earlier`. It takes the larger of both clocks: dates get set back, and a paused VM's uptime stops.
+  /// The time since `earlier`, by whichever of the two clocks has advanced more. The wall clock can be set back, and
+  /// the uptime stops while a VM is paused.
   func elapsed(since earlier: NodeTime) -> Duration {
     max(date - earlier.date, boot == earlier.boot ? uptime - earlier.uptime : uptime)
   }

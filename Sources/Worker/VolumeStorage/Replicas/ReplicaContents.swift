@@ -36,7 +36,7 @@ package struct ReplicaContents: Codable, Equatable, Sendable {
     var rest = self
     rest.members = members.filter { id, old in
       guard let new = next.members[id], old.sizeBytes != nil else { return old.sizeBytes != nil }
-      // Warren 0.3.0 sent no identity for a volume's own directory.
+      // Warren 0.3.0 sent no identity for a volume's own directory, so a missing identity there is not a replacement.
       return new.identity != old.identity && (old.identity != nil || old.baseName != "data")
     }
     return rest

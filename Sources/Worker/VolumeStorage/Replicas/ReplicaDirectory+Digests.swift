@@ -5,11 +5,12 @@ package import Foundation
 extension ReplicaDirectory {
   private var checkedFile: String { "\(path)/checked" }
 
-  /// Whether both trees hold the current copy.
+  /// Whether both the `incoming` tree and the `spare` tree hold the current copy.
   package var hasSpare: Bool { manifest.copy?.trees.count == ReplicaManifest.Tree.allCases.count }
 
   /// The digests of entries in the incoming tree.
-  /// - Parameter includesSpare: an entry that differs in the spare tree counts as missing.
+  /// - Parameter includesSpare: whether to check the spare tree too. An entry that differs there is reported as
+  ///   missing.
   package func digests(_ request: DigestRequest, of id: String, includesSpare: Bool) async throws -> [Data] {
     guard type(of: id, in: .incoming) != nil else { return request.paths.map { _ in Data() } }
     let digests = try await request.digests(of: try data(of: id, in: .incoming), toleratesDamage: true)
@@ -26,7 +27,8 @@ extension ReplicaDirectory {
     return zip(digests, others).map { $0 == $1 ? $0 : Data() }
   }
 
-  /// Compares the entries that have changed in either tree, before the spare one becomes the only whole copy.
+  /// Checks that the spare tree matches `incoming`, before a transfer leaves the spare tree as the only complete copy.
+  /// Only the entries that have changed in either tree are compared.
   func checkSpare(of contents: ReplicaContents) async throws {
     let known = SentIndex(file: checkedFile)?.fingerprints ?? []
     var equal: Set<UInt64> = []
@@ -48,7 +50,8 @@ extension ReplicaDirectory {
     try? await onOwnThread { [equal] in try SentIndex(equal, token: 0).write(to: checkedFile) }
   }
 
-  /// Filters out the files whose spare copy has the digest confirmed by the primary, to avoid reading `incoming`.
+  /// Returns the paths that still need a comparison with `incoming`. A file needs none if its copy in the spare tree
+  /// has the digest that the primary confirmed.
   private func notProvenInSpare(_ paths: [Data], of id: String) async throws -> [Data] {
     guard notes.hasCommitted else { return paths }
     var rest: [Data] = []

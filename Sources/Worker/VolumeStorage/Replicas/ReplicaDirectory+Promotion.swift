@@ -6,8 +6,9 @@ import SystemPackage
 extension ReplicaDirectory {
   private var promotedFile: String { "\(path)/promoted.json" }
 
-  /// Renames the copy into volume directories. Durable when it returns. After a crash, the next call finishes it.
-  /// - Parameter allowsEmpty: volumes that the copy lacks get empty directories.
+  /// Turns the replica's members into volumes by renaming their directories. The result is durable when this returns.
+  /// After a crash, the next call completes the promotion.
+  /// - Parameter allowsEmpty: whether to create empty directories for volumes that the copy lacks.
   package func promote(_ promotion: ReplicaPromotion, allowsEmpty: Bool, now: NodeTime) async throws -> Replica {
     try await finishPromotion()
     let ids = promotion.volumes.mapValues(\.dataID)
@@ -27,7 +28,8 @@ extension ReplicaDirectory {
     for id in ids.values where access(try directories.path(id), F_OK) == 0 {
       throw WarrenError(.alreadyExists, "the node already has a volume \(id); try again")
     }
-    // Move other members to the trash: this may be the only copy of one deleted or restored while its node was down.
+    // Move the members that are not being promoted to the trash rather than deleting them. If a volume was deleted or
+    // restored while its primary node was down, this may be the only copy of its data.
     try await move(to: Self.trashRecords(of: copy.contents, now: now).merging(promotion.volumes) { $1 })
     return copy.replica(at: now)
   }
@@ -44,7 +46,8 @@ extension ReplicaDirectory {
     try await directories.discard(path)
   }
 
-  /// The members of `old` that `contents` drops or replaces. They go to the trash, as the primary may have lost them.
+  /// The members of `old` that `contents` drops or replaces. They go to the trash, because the primary may have lost
+  /// their data by accident.
   func replaced(
     of old: ReplicaManifest.Copy?, by contents: ReplicaContents, now: NodeTime
   ) -> ReplicaManifest.Replaced? {
@@ -60,7 +63,7 @@ extension ReplicaDirectory {
     guard let replaced = manifest.replaced.take() else { return }
     try await BlockingExecutor.run {
       for (id, target) in replaced.targets {
-        // After a crash, the member may already have gone to the trash and been removed from there.
+        // Ignore a missing member: before a crash it may already have been moved to the trash, and later purged.
         do { try install(id, of: replaced.copy, as: target) } catch Errno.noSuchFileOrDirectory {}
       }
       try VolumeDirectories.syncBlocking([directories.root])
@@ -98,7 +101,7 @@ extension ReplicaDirectory {
   private func move(to volumes: [String: VolumeCopy]) async throws {
     var manifest = manifest
     guard let tree = manifest.copy?.trees.first else { return }
-    // A full disk must not prevent a failover.
+    // If the disk is full, delete the other tree to make room, because a full disk must not prevent a failover.
     if (try? CopyRoom(in: path).requireReserve()) == nil {
       try await prune(tree == .incoming ? .spare : .incoming, keeping: [])
     }

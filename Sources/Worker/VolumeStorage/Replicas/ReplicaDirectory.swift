@@ -18,12 +18,12 @@ package struct ReplicaDirectory: Sendable {
   let directories: VolumeDirectories
   let copies: CopyStore
   let room: StandbyRoom
-  /// Notes on large files, which the caller keeps from one transfer to the next.
+  /// Digests and other notes on large files. The caller keeps them from one transfer to the next.
   package var notes = TransferNotes()
 
   var manifestFile: String { "\(path)/manifest.json" }
 
-  /// The stored manifest, without the trees that have lost a volume's directory.
+  /// The stored manifest, except that a tree does not count as complete if a member's directory is missing from it.
   var manifest: ReplicaManifest {
     var manifest = ReplicaManifest.read(manifestFile) ?? ReplicaManifest()
     guard var copy = manifest.copy, manifest.targets == nil else { return manifest }
@@ -39,11 +39,13 @@ package struct ReplicaDirectory: Sendable {
   package func replica(at now: NodeTime) -> Replica? { manifest.copy?.replica(at: now) }
 
   /// Gets ready for a transfer.
-  /// - Parameter keepsCopy: makes the spare tree. Without one, the transfer overwrites the current copy.
+  /// - Parameter keepsCopy: whether to copy the current data to the spare tree first. Otherwise the transfer overwrites
+  ///   the only copy.
   /// - Returns: the token of the last transfer.
   package func begin(epoch: UInt64, keepsCopy: Bool, now: NodeTime) async throws -> UInt64? {
     try await finishPromotion()
-    // A higher stored epoch means that the cluster was restored from a backup, so the replica may hold newer data.
+    // A higher stored epoch means that the cluster was restored from a backup, so the replica may hold newer data than
+    // the primary. Move it to the trash instead of overwriting it.
     if let copy = manifest.copy, copy.contents.epoch > epoch { try await retire(now: now) }
     var manifest = manifest
     guard keepsCopy, let copy = manifest.copy, !copy.trees.contains(.spare) else { return manifest.token }
@@ -65,7 +67,7 @@ package struct ReplicaDirectory: Sendable {
     manifest.copy?.trees.removeAll { $0 == .incoming }
     if manifest.copy?.trees.isEmpty == true { manifest.copy = nil }
     try await save(manifest)
-    // Take over the earlier replica's directory, if any. The rename fails if the new id already has a tree.
+    // Reuse the member's directory from an earlier replica, if any. The rename fails harmlessly if the new id has data.
     for (id, seed) in seeds {
       rename(try directory(of: seed.dataID, in: .incoming), try directory(of: id, in: .incoming))
     }
@@ -113,7 +115,8 @@ package struct ReplicaDirectory: Sendable {
   }
 
   /// Ends a transfer durably.
-  /// - Parameter contents: nil unless the files are from one point in time. The earlier copy then stays the replica.
+  /// - Parameter contents: the description of the new copy. Pass nil if the files are not from one point in time; the
+  ///   earlier copy then remains the replica.
   /// - Parameter moment: a lower bound for that point in time.
   package func commit(_ contents: ReplicaContents?, token: UInt64, moment: NodeTime) async throws {
     var manifest = manifest
@@ -132,7 +135,7 @@ package struct ReplicaDirectory: Sendable {
     if !isUnchanged { try await VolumeDirectories.syncFileSystem(of: path) }
     try Task.checkCancellation()
     try await save(manifest)
-    // Discard the notes if there are no contents, because the files may have failed verification.
+    // Discard the notes if `contents` is nil, because the files may have failed verification.
     if contents == nil { notes.discard() } else { notes.commit() }
     try await trashReplaced()
   }
@@ -195,7 +198,8 @@ package struct ReplicaDirectory: Sendable {
     return "\(path)/\(id).json"
   }
 
-  /// A member's file type; nil unless it is a directory or regular file. A link would let a container mount any path.
+  /// A member's file type; nil unless it is a directory or regular file. A symbolic link is refused, because it would
+  /// let a container mount any path of the node.
   func type(of id: String, in tree: ReplicaManifest.Tree) -> UInt32? {
     guard let parent = try? Inode(open(try directory(of: id, in: tree), Inode.pathOnly | O_CLOEXEC)),
       let type = try? FileStamp(MirrorPass.topName, in: parent)?.type

@@ -37,7 +37,7 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
     var record: StoredRecord
   }
 
-  /// Members of the previous copy that are still in `spare`, on their way to the trash.
+  /// Members of the previous copy that are still in the `spare` tree, and must be moved to the trash.
   struct Replaced: Codable, Equatable, Sendable {
     var copy: Copy
     var targets: [String: Target]

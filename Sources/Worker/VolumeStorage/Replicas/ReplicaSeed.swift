@@ -1,10 +1,11 @@
 import ClusterModel
 import Foundation
 
-/// A member's data from before its primary changed. A new replica starts from it, so only the differences are sent.
+/// Data that this node still has from before a member's primary changed. A new replica starts as a copy of this data,
+/// so only the differences are sent.
 package struct ReplicaSeed: Sendable {
   let dataID: String
-  /// The user's directory on this node, if the member was one.
+  /// The member's host path on this node; nil if the member was a volume.
   let hostPath: String?
 
   package init(dataID: String, hostPath: String?) {
@@ -16,7 +17,8 @@ package struct ReplicaSeed: Sendable {
 extension ReplicaDirectory {
   /// Copies the seed into `directory`. If the seed is missing or there is no room, rsync later sends everything.
   func fill(_ directory: String, from seed: ReplicaSeed) async throws {
-    // Try the volume before the trash, because a switchover moves it there at about this time.
+    // Try the live volume first and then the trash, because a switchover may move the volume to the trash at any
+    // moment.
     let own = [try directories.data(seed.dataID), "\(try directories.trash.path(seed.dataID))/data"]
     for source in own + [seed.hostPath].compactMap(\.self) where fileType(of: source) == S_IFDIR {
       let isCopied = (try? await copies.mirror([directory: OriginalData(ownPath: source, name: source)])) != nil

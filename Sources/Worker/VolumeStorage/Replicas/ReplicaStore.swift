@@ -7,7 +7,7 @@ import SystemPackage
 /// A node's files for standbys and moves: replicas (`GROUP.replica/`), and the records of sent (`GROUP.sent`) and
 /// verified (`GROUP.verified`) files.
 ///
-/// Replicas are beside the volumes, so that a promotion is a rename.
+/// Replicas are stored in the same directory as the volumes, so that a promotion is a rename.
 package final class ReplicaStore: Sendable {
   private static let sent = ".sent"
   private static let verified = ".verified"
@@ -15,7 +15,8 @@ package final class ReplicaStore: Sendable {
   private let directories: VolumeDirectories
   package let copies: CopyStore
   private let room: StandbyRoom
-  /// The indexes that could not be saved on a full disk. They are still needed, since volumes are moved off full disks.
+  /// The indexes that could not be saved because the disk was full. They are kept in memory, because a volume must
+  /// still be movable off a full disk.
   private let unsaved = Mutex<[String: SentIndex]>([:])
 
   package init(directories: VolumeDirectories, copies: CopyStore) {
@@ -36,7 +37,8 @@ package final class ReplicaStore: Sendable {
     (try? room.bytes(besideCopyOf: size)).map { $0 <= extraBytes } ?? false
   }
 
-  /// Reads the log. Returns a new log if the file is missing or damaged, or belongs to another replica.
+  /// Reads a group's verification log. Returns a new log if the file is missing or damaged, or belongs to another
+  /// replica.
   package func verificationLog(of group: String, subject: String) -> VerificationLog {
     let log = (try? file(of: group, Self.verified)).flatMap(VerificationLog.decoded)
     return log.flatMap { $0.subject == subject ? $0 : nil } ?? VerificationLog(subject: subject)
@@ -51,7 +53,7 @@ package final class ReplicaStore: Sendable {
 
   package func syncBase(of id: String) -> FileTree? { try? directories.syncBase(of: id) }
 
-  /// The fingerprints of the files that a receiver with this token has.
+  /// The fingerprints of the files that the receiver already has; empty if its `token` does not match the stored index.
   package func sent(of group: String, token: UInt64?) async throws -> Set<UInt64> {
     let file = try file(of: group, Self.sent)
     let index = try await onOwnThread { self.unsaved.withLock { $0[group] } ?? SentIndex(file: file) }

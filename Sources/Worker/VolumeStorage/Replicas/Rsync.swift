@@ -8,7 +8,7 @@ package struct Rsync: Codable, Equatable, Sendable {
   package static let timeoutSeconds = 120
   /// The range of block sizes: from a database page to rsync's maximum.
   private static let blockRange = (8 << 10)...(128 << 10)
-  /// A stand-in for ssh, which connects the rsync client to descriptor 3.
+  /// A replacement for ssh as rsync's remote shell. It connects the rsync client to descriptor 3.
   private static let remoteShell = "sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3'"
   /// The capability flags that an rsync 3.2 client sends to its server.
   private static let capabilities = "-e.LsfxCIv"
@@ -17,11 +17,12 @@ package struct Rsync: Codable, Equatable, Sendable {
   /// rsync's exit codes for errors of the socket or the stream, and for its timeout.
   private static let connectionFailures: Set<Int32> = [10, 12, 30]
 
-  /// Passes `--sparse`. Off unless new holes are needed, because rsync then rewrites every run of zeros in the files
-  /// that it updates. A sparse run must be followed by a normal one: rsync before 3.3 keeps the old bytes where a file
-  /// now ends in zeros, and exits with 0 (see its NEWS for 3.3.0).
+  /// Whether to pass `--sparse`. It is set only when new holes are needed, because `--sparse` makes rsync rewrite every
+  /// run of zeros in the files that it updates. A sparse run must be followed by a normal one: rsync before 3.3 keeps
+  /// the old bytes where a file now ends in zeros, and exits with 0 (see its NEWS for 3.3.0).
   package var makesHoles = false
-  /// Decides the block size. rsync keeps a whole file's checksums in memory, so a large file needs large blocks.
+  /// The size of the largest file, which determines the block size. rsync keeps a whole file's checksums in memory, so
+  /// a large file needs large blocks.
   var largestFileBytes = 0
 
   package init() {}
@@ -43,9 +44,9 @@ package struct Rsync: Codable, Equatable, Sendable {
   }
 
   /// - Parameters:
-  ///   - mayChange: the tree is in use, so files may vanish or shrink.
+  ///   - mayChange: whether the tree is in use, in which case files may vanish or shrink.
   ///   - bandwidth: in bytes per second.
-  ///   - progress: gets the bytes of the changed files that are done.
+  ///   - progress: receives the number of bytes of changed files processed so far.
   /// - Returns: false when some files could not be sent.
   package func send(
     _ tree: OriginalData, over socket: Int32, mayChange: Bool, bandwidth: Int64?,
@@ -81,7 +82,7 @@ package struct Rsync: Codable, Equatable, Sendable {
     }
     if status == 0 || (mayChange && status == Self.vanishedFiles) { return true }
     let words = Program.firstLines(of: exit.errors)
-    // Do not throw: the sender gets the same status with the file names, and does not commit.
+    // Do not throw on the receiver. The sender gets the same status along with the file names, and will not commit.
     if side == .receiver, status == Self.partialTransfer { return false }
     // Tolerate only a file that shrank while it was read. Other errors would recur after the writers have stopped.
     if mayChange, status == Self.partialTransfer, words.contains("No data available") { return false }

@@ -2,8 +2,8 @@ import ChildProcess
 
 /// Confines rsync, which runs as root, to one tree and the system's programs.
 ///
-/// Otherwise a peer, or a container that swaps a directory for a link, could lead it to other files of the node. The
-/// PID namespace also ends all of rsync's processes when the daemon dies.
+/// Otherwise a peer, or a container that swaps a directory for a link, could redirect rsync to other files of the node.
+/// The PID namespace also ends all of rsync's processes when the daemon dies.
 enum RsyncJail {
   enum Side: String {
     /// The tree is `/volume/data`, read-only.
@@ -12,8 +12,9 @@ enum RsyncJail {
     case receiver
   }
 
-  /// Standard input is the connection. The lock makes a receiver wait until a killed predecessor has stopped writing.
-  /// The jail is mounted over /sys, which always exists and never holds data.
+  /// The script that builds the jail and runs rsync. Its standard input is the connection. A lock makes a receiver wait
+  /// until a killed predecessor has stopped writing. The jail is mounted over /sys, which always exists and never holds
+  /// data.
   private static let script = """
     set -eu
     side=$1 tree=$2 identity=$3

@@ -2,8 +2,9 @@ import Foundation
 
 /// The primary's record of the files that the receiver has, as fingerprints of a `TreeScan`.
 ///
-/// The index only saves work: without it every file is compared by content. So a missing, damaged or unknown file reads
-/// as empty. The file is 64-bit numbers in the machine's byte order: the format, two tokens, then the fingerprints.
+/// The index only saves work: without it every file is compared by content. So an index file that is missing, damaged
+/// or of an unknown format reads as empty. The index file holds 64-bit numbers in the machine's byte order: the format,
+/// two tokens, then the fingerprints.
 package struct SentIndex: Equatable, Sendable {
   /// The file's format. Format 1, of Warren 0.3.0, may list files that arrived damaged, so it is ignored.
   private static let format: UInt64 = 2

@@ -1,15 +1,15 @@
 import Foundation
 import Synchronization
 
-/// What the standby's node remembers about the large files of one replica, from the transfer that updated them. With
-/// it, the next transfer reads each file twice instead of six times. See docs/design/copies.md.
+/// Notes that a standby node keeps about a replica's large files, taken during the transfer that updated them. With
+/// these notes, the next transfer reads each file twice instead of six times. See docs/design/copies.md.
 ///
-/// A note only saves work, and both checks still read the files. It is used only if its transfer was committed, and
-/// while its file has the stamp that was verified.
+/// A note only saves work, and the verification of both trees still reads the files. A note is used only if its
+/// transfer was committed, and only while its file still has the stamp that was verified.
 package final class TransferNotes: Sendable {
   /// What a `BlockTransfer` knows about a file that it has updated.
   struct Blocks: Sendable {
-    /// The key of `digests`.
+    /// The key under which `digests` were computed.
     let key: Data
     let size: Int
     /// The file's version before the transfer.
@@ -44,13 +44,13 @@ package final class TransferNotes: Sendable {
 
   package init() {}
 
-  /// The total size of the further files that this transfer may add notes for.
+  /// How many more bytes of files this transfer may take notes for.
   var room: Int { Self.mostFileBytes - state.withLock { $0.pending.values.map(\.blocks.size).reduce(0, +) } }
 
   var hasPending: Bool { state.withLock { !$0.pending.isEmpty } }
   var hasCommitted: Bool { state.withLock { !$0.committed.isEmpty } }
 
-  /// How the last transfer has changed the files.
+  /// The byte ranges that the last committed transfer changed in each file.
   var patches: [FileStamp.Identity: FilePatch] {
     state.withLock { $0.committed }.compactMapValues { note in
       note.proof.map { FilePatch(from: note.blocks.base, to: $0.version, ranges: note.blocks.written) }

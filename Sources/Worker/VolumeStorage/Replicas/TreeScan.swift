@@ -26,12 +26,12 @@ package struct TreeScan: Sendable {
   }
 
   private static let batchSize = 2000
-  /// The age at which a copy's stamps can be trusted, which is longer than a tick of the kernel's clock.
+  /// How old a stamp in a point-in-time copy must be to be trusted. This is longer than a tick of the kernel's clock.
   package static let copySettleTime = Duration.milliseconds(30)
   private static let settleTime = Duration.seconds(2)
   private static let smallestHoleBytes = 64 << 10
 
-  /// The fingerprints of the entries whose next change is certain to change their fingerprint.
+  /// The fingerprints that can be trusted, meaning that any later change to the entry is certain to change them.
   package private(set) var fingerprints: Set<UInt64> = []
   /// The unchanged files that have hard links, then the changed files.
   package private(set) var files: [ListedFile] = []
@@ -48,8 +48,8 @@ package struct TreeScan: Sendable {
   private var liveTrust = StampTrust(settleTime: settleTime)
 
   /// - Parameters:
-  ///   - isLive: the tree is the data itself, and not a copy that only Warren writes.
-  ///   - slice: see `VerificationLog`.
+  ///   - isLive: whether the tree is the live data, rather than a copy that only Warren writes.
+  ///   - slice: the part of the tree to verify even if it is unchanged. See `VerificationLog`.
   package static func run(
     on tree: OriginalData, id: String, isLive: Bool, sent: Set<UInt64>, slice: Range<Double>? = nil
   ) async throws -> TreeScan {
@@ -72,9 +72,10 @@ package struct TreeScan: Sendable {
     return scan
   }
 
-  /// The entries to verify: the changed ones and those of the slice.
+  /// The entries to verify: the changed entries, and the entries in the current `VerificationLog` slice.
   /// - Parameter isIdle: checks the slice's unchanged entries at idle priority.
-  /// - Parameter mayChange: leaves out the entries that will count as changed again anyway.
+  /// - Parameter mayChange: whether to leave out entries with an untrusted fingerprint, which the next scan treats as
+  ///   changed anyway.
   package func batches(isIdle: Bool = false, mayChange: Bool = false) -> [Batch] {
     let wanted = checks.filter { !mayChange || fingerprints.contains($0.fingerprint) }
     return Dictionary(grouping: wanted) { [$0.isChanged, $0.isInSlice] }.values.flatMap { alike in

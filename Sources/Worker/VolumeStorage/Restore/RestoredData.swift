@@ -7,14 +7,15 @@ package struct RestoredData: Sendable {
   /// Writes a snapshot's top entry into this directory.
   package typealias Download = (_ directory: String) async throws -> Void
 
-  /// The name of a marker file beside a volume's `data`. It means that the volume represents the one file in it.
+  /// The name of a marker file beside a volume's `data`. It marks a volume that stands for a single file rather than a
+  /// directory.
   private static let fileMark = "single-file"
 
   private let directories: VolumeDirectories
 
   package init(directories: VolumeDirectories) { self.directories = directories }
 
-  /// Makes a volume's directory, whole or not at all.
+  /// Creates a volume's directory from a snapshot. The directory appears atomically.
   package func makeVolume(_ fetch: SnapshotFetch, download: Download) async throws {
     try await directories.make(fetch.volume.dataID, name: fetch.volume.name) { data in
       let parent = FilePath(data).removingLastComponent().string
@@ -47,7 +48,8 @@ package struct RestoredData: Sendable {
     try await VolumeDirectories.syncFileSystem(of: staged.work)
   }
 
-  /// The `Download` of a directory in the trash. On one file system this makes hard links, which need no time or room.
+  /// A `Download` that takes its files from the trash. Within one file system it creates hard links, which need no time
+  /// or room.
   /// - Parameter requireRoom: called with the size before the files are copied to another file system.
   package func takeFromTrash(
     _ fetch: SnapshotFetch, into directory: String, requireRoom: (Int64) throws -> Void
@@ -127,7 +129,8 @@ package struct RestoredData: Sendable {
     if let point = notes.max(by: { $0.usedAt ?? 0 < $1.usedAt ?? 0 })?.mountPoint, !mounts.contains(point) {
       return "its disk is not mounted; mount one at \(point), or deploy again to use the path without it"
     }
-    // A container could put a symbolic link where restic, as root, is about to write.
+    // Refuse while a container writes to this directory: it could plant a symbolic link where restic, as root, will
+    // write.
     if let writer = writers.first(where: { staged.directory.isWithin(Self.resolved($0.key)) })?.value {
       return "the files have to be fetched into \(staged.directory), which \(writer) writes to; "
         + "run 'warren service stop \(writer)' first"
@@ -162,9 +165,9 @@ package struct RestoredData: Sendable {
   }
 
   /// Moves the directory into a volume, or copies it if it is on another file system.
-  /// - Returns: false if the copy would leave so little room that the trash is emptied.
+  /// - Returns: false if copying would leave so little free space that the trash would be emptied automatically.
   private func move(_ source: String, into volume: VolumeCopy) async throws -> Bool {
-    // Make an empty volume and rename onto it, because a failing `make` would delete the moved files.
+    // Create an empty volume first and then rename the files into it, because a failed `make` would delete the files.
     if !directories.exists(volume.dataID) { try await directories.make(volume.dataID, name: volume.name) }
     if rename(source, try directories.data(volume.dataID)) == 0 { return true }
     try await directories.delete(volume.dataID)

@@ -4,11 +4,10 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// Restored files that wait to replace a path, on its own file system. All calls block.
+/// Restored files that are staged to replace a path. They are on the same file system as the path. All calls block.
 ///
-///     .warren-restore-ID/new/       what is to be put into `directory`
-///     .warren-restore-ID/old/       what was taken out of it
-///     .warren-restore-ID/incoming/  `new`, renamed once all is taken out
+///     .warren-restore-ID/new/       what is to be put into `directory` .warren-restore-ID/old/       what was taken
+/// out of it .warren-restore-ID/incoming/  `new`, renamed once all is taken out
 ///
 /// Every step is a rename, and the names tell how far a switch has come, so it can be undone after a crash.
 struct StagedPath: Codable, Sendable {
@@ -22,7 +21,7 @@ struct StagedPath: Codable, Sendable {
   let id: String
   /// The path to replace, with its links resolved.
   let path: String
-  /// Whether the path is a mount point, which cannot be renamed, so that its entries are replaced instead.
+  /// Whether the path is a mount point. A mount point cannot be renamed, so its entries are replaced instead.
   let isMountPoint: Bool
   /// Whether the replaced path goes to the trash even if it is empty, so that a rollback can be undone.
   var keepsEmpty: Bool?

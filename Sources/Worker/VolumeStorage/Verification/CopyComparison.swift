@@ -3,14 +3,16 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// Compares a kept copy with its original before a backup reads it, because corruption does not change timestamps.
+/// Compares a kept copy with its original before a backup reads it, because an update that relies on timestamps would
+/// miss corruption.
 package enum CopyComparison {
   private static let batchSize = 2000
 
-  /// The next update of the copy corrects the files that differ. Files that have changed since the copy are skipped.
+  /// Finds the files of a copy that differ from the original, so that the next update corrects them. Files whose
+  /// original has changed since it was copied are skipped.
   /// - Parameters:
   ///   - path: the copy's path.
-  ///   - since: compares only the files that were written to the copy from then on; nil compares all.
+  ///   - since: only the files written to the copy since this time are compared; nil compares all files.
   /// - Returns: the names of the files that differ.
   package static func differences(
     ofCopyAt path: String, from original: OriginalData, since: Timestamp?

@@ -35,7 +35,7 @@ package struct DigestRequest: Codable, Sendable {
   /// Compares a point-in-time copy with its original, and makes the next pass reread the entries that differ.
   /// - Parameters:
   ///   - digests: the copy's digests.
-  ///   - isAtRest: the original has no writers. Otherwise only the entries that have not changed since are compared.
+  ///   - isAtRest: whether the original has no writers. Otherwise only entries unchanged since the copy are compared.
   /// - Returns: the paths that differ, and those whose original differs on the disk but matches in the page cache.
   package func differences(
     between copy: OriginalData, with digests: [Data], and original: OriginalData, isAtRest: Bool

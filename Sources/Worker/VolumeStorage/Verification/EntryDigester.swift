@@ -5,8 +5,8 @@ import SystemPackage
 
 /// Computes the digest of an entry: its type, mode and owner, and its contents, link target or names. Calls block.
 ///
-/// Contents go through Poly1305 (RFC 8439) with a random key. It misses a difference as rarely as a cryptographic hash
-/// does, and is many times faster than SHA-256 on processors without instructions for that.
+/// Contents go through Poly1305 (RFC 8439) with a random key. That detects differences as reliably as a cryptographic
+/// hash, and is many times faster than SHA-256 on processors without SHA instructions.
 final class EntryDigester {
   // The Glibc module lacks O_DIRECT.
   #if arch(arm64)
@@ -53,7 +53,7 @@ final class EntryDigester {
     return Data(hash.finalize().prefix(16))
   }
 
-  /// Chunks of zeros are left out, so a hole equals written zeros, and costs no read.
+  /// Hashes a file's contents. All-zero chunks are left out, so a hole need not be read, and hashes like written zeros.
   private func addContents(of entry: Inode, size: Int, to hash: inout SHA256) throws {
     let file = try open(entry)
     defer {

@@ -1,9 +1,9 @@
 package import ClusterModel
 
-/// Decides which part of a replica the next copy compares, and remembers the results. Pure.
+/// Decides which part of a replica is verified with the next transfer, and records the results. It does no I/O.
 ///
-/// Each entry has a fixed position from 0 to 1, by the hash of its path. A pass covers them in slices, one with each
-/// copy, so that it never keeps the standby from being updated.
+/// Each entry has a fixed position from 0 to 1, by the hash of its path. A verification pass covers this range in
+/// slices, one slice per transfer, so that verification never holds up the standby's updates.
 package struct VerificationLog: Codable, Equatable, Sendable {
   private struct Pass: Codable, Equatable {
     let began: NodeTime
@@ -40,21 +40,22 @@ package struct VerificationLog: Codable, Equatable, Sendable {
     lastBegan = now
   }
 
-  /// Begins a pass when one is due. After a difference the next pass is due sooner, as only a clean pass clears it.
+  /// Begins a pass when one is due. If differences were found, the next pass is due sooner, because they stay reported
+  /// until a pass finds none.
   package mutating func beginPassIfDue(now: NodeTime) {
     let period = differenceCount == 0 ? Self.period : Self.longestPass
     if pass == nil, lastBegan.map({ now.elapsed(since: $0) >= period }) ?? true { beginPass(now: now) }
   }
 
   /// The next slice of the pass; nil unless a pass is under way.
-  /// - Parameter bytes: how much of the data a slice should have.
+  /// - Parameter bytes: the target size of a slice.
   /// - Parameter interval: the time between two slices.
   package func slice(ofAbout bytes: Int64, of totalBytes: Int64, every interval: Duration) -> Range<Double>? {
     let width = max(Double(bytes) / Double(max(totalBytes, 1)), interval / Self.longestPass)
     return pass.map { $0.position..<$0.position + width }
   }
 
-  /// Advances the pass after a copy has found this slice equal.
+  /// Advances the pass after a transfer has verified that this slice is equal on both nodes.
   package mutating func noteEqual(_ slice: Range<Double>) {
     guard let current = pass, current.position == slice.lowerBound else { return }
     pass?.position = slice.upperBound

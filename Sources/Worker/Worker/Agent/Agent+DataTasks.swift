@@ -3,7 +3,7 @@ import Logging
 
 extension Agent {
   /// Stops the tasks that mount data, and removes their containers and records, so that no later daemon starts them
-  /// again. Their data stays. Call it in place of `run`; it can be repeated after a crash.
+  /// again. Their data stays. Call this method instead of `run`. It is safe to repeat after a crash.
   /// - Parameter patience: how long the engine may take to answer.
   package func removeDataTasks(patience: Duration) async throws {
     let found = try await withDeadline(patience) { try await self.patiently { try await self.runtime.containers() } }
@@ -13,7 +13,7 @@ extension Agent {
       try await withThrowingDiscardingTaskGroup { [runtime] group in
         for container in wave {
           group.addTask {
-            // The removal kills a container that could not be stopped.
+            // Ignore a failed stop, because the removal kills the container anyway.
             _ = try? await runtime.stop(container)
             try await runtime.remove(container.id)
           }

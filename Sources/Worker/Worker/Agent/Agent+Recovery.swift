@@ -2,8 +2,8 @@ import ClusterModel
 import Logging
 
 extension Agent {
-  /// Reconciles the journal with the engine at startup: adopts the containers that still run, also those that the
-  /// journal lacks, removes leftovers, and starts a supervisor for each task.
+  /// Reconciles the journal with the engine at startup: adopts the running containers, even those missing from the
+  /// journal, removes leftovers, and starts a supervisor for each task.
   func recover(_ births: AsyncStream<TaskSupervisor>.Continuation) async throws {
     let journaled = try await journal.load()
     let found = try await patiently { try await self.runtime.containers() }
@@ -44,16 +44,17 @@ extension Agent {
     try? await journal.save(record)
   }
 
-  /// Whether published ports should be routed to the task's container. A task that was never ready may have no health
-  /// in the journal; it then serves only if it has no readiness check.
+  /// Whether published ports should be routed to the task's container. If the journal has no health status for the
+  /// task, the task serves only if it has no readiness check.
   private static func isServing(_ record: TaskRecord) -> Bool {
     let status = record.status
     return status.state != .stopping && !status.isStandby
       && status.health?.isReady ?? (record.task.readinessCheck == nil)
   }
 
-  /// Returns the journal's records, updated from containers that are newer, since the journal may have been lost or
-  /// restored from an old copy. Each container stores its task, so this needs no manager and restarts nothing.
+  /// Returns the journal's records, completed from any container that is newer than its record, because the journal may
+  /// have been lost or restored from an old copy. Each container stores its task, so this needs no manager and restarts
+  /// nothing.
   static func complete(_ journaled: [TaskRecord], by found: [RuntimeContainer]) -> [TaskRecord] {
     var records = journaled.indexed(by: \.task.id)
     for container in found {

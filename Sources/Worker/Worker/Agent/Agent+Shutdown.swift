@@ -2,7 +2,7 @@ import ClusterModel
 import Logging
 
 extension Agent {
-  /// Marks further reports as sent before the reboot, so that the leader does not think that the node is already back.
+  /// Marks later reports as sent before the reboot, so that the leader does not mistake them for the node's return.
   package func expectShutdown() { reboot = OrderedRestart(.reboot, deadline: .epoch) }
 
   /// Stops every container with its own signal and timeout, because the machine is shutting down.

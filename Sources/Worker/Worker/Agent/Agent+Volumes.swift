@@ -2,9 +2,9 @@ import ClusterModel
 import VolumeStorage
 
 // The managers count a task as ended as soon as its node is down. Only the node knows when the container has really
-// stopped using its data, so the node does the waiting.
+// stopped using its data, so the node itself delays the next task.
 extension Agent {
-  /// Nil until the journal has been read.
+  /// The tasks that this node supervises; nil until startup recovery is complete.
   var heldTasks: Set<TaskID>? { hasRecovered ? Set(supervisors.keys) : nil }
 
   private static let pollInterval = Duration.milliseconds(100)
@@ -53,7 +53,8 @@ extension ClusterTask {
     if let path = old.writtenHostPaths.first(where: { own.contains(where: $0.overlaps) }) {
       return "\(waiting); it still writes to \(path)"
     }
-    // After a restore, the task that created an anonymous volume starts again while its successor still mounts it.
+    // Check both directions: after a restore, the task that created an anonymous volume can start again while its
+    // successor still mounts that volume.
     let inherited = old.volumes.first { uses(data: $0.dataID) }
     if let volume = volumes.first(where: { old.uses(data: $0.dataID) }) ?? inherited {
       return "\(waiting); it still uses volume \(volume.name)"

@@ -4,13 +4,13 @@ import ServiceLifecycle
 
 /// The worker of a node: it keeps a session to a manager, and keeps the assigned tasks running.
 ///
-/// - Assignments arrive on a `ManagerSession`: the node's complete desired state, then changes. What tasks depend on
-///   (secrets, network records, plans) is written to the `Journal` and then given to the `NodeReconciler`s.
+/// - Assignments arrive on a `ManagerSession`: the node's complete desired state, then changes. The tasks' dependencies
+///   (secrets, network records, plans) are written to the `Journal` and then given to the `NodeReconciler`s.
 /// - Each task has a `TaskSupervisor`. It runs the pure `TaskMachine`, which decides on starts, health checks and
 ///   restarts, and journals the task's progress.
 /// - To create a container, the reconcilers prepare its inputs in order, and the `ContainerRuntime` (the "engine")
 ///   creates it.
-/// - Statuses return through the `ReportOutbox`, which keeps the newest of each task until a manager has stored it.
+/// - Statuses return through the `ReportOutbox`, which keeps each task's newest status until a manager has stored it.
 ///
 /// At startup the agent loads the journal, adopts the containers that still run, and removes leftovers. None of this
 /// needs a manager: without a session tasks keep running and restarting, and only changes and reports wait. Containers
@@ -111,8 +111,8 @@ package actor Agent {
     }
   }
 
-  /// Returns the running container whose network namespace the task should join. It belongs to the service named in
-  /// `networkOf`, and has the same slot as the task, or else the lowest slot.
+  /// Returns the running container whose network namespace the task should join. The container belongs to the service
+  /// named in `networkOf`. The replica in the task's own slot is preferred, and then the lowest slot.
   private func networkOwner(for task: ClusterTask) -> TaskContainer? {
     let running = supervisors.values.compactMap { other -> TaskContainer? in
       let status = latestStatus(of: other)
@@ -238,7 +238,7 @@ package actor Agent {
     backlog = []
   }
 
-  /// Retries `body` with backoff until it succeeds, which is usually when containerd answers.
+  /// Retries `body` with backoff until it succeeds. It is mostly used to wait for containerd to answer.
   func patiently<Result: Sendable>(_ body: @Sendable () async throws -> Result) async throws -> Result {
     var backoff = ExponentialBackoff(.milliseconds(50)...(.seconds(5)))
     while true {
@@ -268,7 +268,7 @@ package actor Agent {
       })
   }
 
-  /// Sends the node to the manager if it has changed since it was last sent.
+  /// Reports the node's state to the manager if it has changed since the last report.
   func tellNode() async {
     let node = node
     guard hasSession, node != told else { return }
@@ -286,7 +286,8 @@ package actor Agent {
       if updates.isEmpty { continue }
       do { try await session.report(configuration.node.id, updates) } catch {
         outbox.putBack(updates)
-        // A manager with a full disk can still serve logs and commands over this session.
+        // Keep the session if the manager's disk is full, because the manager can still serve logs and commands over
+        // it.
         guard (error as? WarrenError)?.code == .resourceExhausted else { throw error }
         try await clock.sleep(for: .seconds(1))
       }
@@ -316,11 +317,12 @@ package actor Agent {
       status.since = now()
       return outbox.addOnce(TaskStatusUpdate(taskID: task.id, status: status))
     }
-    // After a restore the task's bindings may name outdated data. The manager sends it again once they are verified.
+    // After a restore the task's bindings may name outdated data. The manager resends the task once the bindings are
+    // verified.
     if task.awaitsVerification { return }
     watch(TaskRecord(assigned: task), found: nil, births)
-    // If the journal was lost, a task that is new here may already ask for its successor's image. `TaskMachine` handles
-    // that only in an `assigned` event.
+    // If the journal was lost, a task that seems new may already have a `nextImage` to prefetch. `TaskMachine` acts on
+    // that field only in an `assigned` event, so send one.
     if task.nextImage != nil { supervisors[task.id]?.send(.assigned(task)) }
   }
 

@@ -2,7 +2,7 @@
 enum EngineState: Equatable {
   case unknown
   case well(version: String)
-  /// The engine cannot be used. The message is that of the first failed check.
+  /// The engine cannot be used. The message comes from the first failed check.
   case ill(String)
 
   var isWell: Bool { if case .well = self { true } else { false } }

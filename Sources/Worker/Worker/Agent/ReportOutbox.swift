@@ -1,7 +1,7 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Task statuses that wait to be sent to the manager. Only the newest of each task is kept, until it is delivered.
+/// Task statuses that wait to be sent to the manager. Each task's newest status is kept until it is delivered.
 final class ReportOutbox: Sendable {
   private struct State {
     var waiting: [TaskID: TaskStatus] = [:]

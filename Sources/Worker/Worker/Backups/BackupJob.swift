@@ -67,7 +67,8 @@ struct BackupJob: Sendable {
     }
   }
 
-  /// Fails the items whose path contains the repository, since each backup would store the earlier ones again.
+  /// Fails each item whose path contains the backup repository, because every backup would then include the earlier
+  /// backups.
   /// - Returns: the remaining items.
   private func withoutRepository(_ group: [Item]) async -> [Item] {
     guard restic.repository.hasPrefix("/") else { return group }
@@ -84,7 +85,8 @@ struct BackupJob: Sendable {
     return rest
   }
 
-  /// Backs up one group. Only the `copy` method has groups of several items, so the others use the first.
+  /// Backs up one group. Only the `copy` method has groups of several items, so the other methods use the group's first
+  /// item.
   private func save(_ group: [Item]) async throws {
     try Task.checkCancellation()
     if let busy = group.first(where: \.isInTransit) {
@@ -116,7 +118,7 @@ struct BackupJob: Sendable {
 
   /// Returns a cutoff time: only files copied after it must be compared with the data, because restic reads only the
   /// files that have changed since its parent snapshot.
-  /// - Returns: the time of the group's oldest parent; nil if restic may read all files.
+  /// - Returns: the time of the oldest parent snapshot in the group; nil if restic may read all files.
   private func lastUpload(of group: [Item]) async throws -> Timestamp? {
     let records = await ledger.records
     let last = group.compactMap { records[plan.blankRecord(of: $0).id]?.snapshotID }.filter { !$0.isEmpty }
@@ -145,7 +147,7 @@ struct BackupJob: Sendable {
         }
       }
     } catch let error as WarrenError where error.code == .notFound {
-      // No task runs, so the files are at rest.
+      // No task is running to make a dump, but then nothing writes to the files either, so copy them instead.
       try await copy([item])
     } catch is DeadlineExceeded {
       throw WarrenError(.deadlineExceeded, "the backup command did not end within 12 hours; try it with 'service exec'")

@@ -5,7 +5,8 @@ import Logging
 /// them.
 actor BackupLedger {
   static let interruption = "the backup was interrupted, because Warren stopped on its node; it will be tried again"
-  /// With errors of 2 KiB each, a report of this many records stays under the 32 KiB limit of task reports.
+  /// The maximum number of records in a report. Even with a 2 KiB error each, they fit the 32 KiB limit of task
+  /// reports.
   private static let recordsPerReport = 12
 
   private(set) var records: [BackupRecord.ID: BackupRecord] = [:]
@@ -32,8 +33,8 @@ actor BackupLedger {
     }
   }
 
-  /// Keeps only the records with these ids, and reports them again: after a new session or plan the leader may lack
-  /// them.
+  /// Keeps only the records with these ids, and reports them again, because the leader may lack them after a new
+  /// session or a change of plan.
   func keep(_ ids: Set<BackupRecord.ID>) async {
     let removed = records.keys.filter { !ids.contains($0) }
     for id in removed { records[id] = nil }

@@ -33,8 +33,8 @@ package actor CatalogReconciler: NodeReconciler {
     self.logger = logger
   }
 
-  /// Sets the source of resource usage. It cannot be an argument of the initializer: it needs the agent, which needs
-  /// this reconciler.
+  /// Sets the source of resource usage. The initializer cannot take the source, because the source needs the agent, and
+  /// the agent needs this reconciler.
   package func measure(with usage: @escaping ContainerMonitor.Usage) { measured = usage }
 
   package func take(_ state: Assignment) async {

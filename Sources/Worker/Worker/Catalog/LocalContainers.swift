@@ -1,7 +1,8 @@
 import ClusterModel
 
 /// This node's tasks, as a Docker daemon would show its containers. Unlike in the cluster's catalog, a container counts
-/// as running before it is ready, and jobs are included: users need their logs most.
+/// as running before it is ready, and jobs are included, because users need the logs of starting containers and jobs
+/// most.
 struct LocalContainers {
   private var assigned: [TaskID: ClusterTask] = [:]
   /// The tasks that have a container, by container id.

@@ -48,7 +48,7 @@ package actor ChallengeResponder: NodeReconciler {
     switch stage {
     case .starting, .serving: serve(container)
     case .notServing, .stopping: break
-    // An open socket would keep the namespace alive.
+    // Close the server, because its open socket would keep the network namespace alive.
     case .removing: await release(container.id)
     }
   }

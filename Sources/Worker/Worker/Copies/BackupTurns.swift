@@ -1,7 +1,7 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Lets one backup at a time use the point-in-time copy that is kept of each volume.
+/// Lets only one backup at a time use the point-in-time copy that the node keeps for each volume.
 struct BackupTurns: Sendable {
   /// How long a backup waits for the kept copy before it makes its own. An upload to a slow destination may hold that
   /// copy for hours.
@@ -10,7 +10,7 @@ struct BackupTurns: Sendable {
 
   private let taken = NIOLockedValueBox<Set<String>>([])
 
-  /// - Parameter body: gets, for each data id, the id under which its copy is to be made.
+  /// - Parameter body: receives a map from each data id to the id under which that data's copy must be made.
   func withCopyIDs<Value>(
     for ids: Set<String>, _ body: ([String: String]) async throws -> Value
   ) async throws -> Value {

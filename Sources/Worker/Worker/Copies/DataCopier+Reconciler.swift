@@ -5,7 +5,7 @@ import NIOConcurrencyHelpers
 import VolumeStorage
 
 extension DataCopier: NodeReconciler {
-  /// Periodically removes idle copies: those that no backup plan keeps, and under disk pressure the kept ones too.
+  /// Periodically removes the idle copies that no backup plan keeps. Under disk pressure, also removes the kept copies.
   /// Copies that are pinned for standbys stay.
   package func run() async {
     while (try? await ContinuousClock().tick(every: TrashPolicy.interval)) != nil {
@@ -23,8 +23,8 @@ extension DataCopier: NodeReconciler {
     return []
   }
 
-  /// Records which data the container mounts. If it would write to data that is being copied under a freeze, its start
-  /// waits for the thaw.
+  /// Records which data the container mounts. If the container would write to data that is being copied under a freeze,
+  /// this waits until the freeze ends.
   package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
     let created = try await create(request.inputs)
     guard let user = await user(request.container.task, volumes: request.inputs.volumes) else { return created }

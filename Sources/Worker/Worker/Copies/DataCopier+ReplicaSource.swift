@@ -3,7 +3,8 @@ import NIOConcurrencyHelpers
 package import VolumeStorage
 
 extension DataCopier: ReplicaSource {
-  /// How long a standby waits for a copy that a backup is reading, which may take hours, before it makes a second one.
+  /// How long replication waits for a backup to release the kept copy, before it makes a second copy. A backup may read
+  /// the kept copy for hours.
   private static let backupWait = Duration.seconds(10)
 
   package func withStandbyCopy(

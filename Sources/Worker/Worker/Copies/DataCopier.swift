@@ -90,7 +90,7 @@ package struct DataCopier: DataCopying {
     throw WarrenError(.failedPrecondition, "the copy keeps differing from the data in \(names); check the node's disk")
   }
 
-  /// Removes the copies that only speed up the next backup.
+  /// Removes the idle copies. That is safe, because they only speed up the next backup.
   func removeIdleCopies() async { try? await store.removeIdle { _ in false } }
 
   /// Makes the copies, freezing their writers for the last pass if needed, and passes them to `body`.
@@ -160,7 +160,8 @@ package struct DataCopier: DataCopying {
     try? await store.removeIdle(of: Set(originals.keys))
   }
 
-  /// Archives a copy if the volume has writers and a copy can be made, and otherwise the volume itself.
+  /// Writes an archive of a volume. If the volume has writers, the archive is read from a point-in-time copy when one
+  /// can be made. Otherwise it is read from the live volume.
   func export(_ id: String, to write: ArchiveWriter) async throws -> ExportConsistency {
     let original = try await locate(CopiedData(dataID: id, name: "the volume"))
     let watch = users.withLockedValue { $0.beginWatch(of: [original.path], blockingWriters: false) }
@@ -184,12 +185,13 @@ package struct DataCopier: DataCopying {
     return original
   }
 
-  /// Throws if a running container's bind mount no longer matches its source path. A mount follows its directory when
-  /// that is renamed, as for a new checkout, so the path would have other files than the container uses.
+  /// Throws if a running container's bind mount no longer matches its source path. If the source directory is renamed,
+  /// for example to make way for a new checkout, the mount follows it. A copy of the path would then contain different
+  /// files from those that the container uses.
   private func requireCurrentMounts(within path: String) async throws {
     for (id, service, mount) in users.withLockedValue({ $0.binds(within: path) }) {
       var wasMoved = false
-      // A container that has ended has no mounts.
+      // Ignore errors: a container that has ended has no mounts to check.
       try? await containers.withRoot(of: id) {
         wasMoved = try await store.wasMoved(mount.source, mountedAt: mount.target, below: $0)
       }

@@ -4,7 +4,8 @@ package import ClusterModel
 ///
 /// A path that a method passes to `body` is valid only until `body` returns.
 package protocol DataCopying: Sendable {
-  /// Copies all of `group` as of one point in time. The containers that write to it are frozen for the last pass.
+  /// Copies all of `group` as of one point in time. The containers that write to this data are frozen for the last
+  /// pass.
   /// - Parameter comparingSince: files copied since this time are verified against the data; nil verifies all.
   /// - Throws: `dataLoss` when data is missing, `resourceExhausted` without room for the copy, and `deadlineExceeded`
   ///   when `maxFreeze` is not enough.
@@ -15,14 +16,14 @@ package protocol DataCopying: Sendable {
 
   /// Runs a dump command, with no time limit, in a task that mounts the data. If the command exits with 0, `body` gets
   /// the file with its standard output.
-  /// - Parameter service: the name of that task's service; nil for any.
+  /// - Parameter service: the service whose task runs the command; nil allows any service.
   /// - Throws: `notFound` when no such task runs.
   func withDump<Value: Sendable>(
     of data: CopiedData, command: [String], service: String?,
     _ body: @Sendable (_ file: String) async throws -> Value
   ) async throws -> Value
 
-  /// Passes the path of the data itself, which may change while it is read.
+  /// Runs `body` with the path of the live data, which may change while it is read.
   func withLiveData<Value: Sendable>(
     of data: CopiedData, _ body: @Sendable (_ path: String) async throws -> Value
   ) async throws -> Value

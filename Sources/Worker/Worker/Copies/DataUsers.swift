@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Tracks which containers mount which paths. A watch on some paths notices their new writers, or blocks them during a
-/// freeze.
+/// Tracks which containers mount which paths. A watch on a set of paths detects new containers that write to those
+/// paths, or blocks such containers during a freeze.
 struct DataUsers {
   struct User {
     var service: String
@@ -46,8 +46,8 @@ struct DataUsers {
     users.values.flatMap(\.written).contains { written in paths.contains { written.isWithin($0) } }
   }
 
-  /// Returns a writable mount below the path `given` that a symbolic link redirects outside `real`, which is `given`
-  /// with its links resolved.
+  /// Finds a writable mount whose source is below `given`, but resolves through a symbolic link to a place outside it.
+  /// - Parameter real: the path `given`, with its links resolved.
   func escapingMount(below given: String, real: String) -> String? {
     users.values.flatMap(\.links).filter { $0.key.isWithin(given) && !$0.value.isWithin(real) }.map(\.key).min()
   }

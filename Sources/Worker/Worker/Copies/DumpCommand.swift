@@ -31,7 +31,7 @@ struct DumpCommand: Sendable {
       try Task.checkCancellation()
       if code == 0 {
         if hasWritten { return }
-        // This happens with `pg_dump --file`, for example, whose dump would be missing from the backup.
+        // Empty output is an error: with `pg_dump --file`, for example, the dump would be missing from the backup.
         reason = "its command printed nothing; make it write the dump to its standard output"
         break
       }

@@ -6,7 +6,8 @@ package protocol ReplicaSource: Sendable {
   /// - Throws: `dataLoss` when the data is missing.
   func locate(_ data: CopiedData) async throws -> OriginalData
 
-  /// Like `DataCopying.withCopy`, but makes a second copy instead of waiting long for a backup of the same data.
+  /// Like `DataCopying.withCopy`, but if a backup is using the kept copy, waits only briefly and then makes a second
+  /// copy.
   func withStandbyCopy(
     of originals: [String: OriginalData], maxFreeze: Duration, _ body: @Sendable (DataCopy) async throws -> Void
   ) async throws

@@ -2,7 +2,7 @@ package import ClusterModel
 package import HostNetwork
 package import Logging
 
-/// Runs keepalived while the node has a plan for the floating address and a proxy that serves.
+/// Runs keepalived while the node has a plan for the floating address and a serving ingress proxy.
 package actor AddressReconciler: NodeReconciler {
   private static let interval = Duration.seconds(1)
 
@@ -31,7 +31,7 @@ package actor AddressReconciler: NodeReconciler {
   /// Whether this node has given up the address because another machine answers for it.
   private var hasYielded = false
 
-  /// Yields when `describe` has something new.
+  /// Yields an element whenever the result of `describe` has changed.
   package nonisolated var changes: AsyncStream<Void> { reports.stream }
 
   package init(host: any VRRPHost, clock: any Clock<Duration> = .continuous, logger: Logger) {
@@ -165,7 +165,7 @@ package actor AddressReconciler: NodeReconciler {
 
   private func goal(of plan: AddressPlan) -> Goal {
     let interfaces = host.interfaces
-    // keepalived would remove the other program's address from the interface.
+    // Do not run keepalived if another program has configured the address, because keepalived would remove it.
     if let own = interfaces.first(where: { $0.address == plan.ip }) {
       return .stop(.failed, detail: "another program has put \(plan.ip) on \(own.name)")
     }

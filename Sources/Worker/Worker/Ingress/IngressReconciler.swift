@@ -25,7 +25,8 @@ package actor IngressReconciler: NodeReconciler {
   }
 
   package func take(_ state: Assignment) async {
-    // After a lost journal the first state is empty and not complete. A running proxy then keeps its configuration.
+    // After the journal was lost, the first state is empty and not marked complete. Leave a running proxy's
+    // configuration unchanged in that case.
     guard state.isComplete || !state.ingress.isEmpty else { return }
     state.apply(\.ingress, to: &records) { $0 }
     if !refresh() { failures.send() }

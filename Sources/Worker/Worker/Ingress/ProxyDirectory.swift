@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Listeners
 
-/// The files that the proxy has mounted. They hold private keys, so they belong under /run.
+/// The files that are mounted into the ingress proxy. They include private keys, so they must be in memory, under /run.
 struct ProxyDirectory {
   /// The outer directory. Only root may enter it, which protects the files on the node.
   let root: String

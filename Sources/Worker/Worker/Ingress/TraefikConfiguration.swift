@@ -12,7 +12,8 @@ struct TraefikConfiguration {
   private static let pool = "warren-pool"
   private static let challengeRule = "PathPrefix(`/.well-known/acme-challenge/`)"
   private static let healthRule = "Path(`\(IngressProxy.healthPath)`)"
-  /// Matches requests that a trusted proxy received over HTTPS. Traefik overwrites this header for any other peer.
+  /// Matches requests that a trusted proxy received over HTTPS. Other clients cannot forge the header, because Traefik
+  /// overwrites it.
   private static let forwardedRule = "HeaderRegexp(`X-Forwarded-Proto`, `^(https|wss)$`)"
   private static let ownPriority = 1_000_000
 
@@ -40,8 +41,8 @@ struct TraefikConfiguration {
     for route in routes { add(route, to: &routers, &services) }
     let middlewares: [String: Section] = [
       "warren-redirect": ["redirectScheme": ["scheme": "https", "permanent": true]],
-      // Traefik retries only requests that reached no task. Five dial timeouts last longer than the mesh needs to
-      // detect a dead node.
+      // Traefik retries only requests that reached no task. Five attempts take longer than the mesh needs to detect a
+      // dead node, even if each one is a dial that times out.
       Self.retry: ["retry": ["attempts": 5, "initialInterval": "100ms"]],
       "warren-await-daemon": ["retry": ["attempts": 30, "initialInterval": "1s"]],
     ]
@@ -55,7 +56,7 @@ struct TraefikConfiguration {
         "routers": routers, "services": services, "middlewares": middlewares, "serversTransports": [Self.pool: pool],
       ]
     ]
-    // Inline, so that a certificate and its key change together.
+    // Put the PEM text inline rather than in separate files, so that a certificate and its key change together.
     let pairs = certificates.map { ["certFile": $0.chain, "keyFile": $0.key] }
     if !pairs.isEmpty { root["tls"] = ["certificates": pairs] }
     let json = try JSONSerialization.data(withJSONObject: root, options: [.sortedKeys, .withoutEscapingSlashes])
@@ -75,8 +76,9 @@ struct TraefikConfiguration {
     ]
   }
 
-  /// Makes the health URL depend on the daemon's fitness verdict when an external load balancer asks. Traefik polls the
-  /// daemon for that verdict, and retries while the daemon restarts. The node's own health checks bypass it.
+  /// Makes the health URL tell external load balancers whether the daemon considers the node fit for traffic. Traefik
+  /// polls the daemon for that answer, and retries while the daemon restarts. The node's own health checks are not
+  /// affected.
   private static func addFitness(to routers: inout Section, _ services: inout Section) {
     let isLocal = "ClientIP(`127.0.0.0/8`) || ClientIP(`::1`)"
     let isOwn = "\(isLocal) || Host(`localhost`) || Header(`User-Agent`, `warren-health`)"
@@ -88,8 +90,9 @@ struct TraefikConfiguration {
       "entryPoints": ["web"], "rule": "Path(`\(IngressProxy.fitnessPath)`) && (\(isLocal))", "priority": ownPriority,
       "middlewares": ["warren-await-daemon"], "service": "warren-challenge",
     ]
-    // Traefik does not retry a sent request, so a poll fails if the daemon exits during it. Listing the proxy under two
-    // addresses means that two polls must fail. They run in sequence, so each gets half of the time limit.
+    // Traefik does not retry a sent request, so a poll fails if the daemon exits during it. The proxy is listed under
+    // two addresses, so that the node counts as unfit only if two polls fail. The polls run in sequence, so each gets
+    // half of the time limit.
     let servers = ["http://127.0.0.1:80", "http://127.0.0.2:80"]
     let timeout = "\(AddressFitness.lifetime / .seconds(servers.count))s"
     let check = ["path": IngressProxy.fitnessPath, "interval": "2s", "timeout": timeout]
@@ -104,7 +107,7 @@ struct TraefikConfiguration {
       routers[name] = router
       services[name] = service(for: entry, of: route)
       guard route.isBehindProxy, let rule = router["rule"] else { continue }
-      // The suffix cannot collide with another router: no host name yields two underscores in a row there.
+      // This name cannot collide with another router's, because no host name produces two underscores before a suffix.
       routers["\(name)__forwarded"] = router.merging([
         "entryPoints": ["web"], "rule": "\(rule) && \(Self.forwardedRule)",
       ]) { $1 }
@@ -126,7 +129,8 @@ struct TraefikConfiguration {
   }
 
   var catalog: Catalog {
-    // This router uses a middleware from the file, so the proxy is healthy only after it has read file and catalog.
+    // This router uses a middleware from the file, so the proxy becomes healthy only after it has read both the
+    // configuration file and the catalog.
     var health = IngressRoute(
       id: "warren-health", name: "warren-health", virtualIP: IPv4Address(bytes: [127, 0, 0, 1]))
     health.labels = [
@@ -159,8 +163,8 @@ struct TraefikConfiguration {
     return .service(service)
   }
 
-  /// Returns the router for a host. Its rule excludes whatever the service's own label routers match. Otherwise a
-  /// password-protected path would be exposed whenever Traefik drops that path's router.
+  /// Returns the router for a host. Its rule excludes the requests that match a router from the service's Traefik
+  /// labels. Otherwise a password-protected path would be exposed whenever Traefik drops that path's router.
   private static func router(for entry: HTTPSName, of route: IngressRoute, service: String) -> [String: Any] {
     let labelled = ruleKeys(of: route).filter {
       route.labels["\($0.dropLast("rule".count))entrypoints"]?.contains("websecure") == true

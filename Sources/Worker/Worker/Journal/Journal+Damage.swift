@@ -4,8 +4,9 @@ import GRDB
 package import Logging
 
 extension Journal {
-  /// Opens the journal. A damaged one is renamed and replaced by an empty one: containers store their tasks, and the
-  /// manager knows the rest. The restart counts of tasks that have no container are lost.
+  /// Opens the journal. A damaged journal is renamed and replaced with an empty one. That is safe because each
+  /// container stores its task, and the manager resends everything else. The restart counts of tasks that have no
+  /// container are lost.
   ///
   /// - Throws: `failedPrecondition` when a later version of Warren wrote the journal.
   package static func recovering(path: String, logger: Logger) async throws -> Journal {

@@ -72,11 +72,11 @@ extension Journal {
       }
       return contents
     } write: { changes in
-      // Get the key on the database's queue, so that concurrent writes to two tables do not each create one.
+      // Get the key on the database's queue, so that concurrent writes to two tables cannot create two keys.
       let keys = try await self.database.writeWithoutTransaction { _ in try self.storedKeys() ?? self.makeKeys() }
       try await self.save(changes, in: table) { Data(try keys.seal(encode($0).serializedBytes(), for: purpose($0.id))) }
-      // `secure_delete` zeroes old rows in the database, but the write-ahead log keeps its copies until it is
-      // truncated. That fails while another process reads the journal; the next change tries again.
+      // `secure_delete` zeroes old rows in the database, but the write-ahead log keeps its copies until the log is
+      // truncated. Truncation fails while another process reads the journal; the next change tries again.
       await self.emptyWriteAheadLog()
     }
   }

@@ -49,7 +49,8 @@ package final class Journal: Sendable {
     }
   }
 
-  /// Closes the journal, so that it can be reopened at once. On a full disk, an open connection locks out others.
+  /// Closes the journal, so that it can be reopened at once. On a full disk, an open connection locks out other
+  /// connections.
   package func close() { try? database.close() }
 
   /// Reserves disk space for further writes (`DatabaseReserve`). Call this periodically.
@@ -111,7 +112,7 @@ package final class Journal: Sendable {
       try database.execute(
         sql: "INSERT OR REPLACE INTO task (id, body, progress) VALUES (?, ?, ?)", arguments: [id, body, progress])
     }
-    // The write-ahead log may still have the row from before its credentials were sealed.
+    // Empty the write-ahead log, which may still hold the row as it was before its credentials were sealed.
     if !task.sealedVolumes.isEmpty { await emptyWriteAheadLog() }
   }
 

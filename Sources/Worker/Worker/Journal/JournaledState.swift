@@ -73,7 +73,8 @@ struct JournaledState: Sendable {
 }
 
 extension NodeSecret {
-  /// A memory-only secret is journaled without its value, so that a task can say why it waits.
+  /// The secret as it is journaled. A memory-only secret is stored without its value, so that after a restart a task
+  /// can still report which secret it is waiting for.
   fileprivate var forJournal: NodeSecret {
     var secret = self
     if isMemoryOnly { secret.data = nil }

@@ -11,16 +11,17 @@ import Orchestration
 package actor FenceKeeper {
   package typealias Write = @Sendable (FenceRules, _ namespace: String) async throws -> Void
 
-  /// A class, so that a write in progress cannot update the fence of a new namespace with the same name.
+  /// One namespace's fence. It is a class so that a write in progress updates only this object, and never the fence of
+  /// a new namespace with the same name.
   private final class Fence {
-    /// The ids of the kernel's timers, each keyed by a time shortly before it was started.
+    /// The ids of the kernel timers. Each is keyed by a time that was read just before the timer was started.
     var timers: [Duration: UInt32] = [:]
     var written: FenceRules?
     var failures = 0
     var lastError = ""
   }
 
-  /// Has an entry for each namespace that may have a fence, so that the next daemon can remove it.
+  /// A directory with an entry for each namespace that may have a fence, so that the next daemon can remove the fence.
   private let markers: DirectoryEntries
   private let write: Write
   private let logger: Logger
@@ -63,7 +64,7 @@ package actor FenceKeeper {
 
   private func startTimer(in namespace: String, now: Duration) async {
     let fence = fence(of: namespace)
-    // A random id, so that this does not restart a timer that the previous daemon's rules refer to.
+    // Use a random id, so as not to restart a timer that the previous daemon's rules still refer to.
     let timer = UInt32.random(in: 1..<UInt32.max)
     fence.timers = fence.timers.filter { $0.key + LeaseTerms.duration > now }
     if await apply(.startTimer(timer, LeaseTerms.duration), to: fence, in: namespace) { fence.timers[now] = timer }

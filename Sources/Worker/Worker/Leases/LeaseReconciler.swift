@@ -9,9 +9,9 @@ import WarrenProto
 /// leases allow. See docs/design/failover.md.
 ///
 /// - Each round asks the leader and the standby's node. One grant is enough.
-/// - A round starts a kernel timer first, asks second, and only after a grant points the fence at that timer. A delay
-///   at any step therefore cannot extend a lease.
-/// - `prepare` holds a container back until `LeaseTable` lets it start and, if it needs a fence, that fence is open.
+/// - A round first starts a kernel timer, and then requests the lease. The fence switches to that timer only after a
+///   grant. A delay at any step therefore cannot extend a lease.
+/// - `prepare` delays a container until `LeaseTable` allows it to start, and until its fence, if any, is open.
 /// - When a task's fence has to close, its container is also stopped.
 /// - A task whose plan has disappeared stays under these rules until the leader confirms that its data is current.
 package actor LeaseReconciler: NodeReconciler {
@@ -20,8 +20,8 @@ package actor LeaseReconciler: NodeReconciler {
 
   private struct Container {
     var value: TaskContainer
-    /// The network namespaces to fence. Empty with the host's network; several if it is unknown which one an adopted
-    /// container has joined.
+    /// The network namespaces to fence. Empty for a container on the host's network. An adopted container may have
+    /// several, if the namespace that it joined is unknown.
     var namespaces: [String]
   }
 
@@ -38,7 +38,7 @@ package actor LeaseReconciler: NodeReconciler {
   private let wakeups = ChangeSignal()
   private var table: LeaseTable
   private var file: LeasedDataFile
-  /// All containers, including those that need no lease: their data may get a standby while they run.
+  /// All containers. Those that need no lease are included, because their data may get a standby while they run.
   private var containers: [String: Container] = [:]
   private var stopped: Set<String> = []
   private var isRestored = false
@@ -139,7 +139,7 @@ package actor LeaseReconciler: NodeReconciler {
   }
 
   private func admit(_ request: ContainerRequest) async throws {
-    // A normal wait for one answer is too short to be worth a progress report.
+    // Report no progress for the first second, because a lease request is normally answered sooner.
     let quietUntil = stopwatch.elapsed + .seconds(1)
     var reported: String?
     table.note(request.container.task)
@@ -206,7 +206,7 @@ extension LeaseReconciler {
   private func renewAtLeader(_ round: LeaseRound) async {
     let running = Set(containers.values.map(\.value.task.id))
     let requests = round.plans.values.map(\.leaseRequest) + table.releaseRequests(running: running)
-    // Keep one request in flight, because a session allows only a few. A request that hangs ends with the session.
+    // Send one request at a time, because a session limits concurrent requests. A hung request ends with the session.
     if requests.isEmpty || isAskingLeader { return }
     isAskingLeader = true
     defer { isAskingLeader = false }
@@ -243,7 +243,7 @@ extension LeaseReconciler {
       let task = container.value.task
       let goal = table.verdict(on: task, now: stopwatch.elapsed).fence
       if goal == .closed {
-        // Sent on every pass, because a task whose container is still starting ignores the event.
+        // Send this event on every pass, because a task ignores it while its container is still starting.
         let reason = "stopped because its node lost the lease on its data"
         mailboxes.send(.broken(attempt: container.value.attempt, cause: .lostLease, reason: reason), to: task.id)
         if stopped.insert(id).inserted { logger.warning("lease.lost", metadata: ["task": "\(task.id)"]) }

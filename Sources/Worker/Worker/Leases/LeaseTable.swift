@@ -1,7 +1,7 @@
 import ClusterModel
 import Orchestration
 
-/// The node's leases, and the verdict that follows from them for each task. It does no I/O and reads no clock.
+/// Holds the node's leases, and decides from them whether each task may run. It does no I/O and reads no clock.
 struct LeaseTable {
   struct Lease {
     var plan: StandbyPlan
@@ -16,7 +16,7 @@ struct LeaseTable {
   }
 
   struct Verdict {
-    /// A running container is stopped when this is `closed`.
+    /// The desired state of the task's fence. If it is `closed`, a running container is stopped.
     var fence = FenceGoal.absent
     /// The reason why a container has to wait; nil when it may start.
     var reasonToWait: String?

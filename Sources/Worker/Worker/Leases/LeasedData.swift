@@ -5,7 +5,8 @@ import ClusterModel
 struct LeasedData: Hashable, Sendable, Codable {
   var task: String
   var dataID: String
-  /// The host path if it is a stack's relative path, which may lie inside a member of a group. Otherwise empty.
+  /// The host path, if the data is a stack's relative path; otherwise empty. It is recorded because such a path may lie
+  /// inside another path that has a standby.
   var path: String
 
   init(_ task: TaskID, _ binding: VolumeBinding) {

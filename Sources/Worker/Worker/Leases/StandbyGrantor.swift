@@ -10,7 +10,8 @@ package actor StandbyGrantor: NodeReconciler, LeaseOperations {
   private let stopwatch: Stopwatch
   private let newGrantor: LeaseGrantor
   private var terms: [StandbyPlan.ID: LeaseTerms] = [:]
-  /// An entry outlives its plan, because the plan may return while a grant is still valid.
+  /// The grant state of each group. An entry outlives its plan, because the plan may return while a grant is still
+  /// valid.
   private var grantors: [StandbyPlan.ID: LeaseGrantor] = [:]
 
   package init(node: NodeID, journal: Journal, clock: any Clock<Duration> = .continuous) {
@@ -39,8 +40,8 @@ package actor StandbyGrantor: NodeReconciler, LeaseOperations {
 }
 
 extension Journal {
-  /// Returns the group's terms as they are on disk, which is what the next daemon would find. A reconciler may have
-  /// newer ones, because it also gets plans that could not be written.
+  /// Returns the group's lease terms as stored on disk, which is what the next daemon would find. A reconciler may have
+  /// newer terms, because it also receives plans that could not be written to the journal.
   func leaseTerms(ofGroup group: String) async -> LeaseTerms? {
     try? await standbyPlans.read().records.first { $0.id == group }?.group.leaseTerms
   }

@@ -4,8 +4,8 @@ package import Logging
 
 /// Reconciles the node's part of the cluster network with its journaled view: addresses, mesh, virtual IPs and DNS.
 ///
-/// It starts from the journal, so a reboot with no manager in reach takes the same path as any other start. The network
-/// that it has set up keeps working while the daemon is stopped.
+/// It starts from the journal, so a reboot while no manager is reachable takes the same path as any other start. The
+/// network that it has set up keeps working while the daemon is stopped.
 package actor ClusterRouting {
   private struct Attachment {
     var task: TaskID
@@ -26,7 +26,7 @@ package actor ClusterRouting {
   private var serving: [String: IPv4Address] = [:]
   /// All local containers, with their addresses.
   private var attached: [String: Attachment] = [:]
-  /// The containers that were withdrawn before their stop, and still answer requests.
+  /// The containers that have been taken out of service before their stop, but still answer requests.
   private var draining: [String: IPv4Address] = [:]
   /// The UDP ports that local tasks publish.
   private var publishedUDPPorts: Set<UInt16> = []
@@ -95,8 +95,8 @@ package actor ClusterRouting {
   /// Returns the facts about this machine's network that the managers need.
   func underlay() async -> Underlay {
     var underlay = Underlay(publicKey: publicKey, port: await mesh.report.port, beside: network.configuration)
-    // Survey the remote hosts only once per daemon. Otherwise an administrator's address could be handed out in the
-    // cluster as soon as they log out.
+    // Survey the remote hosts only once per daemon. A later survey would miss an administrator who has logged out, and
+    // the cluster could then allocate that administrator's address.
     underlay.remoteHosts = surveyed?.remoteHosts ?? RemoteHosts.find(nameServers: network.configuration.nameServers)
     if router.peers[node] != nil, let surveyed {
       // Routes matter only until the node has its address block. Reporting later changes would write to the Raft log
@@ -194,7 +194,7 @@ package actor ClusterRouting {
     return address != nil
   }
 
-  /// Opens the mesh ports that were left closed because a program listened on them.
+  /// Retries the mesh ports that were not published because another program was listening on them.
   package func retryMeshPorts() {
     router.invalidateMeshPorts()
     work.send()

@@ -42,7 +42,7 @@ struct NameFiles: Sendable {
         let text = hasNamespace
           ? addresses[id].map({ network.configuration.subnet.contains($0) ? bridged : routed }) : own
       else { continue }
-      // If the node has no name server for a moment, the containers keep theirs.
+      // If the node briefly has no name server, leave the containers' name servers unchanged.
       guard ResolverConfiguration.hasNameServer(text) else { continue }
       do {
         guard try HostFiles.renew(resolver: text, in: directories.path(id)) else { continue }
@@ -54,7 +54,7 @@ struct NameFiles: Sendable {
     }
   }
 
-  /// The `domainname` of a stack's service.
+  /// The `domainname` setting of a stack's service; empty for other services.
   private func domain(of container: TaskContainer) -> String {
     let spec = container.task.spec.container
     guard spec.labels[ServiceSpec.stackLabel] != nil else { return "" }

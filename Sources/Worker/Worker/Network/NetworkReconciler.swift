@@ -25,8 +25,8 @@ package struct NetworkReconciler: NodeReconciler {
 
   /// How long a container keeps running after it was taken out of service, so that requests in flight can finish.
   private static let drainTime = Duration.milliseconds(500)
-  /// How long a task with `lingers` keeps running, so that a proxy can stop using it. Traefik polls at best once a
-  /// second, and waits up to two more between changes.
+  /// How long a task with `lingers` keeps running, so that a proxy can stop using it. Traefik polls at most once a
+  /// second, and then takes up to two more seconds to apply a change.
   private static let lingerTime = Duration.seconds(5)
 
   /// Nil for a node without a cluster network.
@@ -139,8 +139,8 @@ package struct NetworkReconciler: NodeReconciler {
     let wasPublishedEarly = publishedEarly.withLockedValue { $0.remove(container.id) != nil }
     switch stage {
     case .starting:
-      // Publish early if no other task serves these ports, since connections are refused either way. Ports that another
-      // task serves must wait until this process runs.
+      // Publish the ports before the process runs if no other task serves them, since clients would be refused anyway.
+      // If another task serves them, wait until this process runs.
       guard try await network.firewall.publishFirst(container.id, address: address, ports: ports) else { return }
       publishedEarly.withLockedValue { _ = $0.insert(container.id) }
     case .serving:
@@ -152,8 +152,8 @@ package struct NetworkReconciler: NodeReconciler {
     case .notServing:
       let hadPorts = try await network.firewall.withdraw(container.id)
       try await cluster?.withdraw(container.id)
-      // Forget the UDP flows, or a client that never pauses would keep sending to this container. `.stopping` keeps
-      // them, because the container should still answer for a moment.
+      // Forget the UDP flows, or a client that never pauses would keep sending to this container. The `.stopping` stage
+      // keeps the flows, because the container should still answer for a moment.
       if hadPorts, ports.contains(where: { $0.transport == .udp }) { await UDPFlows.forget(to: address) }
     case .stopping:
       do { try await drain(container) } catch  where !Task.isCancelled {
@@ -213,8 +213,8 @@ package struct NetworkReconciler: NodeReconciler {
 
   private func drain(_ container: TaskContainer) async throws {
     let hadPorts = try await network.firewall.withdraw(container.id)
-    // Peers keep a service's last backend while the managers still want it to run. So use the long wait only for a stop
-    // that the managers asked for.
+    // Wait long for the peers only if the managers requested the stop. Otherwise the wait may be pointless, because
+    // peers keep routing to a service's last backend for as long as the managers want it to run.
     let wasServing = try await cluster?.drain(container.id, isPatient: !container.task.isMeantToRun) == true
     if hadPorts || wasServing { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
   }
@@ -236,7 +236,7 @@ package struct NetworkReconciler: NodeReconciler {
 }
 
 extension TaskSpec {
-  /// The published ports that must be forwarded to the container. With the host's network there are none, since it
-  /// listens on them itself.
+  /// The published ports that must be forwarded to the container. There are none with the host's network, because the
+  /// container then listens on the host ports itself.
   var bridgedPorts: [PublishedPort] { network == .host ? [] : ports }
 }

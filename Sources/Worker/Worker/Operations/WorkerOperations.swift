@@ -228,7 +228,7 @@ package struct WorkerOperations: NodeOperations {
     try await volumes.directories.setSyncBase(base, of: data)
   }
 
-  /// Returns the images of all containers, and of all tasks on this node, whose containers may be created soon.
+  /// Returns the images of all containers, and of all tasks on this node, because a task may need a new container soon.
   private func imagesInUse() async throws -> Set<String> {
     try await runtime.imagesInUse().union(await agent.images)
   }

@@ -61,7 +61,7 @@ package final class PeerChannel: NodeReconciler {
 
   package func leave() async { await take(.complete([])) }
 
-  /// Sends a small message on a connection of its own, and returns the answer.
+  /// Sends a small request over a new connection, and returns the answer.
   package func request(_ bytes: [UInt8], to peer: NodeID, in plan: StandbyPlan) async throws -> [UInt8] {
     let connection = try await connect(to: peer, in: plan, for: .request)
     try await connection.send(bytes)

@@ -9,7 +9,7 @@ import Foundation
 ///     client: HMAC("client", both messages)
 ///     server: HMAC("server", both messages), or nothing to refuse
 struct PeerHandshake: Sendable {
-  /// The protocol that follows the handshake. An incompatible change to one needs a new case.
+  /// The protocol that follows the handshake. An incompatible change to a protocol needs a new case.
   enum Purpose: UInt8, Sendable {
     case request = 1
     /// The messages of one copy.

@@ -4,8 +4,8 @@ package import Logging
 /// Moves Warren's own listeners to their fallback ports (`OwnPort.secondPort`) while tasks publish the default ones,
 /// and back afterwards.
 package actor OwnPortReconciler: NodeReconciler {
-  /// Asks the leader whether the other nodes reach the second port. `failedPrecondition` is a refusal; any other error
-  /// means that there is no answer yet.
+  /// Asks the leader whether the other nodes reach the second port. The error `failedPrecondition` means no; any other
+  /// error means that there is no answer yet.
   package typealias Check = @Sendable (OwnPort) async throws -> Void
 
   /// The delay before Warren takes a port back, long enough for a replacement task to arrive.
@@ -45,7 +45,7 @@ package actor OwnPortReconciler: NodeReconciler {
       try await holder.move(port)
       yielded[port.use] = port
     }
-    // Drop recorded ports that no longer have a holder, as after a demotion or when a flag now sets the address.
+    // Drop the recorded ports whose listener no longer exists, as after a demotion or when a flag now sets the address.
     if yielded.count != recorded.count { try? record.write(Array(yielded.values)) }
   }
 
@@ -110,7 +110,8 @@ package actor OwnPortReconciler: NodeReconciler {
     }
   }
 
-  /// Moves the holder's port as the published ports change. After startup only this moves it, so moves never overlap.
+  /// Moves the holder's listener between its two ports as the published ports change. After startup nothing else moves
+  /// the listener, so moves never overlap.
   private func follow(_ holder: any PortHolder) async {
     let wakeUp = ChangeSignal()
     wakeUps.append(wakeUp)

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The host ports that are published on this node: by its tasks, and as mesh ports by tasks anywhere. Pure.
+/// The host ports that are published on this node: by its tasks, and as mesh ports by tasks anywhere. It does no I/O.
 struct PortDemand {
   private var tasks: [TaskID: [PublishedPort]] = [:]
   private var endpoints: [NetworkRecord.ID: [PublishedPort]] = [:]

@@ -2,8 +2,8 @@ package import ClusterModel
 import ClusterSecurity
 import FoundationEssentials
 
-/// The file that lists the ports which this node has yielded, so that a starting daemon avoids them without asking a
-/// manager.
+/// The file that lists the default ports which Warren has given up to tasks on this node. It lets a starting daemon
+/// avoid those ports without asking a manager.
 package struct YieldRecord: Sendable {
   private let directory: String
   private var file: PrivateFile { PrivateFile("\(directory)/yielded-ports.json") }

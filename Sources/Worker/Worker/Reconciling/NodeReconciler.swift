@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// Maintains one kind of state on the node, such as secrets or volumes, and provides containers with their part of it.
+/// Maintains one kind of state on the node, such as secrets or volumes, and prepares that state for each container.
 ///
 /// At startup the agent calls `take` with the journal's contents, starts `run`, and calls `restore` and `sweep`. Only
 /// then does it call the methods for single containers. The daemon may be killed at any point, so every call must be
@@ -19,13 +19,13 @@ package protocol NodeReconciler: Sendable {
   /// - Returns: the ids of the containers that cannot keep running. They are killed, and their restart policy applies.
   func restore(_ running: [AdoptedContainer]) async throws -> Set<String>
 
-  /// Prepares what the container needs, and calls `create` once with the request's inputs plus its own.
+  /// Prepares the container's resources, adds them to the request's inputs, and calls `create` once with the result.
   ///
   /// Resources that are needed only during `create` must be freed before this returns or throws. `release` frees the
   /// rest.
   func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer
 
-  /// Follows a container through its life. The container's next step waits for this call.
+  /// Called when a container enters a new stage. The container's next step waits until this call returns.
   func transition(_ container: TaskContainer, to stage: ContainerStage) async throws
 
   /// Undoes `prepare` after the container is gone. Repeated until it succeeds.
@@ -34,14 +34,14 @@ package protocol NodeReconciler: Sendable {
   func release(_ containerID: String) async throws
 
   /// Removes state that belongs to no wanted container.
-  /// - Parameter wanted: call it after listing what exists, so that state created meanwhile is not taken for a
-  ///   leftover.
+  /// - Parameter wanted: returns the containers to keep. Call it after listing the existing state, so that state
+  ///   created meanwhile is not mistaken for a leftover.
   func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws
 
   /// Returns the login for an image's registry, if this reconciler has one.
   func login(for image: String) async -> RegistryLogin?
 
-  /// Adds what the managers need to know about this node.
+  /// Adds this reconciler's facts to the node description that is reported to the managers.
   func describe(_ node: NodeDescription) async -> NodeDescription
 
   /// Called when the machine is shutting down, after its containers have stopped. The network is still up.

@@ -8,8 +8,8 @@ struct ReplicaCheck: Sendable {
   struct Difference: Error {
     var names: [String] = []
     var fingerprints: Set<UInt64> = []
-    /// Files that are corrupt on the primary's disk but correct in its page cache, from which both the services and the
-    /// copy have read them.
+    /// Files that are corrupt on the primary's disk but correct in its page cache. The services and the transfer have
+    /// both read the correct, cached version.
     var namesOnlyOnDisk: [String] = []
 
     var error: WarrenError {
@@ -47,8 +47,8 @@ struct ReplicaCheck: Sendable {
     var outvoted: [Data] = []
     for (index, check) in batch.checks.enumerated() {
       guard own[index] != theirs[index] || miscopied.contains(check.path) else { continue }
-      // The two copies agree, and they matched the original, which has not been written since. So the original is
-      // probably the damaged one. Save the copy's version to the trash.
+      // If the local copy and the replica agree, and the original has not been written since it last matched them, then
+      // the original is probably the damaged one. Save the copy's version to the trash.
       let isOutvoted = batch.isUnchanged && own[index] == theirs[index]
       if isOutvoted { outvoted.append(check.path) }
       found.names.append(tree.name(of: check.path) + (isOutvoted ? Self.onPrimary : ""))

@@ -10,8 +10,8 @@ actor ReplicaFeeder {
     var plan: StandbyPlan
     var status: ReplicaStatus
     var schedule = ReplicationSchedule()
-    /// Whether the last transfer read the live data, not a point-in-time copy. A final transfer from the same source
-    /// then has the least to compare.
+    /// Whether the last transfer read the live data, not a point-in-time copy. The final transfer reads the same
+    /// source, because that leaves the fewest files to compare.
     var wasSentLive = false
     var verification: VerificationLog
     /// The size of the data at the last copy; nil until this daemon has made one.
@@ -23,8 +23,7 @@ actor ReplicaFeeder {
   private static let requestWait = Duration.seconds(10)
   private static let pollInterval = Duration.milliseconds(200)
   private static let mostLivePasses = 4
-  /// The freeze limit of a final copy. It can be long, because the writers have stopped and there is usually nothing to
-  /// freeze.
+  /// The freeze limit of the final copy. A long limit is harmless, because the writers have usually stopped by then.
   private static let finalFreeze = Duration.seconds(600)
   private static let shutdownLimit = Duration.seconds(180)
   /// The bytes of unchanged files that one copy verifies, for a scheduled copy and for a requested copy.
@@ -106,7 +105,7 @@ actor ReplicaFeeder {
     }
   }
 
-  /// Removes local point-in-time copies where the disk is too full for the services, or for `extraBytes` more.
+  /// Removes local point-in-time copies if the disk lacks room for the services plus `extraBytes`.
   func giveWay(toBytes extraBytes: Int64) async {
     for group in scheduled where group.hasLocalCopy {
       guard store.isShort(withCopyOf: group.sizeBytes ?? 0, extraBytes: extraBytes) else { continue }
@@ -129,7 +128,7 @@ actor ReplicaFeeder {
 
   private func sendLastCopy(_ plan: StandbyPlan) async {
     do {
-      // A point-in-time copy is consistent even if a container did not stop.
+      // Send from a point-in-time copy, which is consistent even if a container failed to stop.
       _ = try await withDeadline(Self.shutdownLimit) {
         try await self.jobs.run(plan.id, isPreemptible: false) {
           try await self.send(plan, .copy(maxFreeze: Self.finalFreeze), .init()) { _, _ in }
@@ -208,7 +207,8 @@ actor ReplicaFeeder {
     return true
   }
 
-  /// Sends the live data repeatedly, as long as each pass has at most half as much to do as the previous one.
+  /// Sends the live data repeatedly, for as long as each pass finds at most half as many changed bytes as the previous
+  /// one.
   private func sendLive(_ plan: StandbyPlan, _ report: @escaping FetchReport) async throws {
     var last = Int64.max
     for _ in 0..<Self.mostLivePasses {

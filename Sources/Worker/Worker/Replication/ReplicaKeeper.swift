@@ -44,8 +44,8 @@ actor ReplicaKeeper {
   }
 
   func promote(_ promotion: ReplicaPromotion) async throws -> Replica {
-    // A member without a copy may start empty only in a failover without the primary. The user has confirmed that data
-    // loss to the leader.
+    // A member without a copy may start empty only in a failover without the primary. In that case the user has already
+    // accepted the data loss.
     let allowsEmpty = plans[promotion.group]?.isPromoting == true
     let replica = try await jobs.run(promotion.group, isPreemptible: false) { [store] in
       try await store.directory(of: promotion.group).promote(promotion, allowsEmpty: allowsEmpty, now: .now)
@@ -65,7 +65,7 @@ actor ReplicaKeeper {
     }
   }
 
-  /// Removes replicas' second trees where the disk is too full for the services, or for `extraBytes` more.
+  /// Removes the second tree of replicas if the disk lacks room for the services plus `extraBytes`.
   func giveWay(toBytes extraBytes: Int64) async {
     for id in plans.keys {
       guard let directory = try? store.directory(of: id), let size = directory.doubledBytes,

@@ -26,7 +26,7 @@ struct ReplicaSender: Sendable {
     var namesOnlyOnDisk: [String] = []
   }
 
-  /// The point-in-time copy needs a longer freeze or more room. Nothing was sent.
+  /// The error when the point-in-time copy needs a longer freeze or more disk space. Nothing was sent.
   struct CopyFailure: Error {
     var error: WarrenError
   }
@@ -136,7 +136,7 @@ struct ReplicaSender: Sendable {
     let isUnchanged = changed.isEmpty && fingerprints == sent
     let next = (isUnchanged ? token : nil) ?? UInt64.random(in: 0..<1 << 53)
     if !isUnchanged {
-      // Reduce the index to the unchanged files first. They stay equal on both nodes even if this transfer fails.
+      // Before the transfer, reduce the index to the unchanged files, which stay equal on both nodes even if it fails.
       try await store.save(SentIndex(fingerprints.intersection(sent), token: next, or: token), of: plan.id)
     }
     let total = changed.values.map(\.changedBytes).reduce(0, &+)
@@ -205,7 +205,7 @@ struct ReplicaSender: Sendable {
       try await link.tell(.files(list: Array(scan.files[start...].prefix(Self.filesInMessage))))
     }
     let bandwidth = options.isFinal ? nil : plan.policy.bandwidth
-    // Only rsync limits its bandwidth.
+    // Do not offer a block transfer if there is a bandwidth limit, because only rsync can enforce the limit.
     let offersBlocks = bandwidth == nil && BlockTransfer.isAvailable
     let answer = try await link.ask(.transfer(mayChange: mayChange, blocks: offersBlocks))
     guard case .accepted(let rsync, let ticket, let usesBlocks) = answer else { throw ReplicationMessage.unexpected }
@@ -223,7 +223,8 @@ struct ReplicaSender: Sendable {
         try await progress(done &+ $0)
       }
     } catch {
-      // If the receiver cut the transfer off, wait for its error, which ends the link with a better reason.
+      // If the receiver cut the transfer off, wait for its error, which explains the failure better than the broken
+      // connection does.
       if (error as? WarrenError)?.code == .unavailable { try await Task.sleep(for: Self.reasonWait) }
       throw error
     }

@@ -9,13 +9,15 @@ import VolumeStorage
 /// `digests`. `commit` is last. All other messages are answered with `done`.
 enum ReplicationMessage: Codable, Sendable {
   case begin(epoch: UInt64, generation: UInt64, dataIDs: Set<String>)
-  /// `SentIndex` explains the token. A receiver running Warren 0.3.0 does not know `check`, and omits `checks`.
+  /// The token identifies the receiver's last transfer (see `SentIndex`). A receiver running Warren 0.3.0 does not
+  /// support the `check` message, and omits `checks`.
   case ready(token: UInt64?, checks: Bool?)
   case volume(id: String, sizeBytes: Int64)
   case files(list: [ListedFile])
-  /// A `BlockTransfer` precedes rsync on its connection if both ends set `blocks`. Warren 0.4.0 omits it.
+  /// If both ends set `blocks`, a `BlockTransfer` runs on the file connection before rsync. Warren 0.4.0 omits
+  /// `blocks`.
   case transfer(mayChange: Bool, blocks: Bool?)
-  /// The ticket is the first frame of the connection for rsync.
+  /// The sender must send `ticket` as the first frame on the connection that it opens for rsync.
   case accepted(rsync: Rsync, ticket: String, blocks: Bool?)
   case check(id: String, request: DigestRequest, isUnchanged: Bool)
   case digests(list: [Data])

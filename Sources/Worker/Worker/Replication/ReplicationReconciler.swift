@@ -77,7 +77,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     do { return try await keeper.promote(promotion) } catch { throw store.explain(error) }
   }
 
-  /// Removes the extra copies that standbys keep, where the disk is too full for the services or for `extraBytes` more.
+  /// Removes the extra copies that are kept for standbys, if the disk lacks room for the services plus `extraBytes`.
   package func giveWay(toBytes extraBytes: Int64) async {
     guard store.isShort(withCopyOf: .max, extraBytes: extraBytes) else { return }
     await feeder.giveWay(toBytes: extraBytes)

@@ -6,7 +6,7 @@ struct ReplicationSchedule {
     case copied
     /// The copy succeeded, but an automatic failover cannot use it yet.
     case unfenced
-    /// The receiver did not answer. A retry is cheap, because nothing is frozen until it does.
+    /// The receiver did not answer. A retry is cheap, because no container is frozen until the receiver answers.
     case unreachable
     case failed
     /// The freeze reached its limit. Each retry stalls the writers for that long, and will probably fail too.

@@ -21,7 +21,7 @@ extension StandbyPlan {
     policy != old.policy || volumes.map(\.hasData) != old.volumes.map(\.hasData)
   }
 
-  /// Whether a copy that began under the old plan may go on.
+  /// Whether a transfer that began under the `old` plan may continue under this plan.
   func continues(_ old: StandbyPlan) -> Bool {
     epoch == old.epoch && generation == old.generation && dataIDs == old.dataIDs && isPromoting == old.isPromoting
   }

@@ -9,7 +9,7 @@ struct SnapshotRestorer: Sendable {
   private let data: RestoredData
   private let standbys: ReplicationReconciler?
   private let copies: DataCopier
-  /// The data ids that are being restored. A new leader's call may arrive while the old leader's is still ending.
+  /// The data ids that are being restored. A new leader's call may arrive while the old leader's call is still running.
   private let busy = NIOLockedValueBox<Set<String>>([])
 
   private static let pollInterval = Duration.milliseconds(200)
@@ -80,8 +80,8 @@ struct SnapshotRestorer: Sendable {
     do {
       let restic = Restic(fetch.access, .volumes)
       let disk = DiskSpace(of: directory)
-      // A drill leaves a larger reserve. Otherwise the disk would count as low, and Warren would delete the trash and
-      // the standbys' copies for a mere drill.
+      // A restore drill must leave more space free. Otherwise the disk would count as low, and Warren would delete the
+      // trash and the standbys' copies for a mere drill.
       let reserve = fetch.isScratch ? Int64(min((disk?.totalBytes ?? 0) / 100 * 15, 10 << 30)) : Self.reserve(of: disk)
       let room: @Sendable () -> Int64 = { Int64(clamping: DiskSpace(of: directory)?.freeBytes ?? .max) - reserve }
       let (total, holesAdvice) = try await need(of: fetch, in: restic, room: room())

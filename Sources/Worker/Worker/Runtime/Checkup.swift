@@ -5,9 +5,11 @@ import ClusterModel
 ///
 /// - A check passes on one success, and fails after `retries` counted failures in a row.
 /// - A probe that the node could not start, as on a full disk, never counts.
-/// - Until a check's first success, failures in its start period are ignored, and later ones count once per interval.
+/// - Until a check's first success, failures in its start period are ignored, and later failures count at most once per
+///   interval.
 /// - A failed readiness check takes the task out of service. A failed liveness check restarts the container.
-/// - The image's check, or one with `waitsForFirstSuccess`, restarts the container only after it has once succeeded.
+/// - The image's check, or one with `waitsForFirstSuccess`, restarts the container only if that check has succeeded
+///   before.
 package struct Checkup: Sendable {
   /// The purpose of a check.
   package enum Role: Sendable, Hashable {
@@ -67,7 +69,7 @@ package struct Checkup: Sendable {
     guard var finding = findings[role] else { return }
     let passed = finding.takenAt.map { now - $0 } ?? .zero
     // A negative or very long gap means that the wall clock was set, as on boards that learn the time from the network.
-    // Shift the deadline by the jump.
+    // Shift `countedUntil` by the same amount.
     if passed < .zero || passed > (pause(role) + finding.check.timeout) * 3 + .seconds(60) {
       finding.countedUntil = finding.countedUntil + passed
     }

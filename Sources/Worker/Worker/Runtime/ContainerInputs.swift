@@ -14,7 +14,7 @@ package struct ContainerInputs: Sendable {
 
   /// Mounts to add to those in the task's spec.
   package var mounts: [Mount] = []
-  /// The paths that were uploaded as configs and whose originals are on this node. The originals are mounted instead.
+  /// The host paths that were uploaded as configs, but whose originals are on this node and are mounted instead.
   package var livePaths: [LivePath] = []
   /// For a bind mount's source, the mount point to give the runtime instead. See `VolumeMounter.withPinned`.
   package var pinnedSources: [String: String] = [:]
@@ -27,7 +27,7 @@ package struct ContainerInputs: Sendable {
   /// The options of sealed volumes, with their credentials.
   package var volumeOptions: [VolumeID: VolumeOptions] = [:]
   package var image: ContainerImage?
-  /// The volumes among `mounts`. The container records them, for a worker that has lost its journal.
+  /// The volumes among `mounts`. They are stored with the container, in case the worker loses its journal.
   package var volumes: [VolumeBinding] = []
   /// The container whose network namespace this one joins.
   package var networkOwner: TaskContainer?

@@ -13,7 +13,7 @@ package protocol ContainerRuntime: Sendable {
   func isUnsuitable(_ error: any Error) -> Bool
   /// Whether a disk that containers need is full, so that a failure to start one is not the container's fault.
   func isDiskFull() async -> Bool
-  /// Fetches the image if it is not on the node. Callers that want the same one share its download.
+  /// Fetches the image if it is not on the node. Callers that want the same image share one download.
   func image(
     for container: TaskContainer, login: RegistryLogin?, progress: @escaping @Sendable (String) -> Void
   ) async throws -> ContainerImage
@@ -24,7 +24,7 @@ package protocol ContainerRuntime: Sendable {
   /// Creates the container without starting its process.
   /// - Parameter inputs: valid until this returns.
   func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer
-  /// Lets the process run, and returns its pid.
+  /// Starts the container's process, and returns its pid.
   func start(_ container: TaskContainer) async throws -> Int
   /// Runs one health probe against a running container.
   /// - Throws: when the probe could not be run, which says nothing about the container's health.

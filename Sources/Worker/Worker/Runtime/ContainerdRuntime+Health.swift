@@ -12,7 +12,7 @@ extension ContainerdRuntime {
       let frozen = try await containerStore.freezer.frozenTime(of: container.id)
       let outcome = try await probeOnce(container, check, for: role)
       if outcome.isSuccess { return outcome }
-      // A failure that overlaps a freeze says nothing about the container.
+      // Probe again if a freeze overlapped the probe, because such a failure says nothing about the container's health.
       if try await containerStore.freezer.frozenTime(of: container.id) == frozen { return outcome }
     }
   }

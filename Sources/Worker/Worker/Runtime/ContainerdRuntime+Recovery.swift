@@ -32,8 +32,8 @@ extension ContainerdRuntime {
   private func state(of info: ContainerInfo, address: String) async throws -> RuntimeContainer.State {
     switch info.state {
     case .created, .leftover: return .created
-    // An unknown state counts as running, so that a healthy container is not taken for dead. If it is dead, the wait
-    // for its exit finds that out.
+    // An unknown state counts as running, so that a healthy container is not taken for dead. If the container is dead,
+    // waiting for its exit reveals that.
     case .running, .paused, .unknown: return .running(pid: info.pid, address: address)
     // `wait` returns at once here, and gives a more detailed reason than the listing.
     case .stopped:
@@ -70,8 +70,8 @@ extension ContainerdRuntime {
     for container in found where isOurs(container) && !kept.containers.contains(container.id) {
       await removeOrphan(container.id)
     }
-    // This machine may have had another node id, and left the cluster while its daemon was not running. That node's
-    // containers would keep writing to volumes unnoticed. Their logs show that they were started from this data
+    // Also remove the containers of an earlier node id, in case this machine left the cluster while its daemon was not
+    // running. They would otherwise keep writing to volumes unnoticed. They are recognized by having logs in this data
     // directory.
     for container in found where !isOurs(container) && container.labels[Label.task].map(logged.contains) == true {
       await removeOrphan(container.id)

@@ -4,7 +4,7 @@ import DiskReserve
 
 /// The upkeep of the runtime's disk space: garbage collection of images, and containerd's reserve.
 extension ContainerdRuntime {
-  /// containerd's databases, below its root directory. It cannot remove a container without writing to them.
+  /// containerd's databases, below its root directory. containerd must write to them even to remove a container.
   private static let databases = [
     "io.containerd.metadata.v1.bolt/meta.db", "io.containerd.snapshotter.v1.overlayfs/metadata.db",
     "io.containerd.snapshotter.v1.native/metadata.db",
@@ -20,7 +20,8 @@ extension ContainerdRuntime {
 
   package func isDiskFull() async -> Bool { await directories().all.contains(where: Allocation.isFull) }
 
-  /// Allocates room in containerd's databases. They are sparse files, and reuse the pages of deleted records.
+  /// Preallocates disk space for containerd's databases, so that containers can be removed on a full disk. The
+  /// databases are sparse files, and reuse the pages of deleted records.
   func renewReserve() async {
     guard let root = await directories().containerd else { return }
     for file in Self.databases.map({ "\(root)/\($0)" }) {

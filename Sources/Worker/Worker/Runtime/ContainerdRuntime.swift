@@ -113,7 +113,8 @@ package struct ContainerdRuntime: ContainerRuntime {
     return try await containerStore.stop(container.id, signal: signal, grace: container.task.spec.container.stopGrace)
   }
 
-  /// Only a task's first attempt asks the registry about its tag: a restart must not change the image.
+  /// Fetches the task's image. Only the first attempt asks the registry to resolve the tag, because a restart must not
+  /// change the image.
   private func fetchImage(
     for container: TaskContainer, login: RegistryLogin?, progress: @escaping @Sendable (String) -> Void
   ) async throws -> PreparedImage {
@@ -161,7 +162,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     var recipe = baseRecipe(container, image)
     recipe.spec.env = recipe.spec.env.map(
       TaskTemplate(task, on: ClusterNode(id: configuration.node, roles: [], description: configuration.machine)).expand)
-    // Volumes are among the inputs, as bind mounts.
+    // Drop the volume mounts, because the inputs already contain them as bind mounts.
     recipe.spec.mounts = recipe.spec.mounts.filter { $0.kind != .volume } + inputs.mounts
     for path in inputs.livePaths { recipe.spec.mounts = path.replacingCopy(in: recipe.spec.mounts) }
     for (index, mount) in recipe.spec.mounts.enumerated() where mount.kind == .bind {

@@ -12,7 +12,8 @@ package struct DiskSpace {
 
   /// Whether the disk is under pressure. Image removal starts at this threshold.
   package var isLow: Bool { freeBytes < min(totalBytes / 100 * 15, 10 << 30) || freeInodes < totalInodes / 20 }
-  /// Whether the disk is low on inodes and not on space. XFS has few free inodes whenever it has little space.
+  /// Whether the disk is low on inodes and not on space. Space is checked too, because XFS reports few free inodes
+  /// whenever it has little space.
   package var lacksInodes: Bool { freeInodes < totalInodes / 20 && freeBytes >= totalBytes / 50 }
   /// Whether the disk is so full that containers can no longer write.
   package var isFull: Bool { freeBytes < 1 << 20 || (totalInodes > 0 && freeInodes < 16) }

@@ -1,7 +1,7 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Ends a copy that has waited a minute for its client, so that a client that vanished cannot keep a task stopped.
+/// Ends a `cp` that has waited a minute for its client, so that a vanished client cannot keep a task stopped.
 struct StallWatch: Sendable {
   private static let limit = Duration.seconds(60)
   private static let interval = Duration.seconds(5)

@@ -32,7 +32,7 @@ struct SecretFiles: Sendable {
     return try await create(mounts)
   }
 
-  /// Unmounts what a daemon left behind if it was killed while creating a container.
+  /// Unmounts the tmpfs mounts left by a daemon that was killed while creating a container.
   func removeLeftovers() {
     for name in (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? [] {
       detach("\(directory)/\(name)")

@@ -27,8 +27,8 @@ package actor SecretReconciler: NodeReconciler {
     guard state.isComplete || !state.secrets.isEmpty || !unsealed.isEmpty else { return }
     if state.isComplete { desired = [:] }
     for id in state.secrets.removed { desired[id] = nil }
-    // A 0.2.0 manager sends credentials only inside the binding. Keep them as a secret, because a task that was
-    // recovered from its container lacks them.
+    // A 0.2.0 manager sends credentials only inside the binding. Keep them as a secret, because a task that is
+    // recovered from its container has no credentials in its bindings.
     for binding in unsealed where desired[binding.credentialsID] == nil {
       let id = binding.credentialsID
       desired[id] = NodeSecret(id: id, name: binding.name, data: binding.options.encoded)

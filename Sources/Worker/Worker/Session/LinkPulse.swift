@@ -4,8 +4,8 @@ import GRPCSupport
 /// The worker's failure detector for one session. On each tick it decides whether to send a heartbeat, and whether the
 /// manager is lost.
 ///
-/// The worker leaves a silent manager quickly only if another manager is known, and no work in progress would be lost.
-/// The detector counts ticks rather than time, so that a pause of this process does not look like the manager's
+/// The worker gives up on a silent manager quickly only if another manager is known, and no work in progress would be
+/// lost. The detector counts ticks rather than time, so that a pause of this process does not look like the manager's
 /// silence.
 struct LinkPulse {
   enum Beat: Equatable {
@@ -14,14 +14,14 @@ struct LinkPulse {
     case lost(String)
   }
 
-  /// The number of the manager's heartbeat intervals without a message after which it counts as lost (worker.proto).
+  /// The manager counts as lost after this many of its heartbeat intervals pass without a message (worker.proto).
   private static let patience = 3
   /// How long a responsive manager may take to open a session: it stores the node, and may be waiting for a leader.
   private static let opening = Duration.seconds(5)
   private static let patientOpening = Duration.seconds(30)
   private static let patientSilence = Duration.seconds(6)
-  /// The timing to use until the manager sends its own. The first message gets one more tick, because connecting takes
-  /// time.
+  /// The heartbeat interval and patience to use until the manager sends its settings. The patience is one tick longer
+  /// than usual, to allow for connecting.
   private static let first = (interval: Duration.milliseconds(500), patience: 4)
   private static let sensible = Duration.milliseconds(50)...Duration.seconds(60)
 
@@ -81,10 +81,10 @@ struct LinkPulse {
 
   /// Returns the minimum silence before the session may end. It is zero when switching managers is cheap.
   private func grace(hasWork: Bool) -> Duration {
-    // While dialling, wait longer only if the connection was accepted. A busy machine would still accept it.
+    // While dialling, wait longer only if the connection was accepted, since even a busy machine accepts connections.
     guard let workerInterval else { return hasAlternative || receivedBytes == nil ? .zero : Self.patientSilence }
     guard hasAlternative else { return Self.patientSilence }
-    // The node is marked down after four worker intervals at the earliest, and must reach another manager before that.
+    // The node may be marked down after four worker intervals, so leave enough time to reach another manager first.
     return hasWork ? workerInterval * 5 / 2 : .zero
   }
 }

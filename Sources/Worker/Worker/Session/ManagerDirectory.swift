@@ -29,8 +29,9 @@ struct ManagerDirectory: Equatable {
     return true
   }
 
-  /// Whether the seed is public while all learned addresses are private. Managers behind a NAT know only their private
-  /// addresses, so the worker would time out on each of them, and be marked down meanwhile.
+  /// Whether the managers seem to be behind a NAT: the seed is public, but all learned addresses are private. Such
+  /// managers know only their private addresses. The worker would time out on each of those addresses, and be marked
+  /// down meanwhile.
   private func isBehindNAT(_ seed: String) -> Bool {
     func isPrivate(_ address: String) -> Bool {
       HostPort(address).flatMap { IPv4Address($0.host) }.map(RemoteHosts.isPrivate) ?? false
@@ -43,7 +44,8 @@ struct ManagerDirectory: Equatable {
 
   /// Returns each address once, in the order in which to dial:
   ///
-  /// 1. Addresses that have not failed, in weighted random order. A public seed of managers behind a NAT comes first.
+  /// 1. Addresses that have not failed, in weighted random order. If the managers are behind a NAT, a public seed
+  ///    address comes first.
   /// 2. Addresses that have failed, with the most recent failure last.
   /// 3. The last resorts: managers with weight 0, and other seeds that the cluster's list lacks.
   /// - Parameter random: returns a number in `0..<1`.

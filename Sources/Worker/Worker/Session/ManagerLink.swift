@@ -24,7 +24,7 @@ final class ManagerLink: Sendable {
     var waiting: [UInt64: CheckedContinuation<Warren_V1_Answer, any Error>] = [:]
     /// The operations that the manager has not ended yet.
     var operations: [UInt64: AsyncStream<Never>.Continuation] = [:]
-    /// The operations that would have to start again from the beginning in another session.
+    /// The operations that cannot be resumed, and so would have to restart from the beginning in another session.
     var unresumable: Set<UInt64> = []
     var wasTooSlow = false
     var traffic: ConnectionTraffic?
@@ -68,7 +68,7 @@ final class ManagerLink: Sendable {
     state.withLockedValue { $0.pulse.hasAlternative = hasAlternative }
   }
 
-  /// Holds the session until it is over, for whatever reason, or the task is cancelled.
+  /// Runs the session until it ends or the task is cancelled.
   func run(_ dial: @escaping NetworkSession.Dial) async {
     do {
       let connection = try dial(address, .session)
@@ -80,10 +80,12 @@ final class ManagerLink: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
           group.addTask { try await self.converse(Stub(wrapping: client), connection, dial) }
           group.addTask { try await self.watch() }
-          // End the session before the other child finishes, since closing a connection to a dead manager may be slow.
+          // End the session before the other child task finishes, since closing a connection to a dead manager may be
+          // slow.
           do { try await group.next() } catch { end(error) }
           end(nil)
-          // Throw to cancel the other child and the connection. Nobody waits for an answer any more.
+          // Throw to cancel the other child task and the connection, since the session has ended and needs no more
+          // answers.
           throw CancellationError()
         }
       }
@@ -168,7 +170,7 @@ extension ManagerLink {
       let (over, sink) = AsyncStream<Never>.makeStream()
       state.withLockedValue { state in
         state.operations[start.number] = sink
-        // A client that follows logs resumes them by itself.
+        // Do not mark a log stream as unresumable, because the client resumes it by itself.
         if case .logs = start.request { return }
         state.unresumable.insert(start.number)
       }

@@ -15,8 +15,8 @@ package actor NetworkSession: ManagerSession {
   /// Prepares a connection to the manager at `host:port`.
   package typealias Dial = @Sendable (String, ManagerConnection.Purpose) throws -> ManagerConnection
 
-  /// The size limit of one report. A follower forwards only whole messages, so on a slow link a larger one would look
-  /// like silence to the leader.
+  /// The size limit of one report. A follower forwards only whole messages to the leader, so on a slow link a larger
+  /// report would make the node seem silent.
   private static let mostReportBytes = 32 << 10
 
   private let journal: Journal
@@ -61,8 +61,8 @@ package actor NetworkSession: ManagerSession {
     self.logger = logger
   }
 
-  /// Sets the handler for the managers' requests. Call it before the first session. It cannot be an argument of the
-  /// initializer: the handler needs the agent, which needs this session.
+  /// Sets the handler for the managers' requests. Call it before the first session. The initializer cannot take the
+  /// handler, because the handler needs the agent, and the agent needs this session.
   package func serve(_ operations: any NodeOperations) { self.operations = operations }
 
   /// Tries each known manager once.
@@ -73,8 +73,8 @@ package actor NetworkSession: ManagerSession {
     if let last = link {
       last.end(nil)
       lastFailure = (last.failure as? WarrenError)?.message
-      // A session that ended counts as a failure of its manager, so others are tried first. But if only the leader
-      // behind it changed, the same manager is tried first.
+      // A session that ended counts as a failure of its manager, so other managers are tried first. But if the session
+      // ended only because the leader changed, the same manager is tried first.
       if last.hasLostItsLeader { again = [last.address] } else { directory.failed(last.address) }
       link = nil
     }
@@ -126,7 +126,7 @@ package actor NetworkSession: ManagerSession {
   }
 
   /// Records the `founder` of the manager that has just accepted the session.
-  /// - Throws: when a higher one was seen before, which means that the cluster was recovered without this manager.
+  /// - Throws: if a higher `founder` was seen before, which means that the cluster was recovered without this manager.
   private func note(founder heard: UInt64) async throws {
     if heard == founder { return }
     guard heard > founder else {

@@ -19,9 +19,9 @@ struct OperationServer: Sendable {
 
   /// Performs one operation, and streams its output to the manager.
   ///
-  /// Unless the operation reads input, both sides finish the call, even when the manager ends it early. A call that is
-  /// cancelled resets its stream, and swift-nio-http2 closes a connection after 200 resets in 30 s. That would end the
-  /// session whenever a client stops following the logs of many tasks.
+  /// Unless the operation reads input, both sides finish the call normally instead of cancelling it, even if the
+  /// manager stops the operation early. Cancelling a call resets its stream, and swift-nio-http2 closes a connection
+  /// after 200 resets in 30 s. That would end the session whenever a client stops following the logs of many tasks.
   /// - Parameter over: finishes when the manager needs nothing more.
   /// - Throws: when the session's certificate is no longer accepted. That ends the session, and the next one uses the
   ///   current certificate.
@@ -42,7 +42,7 @@ struct OperationServer: Sendable {
         if case .failure(let refusal) = response.accepted { throw refusal }
         arrival.yield(Inputs(response.messages.makeAsyncIterator()))
         arrival.finish()
-        // Returning ends the call, so wait until the manager has read all that it wants.
+        // Returning ends the call, so first wait until the manager declares the operation over.
         for await _ in over {}
         stop.finish()
         for await _ in written {}

@@ -44,7 +44,7 @@ struct ContainerLifecycle: Sendable {
   }
 
   /// Runs the hooks in their order, until one fails.
-  /// - Returns: why that one failed; nil when all have succeeded.
+  /// - Returns: the reason why a hook failed; nil if all hooks succeeded.
   func run(_ hooks: [LifecycleHook], in container: TaskContainer) async throws -> String? {
     for (index, hook) in hooks.enumerated() {
       let outcome = try await runtime.run(hook, in: container)

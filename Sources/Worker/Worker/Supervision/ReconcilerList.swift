@@ -2,7 +2,7 @@ package import ClusterModel
 
 /// The reconcilers of a node. They set up in the order of the list, and tear down in reverse order.
 ///
-/// An error ends a pass, so a reconciler never tears down something that a later one may still use.
+/// Teardown stops at the first error, so a reconciler never removes something that a later one in the list still uses.
 package struct ReconcilerList: NodeReconciler {
   private let elements: [any NodeReconciler]
 

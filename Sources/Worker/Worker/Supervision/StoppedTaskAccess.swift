@@ -20,7 +20,7 @@ final class StoppedTaskAccess: Sendable {
   init(_ surroundings: TaskSupervisor.Surroundings) { around = surroundings }
 
   /// Blocks access until `resume`. The supervisor suspends access around each event, so a start or a removal waits for
-  /// a copy in progress.
+  /// any `cp` in progress.
   func suspend() async throws { try await gate.enter() }
 
   func resume(with machine: TaskMachine, after removal: Task<Void, Never>?) {

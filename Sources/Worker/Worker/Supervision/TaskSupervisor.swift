@@ -100,8 +100,8 @@ package final class TaskSupervisor: Sendable {
           case .save:
             await end(backlog)
             let record = machine.record
-            // Wait for the write before creating, starting or scheduling a container. Anything else, above all a stop
-            // or a removal, must not wait for a full disk, because it may be what frees space.
+            // Wait for the journal write before creating, starting or scheduling a container. Other actions must not
+            // wait for a full disk, because a stop or a removal may be what frees space.
             let canWait =
               !actions.contains(where: \.runsSomething) || actions.contains(.stop) || actions.contains(.remove)
             if await !save(record, tries: canWait ? 1 : .max) { backlog = Task { await self.save(record) } }
@@ -225,8 +225,8 @@ package final class TaskSupervisor: Sendable {
     return nil
   }
 
-  /// Stops the container when the owner of its network namespace is gone or replaced, because that namespace is then
-  /// disconnected. The restart policy decides what follows.
+  /// Stops the container when the container whose network namespace it shares is gone or replaced, because that
+  /// namespace is then disconnected. The restart policy decides whether it starts again.
   private func stopWithNetworkOwner(_ container: TaskContainer) async {
     var known = joined.withLockedValue { $0 }
     while (try? await around.clock.sleep(for: .seconds(1))) != nil {
@@ -376,8 +376,8 @@ package final class TaskSupervisor: Sendable {
 }
 
 extension TaskMachine.Action {
-  /// Whether the action must be journaled first. Otherwise a worker that crashes could leave a container that it does
-  /// not know, or start one too often.
+  /// Whether the action must be journaled first. Otherwise a worker that crashes could leave a container that its
+  /// journal does not record, or start a container too many times.
   fileprivate var runsSomething: Bool {
     switch self {
     case .create, .start, .wait: true

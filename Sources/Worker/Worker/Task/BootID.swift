@@ -1,7 +1,7 @@
 import Foundation
 
 /// Identifies one boot of the machine. A container that was started in another boot ended with the machine, which does
-/// not count as its own failure.
+/// not count as a failure of the container.
 ///
 /// Linux gives each boot of the kernel an id (`/proc/sys/kernel/random/boot_id`, random(4)). A machine that is itself a
 /// container or a set of namespaces restarts without a new kernel, so the start time of PID 1 is part of the id too

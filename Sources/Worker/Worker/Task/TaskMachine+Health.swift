@@ -48,7 +48,8 @@ extension TaskMachine {
   }
 
   /// Reports at once that a task whose process has exited is not ready. The exit itself is reported only after the
-  /// container's removal, which takes seconds on a busy node, and a deploy or rollout must not count that as uptime.
+  /// container's removal, which takes seconds on a busy node, and a deploy or rollout must not count those seconds as
+  /// uptime.
   mutating func reportNotReady(_ running: TaskStatus, after exit: ExitStatus) -> [Action] {
     if case .end(.complete, _)? = record.next { return [] }
     guard running.isUp else { return [] }

@@ -1,7 +1,8 @@
 import ClusterModel
 
 extension TaskMachine {
-  /// As under Compose, successful hooks do not run again as long as the container's files are kept.
+  /// Resets the `post_start` state for a new container. As under Compose, hooks that succeeded do not run again while
+  /// the container's files are kept.
   mutating func resetPostStart() {
     record.status.postStartFailure = ""
     if !record.task.spec.container.options.keepsFiles { record.status.isPostStartDone = false }

@@ -21,7 +21,8 @@ extension TaskMachine {
     return exit.memoryKills > 0 ? exit.withoutMemoryKills : exit
   }
 
-  /// Returns the exit without old out-of-memory kills that the container survived. The kernel's counter includes them.
+  /// Returns the exit status without the old out-of-memory kills that the container survived. The kernel's counter
+  /// includes those kills, although they did not cause the exit.
   func withoutEarlierMemoryKills(_ exit: ExitStatus) -> ExitStatus {
     var exit = exit
     let kills = exchange(&exit.memoryKills, with: 0)

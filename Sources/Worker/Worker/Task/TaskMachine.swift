@@ -8,9 +8,9 @@ package import ClusterModel
 /// - At most one of `create`, `start`, `stop` and `remove` is in progress at any time, and a container is always
 ///   removed before the next attempt or the end.
 /// - The record is saved before a process starts, and before its container is removed. After a crash, `begin` therefore
-///   knows whether the process may have run, and counts each exit once.
-/// - The restart policy decides what follows an exit, but not after a requested stop or restart. Except for a run, an
-///   unreachable engine or a lost lease does not count against the task either.
+///   knows whether the process may have run, and counts each exit exactly once.
+/// - The restart policy decides what follows an exit, except after a requested stop or restart. An unreachable engine
+///   or a lost lease does not count as a failure either, unless the task is a run, which never starts twice.
 package struct TaskMachine: Sendable {
   package enum Event: Sendable {
     /// The first event. After a restart of the worker it carries the state of the current attempt's container, if any.
@@ -23,9 +23,9 @@ package struct TaskMachine: Sendable {
     case created(CreatedContainer)
     case started(pid: Int)
     case exited(ExitStatus)
-    /// The outcome of a probe of that attempt; nil when the probe could not be run.
+    /// The outcome of a health probe of the given attempt; nil if the probe could not be run.
     case probed(Checkup.Role, attempt: Int, ProbeOutcome?)
-    /// The container has to be stopped. That is a failure, whatever its exit code.
+    /// The container must be stopped. The stop counts as a failure, whatever the exit code.
     case broken(attempt: Int, cause: ExitStatus.Cause, reason: String)
     case stopped(ExitStatus?)
     /// The container was removed. The event carries the last lines of its log.
@@ -122,8 +122,8 @@ package struct TaskMachine: Sendable {
     switch (event, phase) {
     case (.begin(let found), .new): return begin(found, now: now)
     case (.assigned(let task), _):
-      // Take new paths, because an upgrade adds them to running tasks. But keep the known ones if the manager sends
-      // none (0.2.0) or possibly outdated ones (after a restore).
+      // Accept new path bindings, because an upgrade adds them to running tasks. Keep the current bindings if the
+      // manager sends none (0.2.0), or if the new ones may be outdated (after a restore).
       let keepsKnownPaths = task.paths.isEmpty || task.awaitsVerification
       let paths = keepsKnownPaths ? record.task.paths : task.paths
       let hasNewOrders = task.desiredState > record.task.desiredState || task.control != record.task.control
@@ -146,7 +146,7 @@ package struct TaskMachine: Sendable {
       record.status.nextImage = fetch
       return [.report(record.status)]
     case (.forgotten, .ended): return filesRemoval + [.forget]
-    // This event repeats while a node is being removed, and each save would wait for the disk.
+    // Ignore repeats of this event, which occur while a node is being removed. Each save would wait for the disk.
     case (.forgotten, _) where isForgotten: return []
     case (.forgotten, _):
       isForgotten = true
@@ -187,8 +187,8 @@ package struct TaskMachine: Sendable {
     case (.interrupted(let message), .creating), (.interrupted(let message), .starting):
       return remove(then: isWanted ? .restart(after: Self.delayAfterInterruption, message: message) : .shutdown)
     case (.exited(let exit), .running(let since)):
-      // Withdraw the ports before the save, which waits for the disk. Otherwise clients would be refused meanwhile,
-      // although other tasks serve.
+      // Withdraw the ports before the save, which waits for the disk. Otherwise clients would be refused during the
+      // save, even though other tasks could serve them.
       let takesTraffic = !record.task.spec.ports.isEmpty || record.task.address != nil
       let ports = takesTraffic ? [Action.publish(false)] : []
       let status = record.status
@@ -199,7 +199,8 @@ package struct TaskMachine: Sendable {
       record.status.lastExit = exit.map { stopped($0, now: now) } ?? record.status.lastExit
       return remove(then: .shutdown)
     case (.removed(let lines), .removing):
-      // Keep the log's end for every restart: a program that prints its usage and exits with 0 may be crash-looping.
+      // Keep the last log lines for every restart: a program that prints its usage and exits with 0 may be
+      // crash-looping.
       let isRestarted = if case .restart? = record.next { true } else { false }
       if isRestarted || record.status.lastExit?.code != 0 { record.status.lastExit?.lastLines = lines }
       return proceed(record.next ?? .shutdown, now: now)
@@ -250,8 +251,8 @@ package struct TaskMachine: Sendable {
     }
   }
 
-  /// Adopts a running container. The journal may date from just before its process started, so the process counts as
-  /// running since then.
+  /// Adopts a running container. The journal's status may date from just before the process started, so that status's
+  /// time is used as the start time.
   private mutating func adopt(pid: Int, address: String, now: Timestamp) -> [Action] {
     phase = .running(since: record.status.since)
     record.status.state = .running

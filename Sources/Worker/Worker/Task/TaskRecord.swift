@@ -6,8 +6,8 @@ package struct TaskRecord: Sendable, Hashable {
   package var task: ClusterTask
   package var attempt: Int
   /// The boot in which this attempt's process may have run; nil until it is about to start. It is journaled before the
-  /// start. If recovery finds no container, nil means "start it", the current boot means "it ended, apply the restart
-  /// policy", and another boot means "it was lost with its machine".
+  /// start. If recovery finds no container, this field decides what happened. With nil, the container is started. With
+  /// the current boot, it has ended and the restart policy applies. With another boot, it was lost with its machine.
   package var startedIn: BootID?
   package var restarts = RestartDecider()
   /// The step that follows the removal of this attempt's container, set while the removal is in progress. By then

@@ -7,7 +7,7 @@ package final class TaskWarnings: Sendable {
 
   package init() {}
 
-  /// Does nothing for a task that is not on this node.
+  /// Adds a warning to a task's status. Does nothing if the task is not on this node.
   package func add(_ text: String, to task: TaskID) { send(.warning(text), to: task) }
 
   func send(_ event: TaskMachine.Event, to task: TaskID) { receivers.withLockedValue { $0[task] }?(event) }

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Predicts when a disk will be full, from its usage in the last hours. Pure.
+/// Predicts when a disk will be full, from its usage in the last hours. It does no I/O.
 enum DiskForecast {
   static let window = Duration.seconds(12 * 3600)
   private static let leastHours = 6
@@ -16,7 +16,8 @@ enum DiskForecast {
     }
     guard hours.count > leastHours, let first = hours.first, let last = hours.last else { return 0 }
     let rates = zip(hours, hours.dropFirst()).map { ($0.free - $1.free) / (($1.at - $0.at) / .seconds(86_400)) }
-    // Take the lower rate: the median is not misled by one large download, nor the mean by a log that is rotated.
+    // Take the lower of the median and mean rates. The median ignores one large download, and the mean accounts for a
+    // log that grows steadily but is rotated.
     let mean = (first.free - last.free) / ((last.at - first.at) / .seconds(86_400))
     let perDay = min(rates.sorted()[(rates.count - 1) / 2], mean)
     guard perDay > 0, case let days = last.free / perDay, days <= Double(warningDays + (wasWarning ? 1 : 0)) else {

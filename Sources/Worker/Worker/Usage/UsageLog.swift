@@ -7,7 +7,7 @@ import LogFiles
 struct UsageLog: Sendable {
   private static let files = 16
   private static let bytesPerFile = 4 << 20
-  /// The number of fields in an entry. A later release may append more.
+  /// The index of the last number in an entry. A later release may append more numbers.
   private static let fields = 14
 
   /// The marker at the end of a whole line. Without it, a torn line could end in a truncated number.

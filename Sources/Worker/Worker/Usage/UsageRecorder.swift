@@ -1,8 +1,8 @@
 package import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Samples what the node's containers use, and keeps the history. Each sample also finds the processes that were killed
-/// for memory, so it is taken even if the history is turned off.
+/// Samples the resource usage of the node's containers, and stores the history. Sampling also detects out-of-memory
+/// kills, so it continues even if the history is turned off.
 package final class UsageRecorder: Sendable {
   private static let interval = Duration.seconds(30)
   private static let forecastInterval = Duration.seconds(1800)
@@ -63,7 +63,7 @@ package final class UsageRecorder: Sendable {
     {
       take(name, period)
     }
-    // Limit the answer, which periods recorded while the clock was ahead could otherwise grow without bound.
+    // Limit the number of points, because periods recorded while the clock was ahead could make the answer unbounded.
     return steps.map { name, steps in
       UsageSeries(service: name, periods: steps.sorted(on: \.key).prefix(UsageQuery.mostPoints + 1).map(\.value))
     }

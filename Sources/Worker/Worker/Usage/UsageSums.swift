@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Turns the kernel's counters into periods, by service. Pure.
+/// Converts samples of the kernel's counters into usage periods for each service. It does no I/O.
 struct UsageSums {
   /// The names under which the disks are recorded: those of the data directory, the volumes and the images.
   static let diskNames = ["/data", "/volumes", "/images"]

@@ -15,7 +15,8 @@ struct TrashPolicy {
   static let interval = Duration.seconds(10)
   /// How often the entries' ages are written to disk.
   private static let agingInterval = Duration.seconds(3600)
-  /// The ticks of disk pressure before a purge. Unused images are removed first, since they can be pulled again.
+  /// How many ticks of disk pressure must pass before the trash is purged. The delay lets unused images be removed
+  /// first, since they can be pulled again.
   private static let ticksForImages = 2
 
   private var sinceAging = Duration.zero

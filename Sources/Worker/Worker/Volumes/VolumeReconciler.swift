@@ -23,7 +23,8 @@ package struct VolumeReconciler: NodeReconciler {
   private let logger: Logger
   /// The host paths of tasks that already run, queued for `PathGuard` to record in the background.
   private let pathsInUse = AsyncStream<VolumeBinding>.makeStream()
-  /// The writable paths of tasks that an earlier release may have started, queued to be recorded in the background.
+  /// The writable paths of tasks that have already started, queued to be recorded in the background. An earlier release
+  /// may have started those tasks without recording their paths.
   private let writablePaths = AsyncStream<String>.makeStream()
   private let seenWritablePaths = NIOLockedValueBox<Set<String>>([])
   /// One concurrency limit for each source, so that a file system that hangs delays only the tasks that mount it.
@@ -46,8 +47,8 @@ package struct VolumeReconciler: NodeReconciler {
     self.logger = logger
   }
 
-  /// Records the paths of tasks that have already started. 0.2.0 recorded none, and after a reboot their mount points
-  /// must be known, to notice a disk that is not mounted.
+  /// Records the paths of tasks that have already started. Warren 0.2.0 did not record them, and their mount points are
+  /// needed after a reboot to detect a disk that is not mounted.
   package func take(_ state: Assignment) async {
     for path in state.tasks.updated.filter({ $0.status.state != .assigned }).flatMap(\.writablePaths)
     where seenWritablePaths.withLockedValue({ $0.insert(path).inserted }) {
@@ -63,7 +64,7 @@ package struct VolumeReconciler: NodeReconciler {
   package func run() async {
     let trash = mounter.directories.trash
     let collector = TrashCollector(trash: trash, logger: logger) {
-      // Spare the trash while point-in-time copies can be removed instead, since they can be made again.
+      // Do not purge the trash while point-in-time copies can free the space instead, because copies can be recreated.
       DiskSpace(of: trash.root)?.isLow == true && !copies.willFreeRoom
     }
     await withDiscardingTaskGroup { group in
@@ -76,7 +77,7 @@ package struct VolumeReconciler: NodeReconciler {
   package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
     let task = request.container.task
     let image = try request.inputs.image.prepared("image")
-    // Check all paths before creating any: a new directory could hide that a disk is missing from its mount point.
+    // Check all paths before creating any, because a new directory on an empty mount point would hide a missing disk.
     for binding in task.paths + task.volumes {
       guard let path = binding.hostPath else { continue }
       try await reportingDelay("waiting for the file system of \(path)", to: request.progress) {
@@ -146,8 +147,8 @@ package struct VolumeReconciler: NodeReconciler {
     return true
   }
 
-  /// Returns the live paths whose original is usable on this node. If an original is gone, or its file system hangs,
-  /// the task uses its copy.
+  /// Returns the task's `LivePath`s whose original is usable on this node. If an original is gone, or its file system
+  /// hangs, the task uses the uploaded copy instead.
   private func livePaths(of task: ClusterTask, besides mounts: [Mount]) async throws -> [LivePath] {
     let spec = task.spec.container
     let targets = (spec.mounts + mounts).map(\.target) + spec.options.dockerAPIPaths
