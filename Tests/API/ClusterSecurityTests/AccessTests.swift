@@ -53,7 +53,7 @@ import Testing
     }
   }
 
-  @Test func thePolicyAllowsUnauthenticatedCallersOnlyToJoin() {
+  @Test func anUnauthenticatedCallerMayOnlyJoinOrLogIn() {
     for method in Self.rules.keys {
       if ["JoinCluster", "AcceptInvitation"].contains(method) {
         #expect(throws: Never.self) { try check(method, by: .stranger, now: Fixture.now) }
@@ -105,7 +105,7 @@ import Testing
     #expect(forwarded == needSessions.union(needPeers).union(needActivity))
   }
 
-  @Test func thePolicyAllowsAnExpiredCertificateOnlyToRenew() async throws {
+  @Test func thePolicyAllowsACallerWithAnExpiredCertificateOnlyToRenewIt() async throws {
     let peer = try await fixture.verified(
       .worker, issued: Fixture.now + Fixture.day * -100, grace: RenewalSchedule.grace)
     for method in Self.rules.keys where method != "RequestCertificate" {

@@ -37,7 +37,7 @@ import X509
     Standing(revoked: revoked) { id in nodes.first { $0.id == id }.map { Standing.Node($0) } }
   }
 
-  @Test func aJoinGrantsACertificateForTheNodesOwnKey() async throws {
+  @Test func aJoiningNodeGetsACertificateForItsOwnKey() async throws {
     let key = P256.Signing.PrivateKey()
     let grant = try join(workerToken, key)
     #expect(grant.identity == (try fixture.identity(.worker)))
@@ -70,7 +70,7 @@ import X509
     #expect(try join(workerToken, key, stored: stored).keys == stored.keys)
   }
 
-  @Test func aTakenNodeNameIsRefusedForAnotherKey() {
+  @Test func aJoinIsRefusedIfANodeWithAnotherKeyHasTheSameName() {
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: .init())])
     for stored in [stored, Fixture.node("n1", [.manager, .worker], keys: [])] {
       let error = #expect(throws: WarrenError.self) { try join(workerToken, stored: stored) }
@@ -79,7 +79,7 @@ import X509
     }
   }
 
-  @Test func aJoinWithAnotherNodesCertificateRequestIsRefused() {
+  @Test func aJoinIsRefusedIfItsCertificateRequestNamesAnotherNode() {
     let error = #expect(throws: WarrenError.self) { try join(workerToken, as: "n2", requested: "n1") }
     #expect(error?.code == .permissionDenied)
   }
@@ -171,7 +171,7 @@ import X509
       cluster.removedKeys.count == 512 && cluster.removedKeys.last == "k599" && cluster.removedKeys.first == "k88")
   }
 
-  @Test func aRenewalIsRefusedForAnAdministratorOrForAnotherNodesName() async throws {
+  @Test func aRenewalIsRefusedIfTheCallerIsAnAdministratorOrNamesAnotherNode() async throws {
     let key = P256.Signing.PrivateKey()
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: key)])
     let request = try CertificateRequest.make(for: "n1", key: .init())

@@ -9,7 +9,7 @@ import X509
   let fixture: Fixture
   init() throws { fixture = try Fixture() }
 
-  @Test func aPinIsAPrefixOfTheRootPublicKeysHash() throws {
+  @Test func theAuthorityPinIsAPrefixOfTheHashOfTheRootPublicKey() throws {
     let root = try #require(fixture.authority.trust.roots.first)
     let hash = SHA256.hash(data: Array(root.publicKey.subjectPublicKeyInfoBytes)).description
     #expect(hash.contains(fixture.authority.pin.text))
@@ -32,7 +32,7 @@ import X509
     #expect(life == 90 * 86_400 + 600)
   }
 
-  @Test func anAdministratorsCertificateIsForClientsOnly() throws {
+  @Test func anAdministratorCertificateAllowsClientButNotServerAuthentication() throws {
     let leaf = try #require(
       try fixture.authority.issue(fixture.identity(.admin), for: P256.Signing.PrivateKey().publicKey, now: Fixture.now)
         .first)

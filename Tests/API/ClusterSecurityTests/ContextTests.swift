@@ -25,7 +25,7 @@ import Testing
     return Array(try JSONSerialization.data(withJSONObject: file))
   }
 
-  @Test func anExportedContextIsImportedAsAnAdministrator() async throws {
+  @Test func anImportedContextKeepsItsSettingsAndTheAdministratorRole() async throws {
     let read = try await AdminContext.imported(context.file(), now: Fixture.now)
     #expect(read.name == "ops" && read.cluster == "c1" && read.addresses == ["m1:8080", "m2:8080"])
     #expect(read.serial == context.serial && read.expiresAt == Fixture.now + Fixture.day * 90)

@@ -122,7 +122,7 @@ import X509
     #expect(try !connects((fixture(), .worker), (fixture(), .manager), to: "manager.warren"))
   }
 
-  @Test func oldAndNewCertificatesConnectDuringARotation() throws {
+  @Test func nodesWithOldAndNewCertificatesCanConnectDuringAnAuthorityRotation() throws {
     let old = try fixture()
     var new = old
     new.authority = try old.authority.rotated(now: Timestamp(seconds: Int64(time(nil))))

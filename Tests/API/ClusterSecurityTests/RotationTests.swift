@@ -32,7 +32,7 @@ import X509
     }
   }
 
-  @Test func tokensOfBothAuthoritiesVerifyAManagerDuringARotation() async throws {
+  @Test func duringARotationJoinTokensOfEitherAuthorityCanVerifyAManager() async throws {
     var generator = SystemRandomNumberGenerator()
     let shown = try new.issue(.manager)
     for pin in [old.authority.pin, new.authority.pin] {

@@ -13,7 +13,7 @@ import Testing
     #expect(try keys.open(keys.seal([], for: .nodeKey), for: .nodeKey) == [])
   }
 
-  @Test func openingABoxWithTheWrongKeyNamesBothKeys() throws {
+  @Test func decryptingWithTheWrongKeyFailsWithAnErrorThatNamesBothKeys() throws {
     let (keys, others) = (SealingKeyring(), SealingKeyring())
     let box = try keys.seal([1], for: .nodeKey)
     let error = #expect(throws: WarrenError.self) { try others.open(box, for: .nodeKey) }
@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test func aSealedBoxDoesNotOpenForAnotherPurpose() throws {
+  @Test func dataSealedForOnePurposeCannotBeDecryptedForAnother() throws {
     let keys = SealingKeyring()
     let box = try keys.seal([1], for: .authorityKey(of: "c1"))
     for purpose in [SealingPurpose.nodeKey, .authorityKey(of: "c2"), .secret("s1")] {

@@ -27,7 +27,7 @@ import Testing
     return nil
   }
 
-  @Test func aJoinTokenIsThePinFollowedByASecret() throws {
+  @Test func aJoinTokenConsistsOfTheAuthorityPinAndARandomSecret() throws {
     let issue = try issue(.worker)
     let text = issue.secret.text
     #expect(text.count == 64)
@@ -81,7 +81,7 @@ import Testing
         && error.message.contains(other.authority.pin.text))
   }
 
-  @Test func rotatingJoinTokensInvalidatesOnlyOneRolesTokens() throws {
+  @Test func rotatingWorkerJoinTokensInvalidatesThemButNotManagerTokens() throws {
     let (first, second, manager) = (try issue(.worker), try issue(.worker), try issue(.manager))
     let before = first.puts + second.puts + manager.puts
     let rotation = try issue(.worker, rotate: true, among: before)

@@ -38,7 +38,7 @@ import X509
     #expect(claims.node == "n1" && claims.role == .manager)
   }
 
-  @Test func theRefusalOfAnotherClustersCertificateNamesThatCluster() async throws {
+  @Test func aCertificateFromAnotherClusterIsRefusedWithTheNameOfThatCluster() async throws {
     let chain = try Fixture("c2").issue(.worker)
     let error = await refusal(chain)
     #expect(error?.message.contains("cluster c2") == true)
@@ -52,7 +52,7 @@ import X509
     }
   }
 
-  @Test func aForgedRootWithTheClustersNameIsNotTrusted() async throws {
+  @Test func aCertificateFromAForgedAuthorityWithTheSameClusterNameIsRefused() async throws {
     let evil = try Fixture()
     #expect(await refusal(try evil.issue(.admin) + fixture.issue(.worker).dropFirst()) != nil)
   }
@@ -141,7 +141,7 @@ import X509
     }
   }
 
-  @Test func aJoiningNodeTrustsOnlyAManagerOfItsTokensCluster() async throws {
+  @Test func aJoiningNodeTrustsOnlyManagersOfTheClusterThatIssuedItsToken() async throws {
     var generator = SystemRandomNumberGenerator()
     let pinned = PinnedAuthority(JoinSecret.random(pin: fixture.authority.pin, using: &generator))
     let manager = try await pinned.manager(fixture.issue(.manager), now: Fixture.now)

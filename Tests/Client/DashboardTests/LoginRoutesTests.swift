@@ -120,7 +120,7 @@ private struct Site: Sendable {
   }
 
   @Test(arguments: IssuedContext.Role.allCases)
-  func everyRoleCanReadItsFeedsWithoutSeeingVariableValues(_ role: IssuedContext.Role) async throws {
+  func everyRoleCanReadDashboardFeedsButNotEnvironmentValues(_ role: IssuedContext.Role) async throws {
     try await Site.run { site in
       let token = try await site.logIn(role, "ann", stacks: role == .deployer ? ["shop"] : [])
       for (feed, events) in Self.feeds {
@@ -146,7 +146,7 @@ private struct Site: Sendable {
   }
 
   @Test(arguments: IssuedContext.Role.allCases)
-  func theManagerRefusesExactlyTheActionsThatHaveNoButton(_ role: IssuedContext.Role) async throws {
+  func theDashboardOffersEachRoleExactlyTheActionsThatTheManagerAllows(_ role: IssuedContext.Role) async throws {
     let forAdministrators: Set<DashboardAction> = [.backUpStack, .silence, .drain, .activate]
     let withSpec: Set<DashboardAction> = [.scale, .restart]
     let all = Set(DashboardAction.allCases)
@@ -223,7 +223,7 @@ private struct Site: Sendable {
   }
 
   @Test(arguments: IssuedContext.Role.allCases)
-  func aLogoutRevokesOnlyItsOwnContext(_ role: IssuedContext.Role) async throws {
+  func aLogoutDoesNotRevokeOtherLoginsOfTheSameUser(_ role: IssuedContext.Role) async throws {
     try await Site.run { site in
       let stacks = role == .deployer ? ["shop"] : []
       let phone = try await site.logIn(role, "ann", stacks: stacks)
@@ -245,7 +245,7 @@ private struct Site: Sendable {
     }
   }
 
-  @Test func aLoginOfAReplacedAuthorityIsRefusedWithoutAdviceForTheCommandLine() async throws {
+  @Test func aBrowserLoginIsRefusedWithABrowserSpecificMessageAfterCARotation() async throws {
     try await Site.run { site in
       let token = try await site.logIn(.admin, "ann")
       try await site.fixture.admission.rotateAuthority()
@@ -270,7 +270,7 @@ private struct Site: Sendable {
     }
   }
 
-  @Test func aLoginWorksBehindAProxyThatRewritesTheHostAndSetsNoCookie() async throws {
+  @Test func loggingInNeedsNoCookieAndWorksBehindAHostRewritingProxy() async throws {
     try await Site.run { site in
       let headers = [
         "Sec-Fetch-Site": "same-origin", "Origin": "https://warren.example.com", "Authorization": "Basic x",

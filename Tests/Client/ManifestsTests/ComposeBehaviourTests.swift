@@ -27,7 +27,7 @@ struct ComposeBehaviourTests {
     #expect(!task.container.allowNewPrivileges)
   }
 
-  @Test func applyDoesNotGiveAComposeFileStackDefaults() throws {
+  @Test func applyReadsAComposeFileWithoutTheDefaultsOfAStackDeploy() throws {
     let text = file(
       "command: a && b, environment: [A], cpu_shares: 5, depends_on: [b], healthcheck: {test: x}, "
         + "secrets: [{source: key, mode: 0400}]")

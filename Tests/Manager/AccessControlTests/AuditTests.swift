@@ -37,7 +37,7 @@ import Testing
     #expect(store.view.auditRecords.isEmpty)
   }
 
-  @Test func anAuditWriteFailureBlocksNoCallAndTheGapIsRecorded() async throws {
+  @Test func callsProceedWhenAuditWritesFailAndTheGapIsRecordedLater() async throws {
     let clock = ManualClock()
     let gap = AuditGap(node: "m1", store: store, clock: clock)
     log.fail(with: WarrenError(.resourceExhausted, "the disk is full"))

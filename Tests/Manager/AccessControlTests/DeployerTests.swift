@@ -74,14 +74,14 @@ import WarrenProto
   }
 
   @Test(arguments: ["blog_uploads", "shop_eu_uploads"])
-  mutating func aDeployerCannotTakeANameThatAnotherStackMayNeed(_ name: String) throws {
+  mutating func aDeployerCannotCreateAVolumeWithANameThatAnotherStackMayNeed(_ name: String) throws {
     try stack.deploy(Self.file("shop_eu"))
     var file = Self.file()
     file.volumes.append(name)
     #expect(try refusal(of: file).contains("create volume \(name)"))
   }
 
-  @Test mutating func aDeployerCanStillLoadItsImageWhenANewStackSharesThePrefix() throws {
+  @Test mutating func aDeployerCanStillLoadItsImageWhenTheImageNameAlsoMatchesANewStack() throws {
     try stack.deploy(Self.file { $0.task.container.image = "localhost/shop-api-worker:1" })
     try stack.deploy(Self.file("shop-api"))
     let ownership = StackOwnership(stacks: ["shop"], view: stack.view)

@@ -69,7 +69,7 @@ import WarrenProto
     }
   }
 
-  @Test func aDeployerMayMountAPathOnlyOnTheNodeWhereItWasGranted() {
+  @Test func aDeployerMayMountAPathOnlyOnNodesWhereItsStackAlreadyDoes() {
     #expect(refusal(ofUpdate: { $0.mode = .replicated(replicas: 2) }) == "")
     let spread = refusal {
       try $0.update("shop_app") {
@@ -81,7 +81,7 @@ import WarrenProto
     #expect(refusal(ofUpdate: { $0.task.placement.constraints = ["node.id==n2"] }).contains("on node n2"))
   }
 
-  @Test mutating func aDeployerCannotSteerAMountToANodeWithAnotherStacksData() throws {
+  @Test mutating func aDeployerCannotUseConstraintsToMountDataOfAnotherStack() throws {
     var file = TwoTeams.shop
     file.services.append(
       TwoTeams.service("shop_reader", in: ["shop_default"]) {
@@ -95,7 +95,7 @@ import WarrenProto
     #expect(teams.deployer.obstacles(in: teams.view).contains { $0.contains("shop_reader, because it may run") })
   }
 
-  @Test mutating func aDeployerCannotPublishAPortOnANodeWhereAnotherStackHasIt() throws {
+  @Test mutating func aDeployerCannotPublishAPortThatAnotherStackUsesOnTheSameNode() throws {
     func publisher(_ name: String, on node: String) -> ServiceSpec {
       TwoTeams.service(name, in: ["\(name.prefix(4))_default"]) {
         $0.task.ports = [PublishedPort(hostPort: 8090, containerPort: 80)]
@@ -112,7 +112,7 @@ import WarrenProto
     #expect(refusal { try $0.deploy(shop) }.contains("'ports: 8090/tcp on node n2' of service shop_more"))
   }
 
-  @Test mutating func aDeployersFailingUpdateCannotRestoreARemovedMount() throws {
+  @Test mutating func aDeployerCannotRegainARemovedMountThroughAFailedUpdateOrARollback() throws {
     var file = TwoTeams.shop
     file.services[0].task.container.mounts.removeLast()
     file.services[0].update.failureAction = .rollback
@@ -124,7 +124,7 @@ import WarrenProto
     #expect(refusal { try $0.rollBack(service: "shop_app", to: nil) }.contains("'volumes: /srv/extra'"))
   }
 
-  @Test mutating func aLaterStackNeverAdoptsADeployersNetworkOrSecret() throws {
+  @Test mutating func aNewStackCannotAdoptANetworkOrSecretThatADeployerCreatedInAnotherStack() throws {
     var file = TwoTeams.shop
     file.networks.append("shop_eu_default")
     #expect(refusal { try $0.deploy(file) }.contains("create network shop_eu_default"))
@@ -139,7 +139,7 @@ import WarrenProto
     #expect(refusal { try $0.deployAsAdministrator(later) }.contains("secret shop_eu_key belongs to stack shop"))
   }
 
-  @Test func aDeployersNewServiceMayUseItsStacksExistingAccess() {
+  @Test func aDeployerMayGiveANewServiceTheAccessThatItsStackAlreadyHas() {
     let worker = TwoTeams.service("shop_worker", in: ["shop_default", "shop_link", "edge"]) {
       $0.task.container.mounts = [TwoTeams.path("/srv/data"), TwoTeams.path("/etc/localtime", readOnly: true)]
       $0.task.container.capDrop = ["ALL"]
@@ -149,7 +149,7 @@ import WarrenProto
     #expect(refusal(adding: worker) == "")
   }
 
-  @Test func aDeployerRefusalListsEveryForbiddenKey() {
+  @Test func aRefusedDeployerIsShownEveryForbiddenComposeKey() {
     let greedy = TwoTeams.service("shop_greedy", in: ["blog_default"]) {
       $0.task.container.mounts = [TwoTeams.path("/srv/agent")]
       $0.task.container.options.isPrivileged = true
@@ -163,7 +163,7 @@ import WarrenProto
     ("/etc/app.conf", true), ("/usr/local/bin/tool", true), ("/etc", false), ("/etc/shadow", false),
     ("/etc/ssh/ssh_host_rsa_key", false), ("/run/containerd/containerd.sock", false), ("/root/.ssh", false),
   ])
-  func onlySensitiveSystemPathsGrantRootWhenReadOnly(path: String, isConfined: Bool) {
+  func aReadOnlyMountCountsAsRootAccessOnlyForSensitiveSystemPaths(path: String, isConfined: Bool) {
     var task = StackFixture.service("shop_app").task
     task.container.mounts = [TwoTeams.path(path, readOnly: true)]
     #expect((RootSetting.find(in: task, teams.view) == nil) == isConfined)
@@ -171,7 +171,7 @@ import WarrenProto
     #expect(RootSetting.find(in: task, teams.view) != nil)
   }
 
-  @Test func aDeployersRunCannotChangeASecretOfARootService() {
+  @Test func aDeployerCannotUseAOneOffRunToChangeASecretOfARootService() {
     var file = TwoTeams.shop
     StackFixture.uses(secret: "shop_script")(&file.services[0])
     file.secrets["shop_script"] = "mine"
@@ -199,7 +199,7 @@ import WarrenProto
     #expect(teams.deployer.ownPaths(among: ["/srv/data", "/srv/blog", "/root"], in: teams.view) == ["/srv/data"])
   }
 
-  @Test func deployersWithTheSameNameCannotReadEachOthersAuditedCommands() {
+  @Test func aDeployerCannotReadTheAuditedCommandsOfAnotherDeployerWithTheSameName() {
     let list = Warren_V1_ListAuditResponse.with { list in
       list.records = [("1", "shop"), ("2", "shop"), ("2", "blog")].map { serial, stack in
         .with {

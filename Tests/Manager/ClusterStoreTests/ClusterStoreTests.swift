@@ -179,7 +179,7 @@ struct ClusterStoreTests {
     #expect(store.view.service("counter")?.revision == 51)
   }
 
-  @Test func aChangeToACheckedObjectRetriesTheTransaction() async throws {
+  @Test func aTransactionIsRetriedIfAnObjectThatItCheckedHasChanged() async throws {
     let ticks = TestTicks()
     let store = ClusterStore { ticks.next() }
     let raced = NIOLockedValueBox(false)
@@ -304,7 +304,7 @@ struct ClusterStoreTests {
     #expect(restored.request("r904") == nil)
   }
 
-  @Test func theStoreKeepsRecentRequestRecordsBeyondTheUsualLimit() throws {
+  @Test func theStoreExceedsItsUsualLimitToKeepRecentRequestRecords() throws {
     var view = StoreView()
     func remember(_ numbers: Range<Int>, at now: Timestamp) throws {
       var transaction = StoreTransaction(base: view)

@@ -81,7 +81,7 @@ struct StoreWatchTests {
   }
 
   /// Otherwise all changes of a long log would be in memory at once, even those that no watch wants.
-  @Test func aReplayPublishesItsChangesInParts() async throws {
+  @Test func aLogReplayNotifiesAllWatchesOfOneEntryBeforeTheNext() async throws {
     let ticks = TestTicks()
     let (_, entries) = try await Self.replayed(1000, ticks)
     let store = ClusterStore { ticks.next() }
@@ -167,7 +167,7 @@ struct StoreWatchTests {
     #expect(try await batch.isEmpty)
   }
 
-  @Test func theUntilMethodWaitsForAConditionOnTheState() async throws {
+  @Test func storeUntilWaitsForItsPredicateToBecomeTrue() async throws {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     let looks = NIOLockedValueBox(0)

@@ -66,14 +66,14 @@ import Testing
     await task.value
   }
 
-  @Test func theNextLeaderNeitherResendsNorRewritesADeliveredAlert() async throws {
+  @Test func aNewLeaderDoesNotSendOrStoreADeliveredAlertAgain() async throws {
     try await lead { _ in isRecorded }
     let entries = log.count
     try await lead { $0 > 50 }
     #expect(sent == 1 && log.count == entries)
   }
 
-  @Test func aLeaderThatCannotWriteSendsAnAlertOnlyOnce() async throws {
+  @Test func anAlertIsSentOnlyOnceEvenIfTheLeaderCannotWriteToTheStore() async throws {
     log.fail(with: WarrenError(.resourceExhausted, "the disk is full"))
     try await lead { passes in
       if sent > 0, passes > 60 { log.fail(with: nil) }

@@ -30,7 +30,7 @@ import Testing
   }
 
   @Test(arguments: [AlertReceiver.Format.json, .slack, .discord, .ntfy, .email])
-  func anAlertLinksToThePageOfItsStackWhileTheDashboardIsOn(_ format: AlertReceiver.Format) throws {
+  func anAlertLinksToTheDashboardPageOfItsStack(_ format: AlertReceiver.Format) throws {
     var receiver = AlertReceiver(id: "a", name: "phone")
     receiver.format = format
     var condition = Condition("crash-loop", .critical, .service("shop_db"), since: .epoch, summary: "", nextStep: "")

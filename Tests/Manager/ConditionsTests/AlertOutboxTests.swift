@@ -46,13 +46,13 @@ import Testing
     #expect(site.messages.isEmpty && site.outbox.receiver.notices.isEmpty)
   }
 
-  @Test mutating func aFaultWithOnlyShortBreaksStillSendsAnAlert() throws {
+  @Test mutating func aFaultSendsAnAlertEvenIfItClearsBrieflyInBetween() throws {
     for _ in 0..<3 { try fail(for: 40, then: 6) }
     #expect(site.messages == ["+unhealthy"])
     #expect(!"\(site.received)".contains("PRIVATE"))
   }
 
-  @Test mutating func aFlappingConditionSendsItsRecoveryOnlyOnceStable() throws {
+  @Test mutating func aFlappingConditionIsReportedAsResolvedOnlyAfterItStopsFlapping() throws {
     for _ in 0..<12 {
       try fail(for: 90, then: 200)
       site.changeLeader()
@@ -72,7 +72,7 @@ import Testing
     #expect(site.received.map(\.condition.severity) == [.warning, .critical])
   }
 
-  @Test mutating func noRecoveryIsSentWhileTheNodeIsSilentOrDown() throws {
+  @Test mutating func aCrashLoopIsNotReportedAsResolvedWhileItsNodeIsSilentOrDown() throws {
     try site.crash(times: 15)
     site.changeLeader()
     site.unheard = ["n1"]
@@ -87,7 +87,7 @@ import Testing
   }
 
   @Test(arguments: ["", "n1", "shop", "web", "service/web"])
-  mutating func silencingDelaysAnAlertWithoutSendingARecovery(_ target: String) throws {
+  mutating func silencingDelaysAnAlertAndDoesNotReportItAsResolved(_ target: String) throws {
     try site.silence(target, seconds: 300)
     try site.setHealthy(false)
     try site.pass(290)
@@ -98,7 +98,7 @@ import Testing
     #expect(site.messages == ["+unhealthy"])
   }
 
-  @Test mutating func aStacksReceiverGetsOnlyTheConditionsOfThatStackAndItsNodes() throws {
+  @Test mutating func aReceiverLimitedToAStackGetsOnlyAlertsAboutThatStackAndItsNodes() throws {
     var receiver = site.outbox.receiver
     receiver.stack = "shop"
     site.outbox = AlertOutbox(receiver)
@@ -111,7 +111,7 @@ import Testing
     #expect(site.messages == ["+node-down"])
   }
 
-  @Test mutating func alertRetriesBackOffAndDeliverAnIncidentThatHasEnded() throws {
+  @Test mutating func aFailedAlertIsRetriedWithBackoffEvenAfterTheIncidentHasEnded() throws {
     site.refusal = DeliveryError("down")
     try fail(for: 1200, then: 100)
     #expect(pauses == [2, 4, 8, 16, 32, 64, 128, 256, 300, 300])
@@ -138,7 +138,7 @@ import Testing
     #expect(AlertRules.silences(at: site.cluster.now, in: site.cluster.view).isEmpty)
   }
 
-  @Test mutating func theNextLeaderRespectsAReceiversRetryAfter() throws {
+  @Test mutating func aNewLeaderStillHonorsTheRetryAfterHeaderFromAReceiver() throws {
     site.refusal = DeliveryError(status: 429, retryAfter: "600", now: site.cluster.now)
     try site.setHealthy(false)
     try site.pass(100)

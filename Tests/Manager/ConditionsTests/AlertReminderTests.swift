@@ -41,7 +41,7 @@ import Testing
     #expect(texts.allSatisfy { $0.contains("CRITICAL") && $0.contains("Reason: pack 12ab is missing") })
   }
 
-  @Test mutating func deletingAFailingDestinationWithdrawsItsAlertInsteadOfResolvingIt() throws {
+  @Test mutating func deletingAFailingBackupDestinationReportsItsAlertAsWithdrawnNotResolved() throws {
     try pass(minutes: 5)
     view.remove(destination)
     try pass(minutes: 5)
@@ -49,7 +49,7 @@ import Testing
     #expect(texts.allSatisfy { !$0.contains("RESOLVED") })
   }
 
-  @Test func aMailURLNeedsItsAddressesAndHidesThem() throws {
+  @Test func aMailURLRequiresASenderAndRecipientsAndOmitsThemWhenPrinted() throws {
     let url = try AlertURL("smtps://me:p%40ss@mail.example.com:465?from=w@example.com&to=a@example.com,b@example.com")
     #expect(url.target == "smtps://mail.example.com:465")
     #expect(url.description == "smtps://mail.example.com:465/***")

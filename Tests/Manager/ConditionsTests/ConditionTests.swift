@@ -17,7 +17,7 @@ import Testing
     try site.deploy()
   }
 
-  @Test mutating func aCrashLoopLastsWhileTheContainerRunsBetweenCrashes() throws {
+  @Test mutating func aCrashLoopIsStillReportedWhileTheContainerRunsBetweenCrashes() throws {
     let start = site.cluster.now
     try site.crash(times: 3, after: 90)
     try site.pass(170)
@@ -49,7 +49,7 @@ import Testing
     #expect(site.messages == ["+out-of-memory", "-out-of-memory"])
   }
 
-  @Test mutating func aContainerThatCannotStartOrHasGivenUpRaisesACondition() throws {
+  @Test mutating func repeatedStartFailuresAndAFailedTaskEachRaiseACondition() throws {
     try site.crash(times: 3, code: -1, cause: .couldNotStart)
     #expect(site.kinds == ["cannot-start"])
     try site.report { $0.state = .failed }
@@ -89,7 +89,7 @@ import Testing
     #expect(site.kinds.contains("restart-overdue") == isListed)
   }
 
-  @Test mutating func aRebootAlertsOnlyAboutServicesThatItTakesDown() throws {
+  @Test mutating func duringANodeRebootAlertsAreSentOnlyForServicesThatGoDown() throws {
     try site.deploy("db") { $0.task.container.mounts = [Mount(kind: .volume, source: "data", target: "/data")] }
     try site.cluster.addNode("n2")
     let reboot = OrderedRestart(.reboot, orderedAt: site.cluster.now)
@@ -106,7 +106,7 @@ import Testing
     #expect(site.kinds == ["node-down"])
   }
 
-  @Test mutating func aPathAbandonedOnADownNodeIsReportedAsDataLeftBehind() throws {
+  @Test mutating func dataLeftBehindIsReportedWhenAServiceLeavesItsPathOnADownNode() throws {
     try site.deploy("cache") { $0.task.container.mounts = [Mount(kind: .bind, source: "/srv/cache", target: "/c")] }
     try site.cluster.addNode("n2")
     try site.lose("n1")
@@ -145,7 +145,8 @@ import Testing
     #expect(site.kinds.isEmpty)
   }
 
-  @Test(arguments: [true, false]) mutating func aBadUpdateIsAWarningWhileTheOldTaskServes(fits: Bool) throws {
+  @Test(arguments: [true, false]) mutating
+  func aFailingUpdateRaisesOnlyARolloutConditionWhileTheOldTaskRuns(fits: Bool) throws {
     let now = site.cluster.now
     var template = TaskSpec(container: ContainerSpec(image: "web"))
     template.placement.constraints = [fits ? "node.id==n1" : "node.id==typo"]

@@ -57,7 +57,7 @@ import Testing
     #expect(refusal(text, ["n1": free]).contains(reason))
   }
 
-  @Test mutating func aFloatingAddressThatAnswersIsRefusedUnlessTheClusterHoldsIt() throws {
+  @Test mutating func aFloatingAddressIsRefusedIfAMachineOutsideTheClusterAlreadyUsesIt() throws {
     var answered = free
     answered.answeredBy = "02:00:00:00:00:07"
     var held = free
@@ -68,7 +68,7 @@ import Testing
     #expect(refusal("\(ip)", ["n2": answered]).isEmpty)
   }
 
-  @Test func aFloatingAddressNeedsKeepalivedOnOneNodeOfItsLAN() throws {
+  @Test func aFloatingAddressRequiresKeepalivedOnAtLeastOneNodeInItsLAN() throws {
     var lacking = free
     lacking.hasKeepalived = false
     #expect(refusal("\(ip)", ["n1": lacking]).contains("install keepalived' on n1"))
@@ -78,7 +78,7 @@ import Testing
     #expect(choice.warnings.last == "only n2 can hold 192.168.1.50, so it cannot move")
   }
 
-  @Test mutating func keepalivedsPeersAreTheOtherWorkersOnTheLANEvenWhenDown() throws {
+  @Test mutating func keepalivedListsTheOtherWorkersOnTheLANAsPeersEvenIfTheyAreDown() throws {
     #expect(AddressProjection.addressRecords(of: "n1", in: site.cluster.view).isEmpty)
     try enable()
     try site.lose("n2")
@@ -86,7 +86,7 @@ import Testing
     #expect(AddressProjection.addressRecords(of: "n1", in: site.cluster.view) == [IngressRecord.address(plan)])
   }
 
-  @Test mutating func twoHoldersOfTheFloatingAddressRaiseAConditionOnlyIfBothStayUp() throws {
+  @Test mutating func aConflictIsReportedOnlyWhileTwoLiveNodesKeepHoldingTheFloatingAddress() throws {
     try enable()
     try report("n1", .holding)
     try site.pass(60)
@@ -99,7 +99,7 @@ import Testing
     #expect(kinds.isEmpty)
   }
 
-  @Test mutating func anUnheldFloatingAddressRaisesAConditionOnceTheElectionIsOver() throws {
+  @Test mutating func aConditionIsRaisedIfNoNodeHoldsTheFloatingAddressAfterTheElection() throws {
     try enable()
     try report("n1", .holding, for: IPv4Address("192.168.1.49"))
     try report("n2", .keepalivedMissing)

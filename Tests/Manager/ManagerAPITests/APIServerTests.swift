@@ -146,7 +146,7 @@ import WarrenAPI
     #expect(lookout.isOnLoop.withLockedValue { $0 } == [true, true])
   }
 
-  @Test func aCallThatMayTakeLongRunsOffTheConnectionsEventLoop() async throws {
+  @Test func aPotentiallySlowCallDoesNotRunOnTheEventLoop() async throws {
     let lookout = LoopLookout()
     try await APIFixture.run(interceptors: [lookout]) { fixture in
       _ = try await fixture.client.call { try await $0.listServices(.init()) }
@@ -154,7 +154,7 @@ import WarrenAPI
     #expect(lookout.isOnLoop.withLockedValue { $0 } == [false, false], "it would hold up all other calls")
   }
 
-  @Test func storeErrorsReachTheCallerAndUnexpectedErrorsOnlyTheLog() async throws {
+  @Test func theCallerSeesStoreErrorsButDetailsOfUnexpectedErrorsAreOnlyLogged() async throws {
     try await APIFixture.run { fixture in
       fixture.log.fail(with: WarrenError(.resourceExhausted, "the disk is full; nothing was stored; make room"))
       let refusal = await failure { _ = try await fixture.client.createService(APIFixture.spec("web")) }

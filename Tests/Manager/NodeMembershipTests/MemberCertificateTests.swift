@@ -12,7 +12,7 @@ import Testing
 
 /// Tests which Raft member a certificate identifies.
 @Suite struct MemberCertificateTests {
-  @Test func aPeerManagersUnknownKeyIsAcceptedUntilItIsRemovedOrRevoked() async throws {
+  @Test func anotherManagerMayConnectWithAnUnknownKeyUnlessTheKeyIsRemovedOrRevoked() async throws {
     let directory = NSTemporaryDirectory() + "warren-member-" + UUID().uuidString
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let now = NetworkFixture.start

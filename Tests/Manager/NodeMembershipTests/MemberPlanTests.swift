@@ -33,7 +33,7 @@ import Testing
     #expect(MemberPlan(wanted: [1, 2], proven: [2], overview: learner).next == step(.addVoter, 2))
   }
 
-  @Test func aLearnerPassesItsTrialAfterTwoUninterruptedHealthySeconds() {
+  @Test func aLearnerQualifiesAsAVoterAfterBeingHealthyForTwoSecondsInARow() {
     let well = overview(voters: [1], learners: [2], behind: [2: 250])
     var never = overview(voters: [1], learners: [2])
     never.silence = [:]
@@ -57,7 +57,7 @@ import Testing
     #expect(MemberPlan(wanted: [1], overview: overview(voters: [1], learners: [3])).next == step(.remove, 3))
   }
 
-  @Test func aMembersRemovalThatWouldCostTheQuorumWaitsUnlessForced() {
+  @Test func removingARaftMemberWaitsIfItWouldLoseTheQuorumUnlessForced() {
     let alone = overview(voters: [1, 2, 3], away: [2: .seconds(60)])
     #expect(MemberPlan(wanted: [1, 2], overview: alone).next == nil)
     #expect(MemberPlan(wanted: [1, 2], forced: [3], overview: alone).next == step(.remove, 3))
@@ -65,7 +65,7 @@ import Testing
     #expect(MemberPlan(wanted: [1, 2], overview: gone).next == step(.remove, 3))
   }
 
-  @Test func aLeaderThatIsToBeRemovedHandsLeadershipOverFirst() {
+  @Test func aLeaderTransfersLeadershipBeforeItIsRemoved() {
     #expect(
       MemberPlan(wanted: [2, 3], overview: overview(voters: [1, 2, 3], behind: [2: 9])).next == .handOver(to: 3))
     #expect(
@@ -73,7 +73,7 @@ import Testing
         == nil)
   }
 
-  @Test func noMembershipChangeIsPlannedDuringAnotherOrOnAFollower() {
+  @Test func noMembershipChangeIsPlannedOnAFollowerOrWhileOneIsInProgress() {
     #expect(MemberPlan(wanted: [1, 2], overview: overview(voters: [1], isChanging: true)).next == nil)
     var follower = overview(voters: [1])
     follower.isLeader = false
@@ -81,7 +81,7 @@ import Testing
     #expect(MemberPlan(wanted: [], overview: overview(voters: [1])).next == nil)
   }
 
-  @Test func aLongAbsentVoterBecomesALearnerIfThatImprovesFaultTolerance() {
+  @Test func aVoterThatStaysUnreachableBecomesALearnerIfThatImprovesFaultTolerance() {
     func next(_ voters: MemberSet, silentFor silence: Duration? = .seconds(300), leading: Duration = .seconds(300))
       -> MemberPlan.Step?
     {

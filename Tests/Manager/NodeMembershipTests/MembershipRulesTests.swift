@@ -90,7 +90,7 @@ import Testing
     #expect(try Self.rules(managers: 2, workers: [Self.worker()]).promotion(of: Self.worker()).isEmpty)
   }
 
-  @Test func aRunningWorkerIsRemovedOnlyByForceOrIfIdleAndLeaving() throws {
+  @Test func removingARunningWorkerRequiresForceUnlessItIsIdleAndAsksToLeave() throws {
     let idle = try Self.rules(managers: 1, workers: [Self.worker()])
     #expect(throws: WarrenError.self) { try idle.removal(of: Self.worker(), force: false) }
     #expect(try idle.removal(of: Self.worker(), force: true).isEmpty)
@@ -104,7 +104,7 @@ import Testing
     #expect(try busy.removal(of: Self.worker(.down), force: false).isEmpty, "its tasks run elsewhere by now, or will")
   }
 
-  @Test func aWorkerIsNotPromotedWhileATaskPublishesAManagersPort() throws {
+  @Test func aWorkerCannotBePromotedWhileItsTaskPublishesAPortThatManagersNeed() throws {
     for (host, port, isTaken) in [("", 8080, true), ("", 7946, true), ("", 8081, false), ("127.0.0.1", 8080, false)]
       as [(String, UInt16, Bool)]
     {
@@ -119,7 +119,7 @@ import Testing
     }
   }
 
-  @Test func aRoleChangeIsRefusedWhileANodeIsLeavingBeingDemotedOrDown() throws {
+  @Test func aNodeCannotChangeRoleWhileItIsLeavingOrDownOrStillBeingDemoted() throws {
     let rules = try Self.rules(managers: 3)
     var leaving = Self.manager(2)
     leaving.leaving = true

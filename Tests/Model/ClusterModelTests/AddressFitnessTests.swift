@@ -9,7 +9,8 @@ import Testing
     return fitness
   }
 
-  @Test(arguments: [true, false]) func aNodeThatHasLostItsPeersAndAServiceBecomesUnfit(hasSession: Bool) {
+  @Test(arguments: [true, false])
+  func aNodeIsUnfitForTheFloatingAddressAfterLosingAllPeersAndAService(hasSession: Bool) {
     let reach = AddressFitness.Reach(hasSession: hasSession, peers: 2, silentPeers: 2, lostServices: 1)
     #expect(fitness(reach, for: .seconds(5)).isFit)
     var fitness = fitness(reach, for: AddressFitness.settlingTime)
@@ -18,7 +19,7 @@ import Testing
     #expect(fitness.isFit && !fitness.yieldsToOtherHolder)
   }
 
-  @Test func aNodeThatHasLostOnlyItsManagersStaysFit() {
+  @Test func aNodeStaysFitForTheFloatingAddressIfOnlyManagersAreUnreachable() {
     let fitness = fitness(.init(hasSession: false, peers: 2))
     #expect(fitness.isFit && !fitness.yieldsToOtherHolder)
   }
@@ -27,12 +28,12 @@ import Testing
     #expect(fitness(.init(hasSession: hasSession, peers: 2, silentPeers: 1, lostServices: 1)).isFit)
   }
 
-  @Test func anIsolatedNodeWithAllServicesStaysFitButDefersToOtherHolders() {
+  @Test func anIsolatedNodeThatReachesAllServicesStaysFitButYieldsTheFloatingAddress() {
     let fitness = fitness(.init(hasSession: false, peers: 2, silentPeers: 2))
     #expect(fitness.isFit && fitness.yieldsToOtherHolder)
   }
 
-  @Test func fitnessOutweighsHoldingTheAddressWhichOutweighsRank() {
+  @Test func floatingAddressPriorityWeighsFitnessThenCurrentHolderThenRank() {
     #expect(AddressFitness.highestRank < AddressFitness.holderWeight)
     #expect(AddressFitness.highestRank + AddressFitness.holderWeight < AddressFitness.fitWeight)
   }

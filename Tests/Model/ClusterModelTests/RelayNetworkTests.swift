@@ -14,7 +14,7 @@ import Testing
     #expect(network.source(for: client(subnet: 7, host: 2)) == sources[7])
   }
 
-  @Test func aPortFileNamesItsNetworkOnlyIfItHasAHeader() {
+  @Test func theRelayNetworkIsReadFromTheHeaderOfThePortFile() {
     #expect(RelayNetwork(file: network.header + ":: 80 tcp\n") == network)
     #expect(RelayNetwork(file: ":: 80 tcp\n") == nil)
     #expect(RelayedPort(line: network.header) == nil)

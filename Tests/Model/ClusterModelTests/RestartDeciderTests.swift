@@ -108,7 +108,7 @@ import Testing
       ])
   }
 
-  @Test func aFailingTaskGivesUpAlthoughItsDelaysOutgrowTheWindow() {
+  @Test func maxAttemptsStillAppliesWhenTheBackoffExceedsTheRestartWindow() {
     var decider = RestartDecider()
     let policy = Self.policy(max: 5, window: .seconds(10))
     var now = Timestamp(seconds: 0)

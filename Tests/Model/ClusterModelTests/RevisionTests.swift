@@ -13,7 +13,7 @@ struct RevisionTests {
   /// Marks the rollout as completed, as the planner does at its end.
   private func complete(_ service: inout ClusterService) { service.rollout?.state = .completed }
 
-  @Test func revisionsCountUpAndTenAreKept() {
+  @Test func revisionNumbersIncreaseAndOnlyTheLastTenAreKept() {
     var service = service()
     for number in 2...15 {
       service.update(to: template("web:\(number)"), at: now)
@@ -23,7 +23,7 @@ struct RevisionTests {
     #expect(service.revisions.map(\.task.container.image) == (6...14).map { "web:\($0)" })
   }
 
-  @Test func anEarlierTemplateGetsItsOldRevisionNumberBack() {
+  @Test func returningToAnEarlierTemplateReusesItsRevisionNumber() {
     var service = service()
     service.update(to: template("web:2"), at: now)
     complete(&service)
@@ -45,7 +45,7 @@ struct RevisionTests {
     #expect(service.revision == 2 && service.spec.task.container.image == "web:2")
   }
 
-  @Test func rollingBackAnUnfinishedUpdateRecordsItAsTheSourceRevision() throws {
+  @Test func aRollbackDuringAnUpdateStartsFromTheUnfinishedRevision() throws {
     var service = service()
     service.update(to: template("web:2"), at: now)
     try service.rollBack(to: nil, at: now)
@@ -62,7 +62,7 @@ struct RevisionTests {
     #expect(service.revision == 1)
   }
 
-  @Test func aRollbackNeedsAnotherKnownRevision() throws {
+  @Test func aRollbackToTheCurrentOrAnUnknownRevisionIsRefused() throws {
     var service = service()
     #expect(throws: WarrenError.self) { try service.rollBack(to: nil, at: now) }
     service.update(to: template("web:2"), at: now)

@@ -193,7 +193,7 @@ import Testing
     #expect(error?.message.contains("hunter2") == false)
   }
 
-  @Test func validationWarnsThatHostNetworkPortsNeedANodePerReplica() {
+  @Test func validationWarnsThatHostNetworkPortsAllowOnlyOneReplicaPerNode() {
     let port = PublishedPort(hostPort: 8080, containerPort: 8080)
     var spec = Self.spec {
       $0.mode = .replicated(replicas: 2)
@@ -222,7 +222,7 @@ import Testing
     ("2001:db8::1:0:0:1", "2001:db8:0:0::/64"),
     ("::1", "0:0:0:0::/64"), ("::", "0:0:0:0::/64"), ("", ""), ("unknown", "unknown"),
   ])
-  func sourcesAreGroupedByIPv4AddressOrIPv6Prefix(_ address: String, _ source: String) {
+  func clientAddressesAreGroupedByIPv4AddressOrIPv6Prefix(_ address: String, _ source: String) {
     #expect(IPAddressText.source(of: address) == source)
   }
 

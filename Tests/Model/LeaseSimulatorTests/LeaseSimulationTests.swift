@@ -13,7 +13,7 @@ import Testing
     for happening in LeaseSimulation.Happening.allCases { #expect(counts[happening] > 0, "\(happening)") }
   }
 
-  @Test func aPrimaryThatBootsAndReachesItsStandbyFirstIsNotReplaced() {
+  @Test func aRebootedPrimaryIsNotReplacedIfItReachesItsStandbyFirst() {
     #expect(throws: Never.self) { try LeaseSimulation(seed: 6382, bug: nil).run() }
   }
 

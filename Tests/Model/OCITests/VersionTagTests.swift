@@ -19,7 +19,7 @@ import Testing
     ("16.3", "16.10 17.2"), ("17.1-alpine", "17.2-alpine -"), ("16", "- 17"), ("17.2", "- -"), ("v16.3", "v16.11 -"),
     ("0.7-pg16", "0.8-pg16 -"),
   ])
-  func aTagsSuccessorsAreNewerTagsOfTheSameShape(tag: String, expected: String) throws {
+  func onlyNewerTagsWithTheSameFormatCountAsUpdates(tag: String, expected: String) throws {
     #expect(try successors(of: tag, among: tags) == expected)
   }
 
@@ -37,7 +37,7 @@ import Testing
     #expect(try successors(of: tag, among: others.split(separator: " ").map(String.init)) == expected)
   }
 
-  @Test func aTagWhoseShapeNoOtherTagHasIsNotCompared() throws {
+  @Test func aTagWithAUniqueFormatIsNotCompared() throws {
     #expect(try successors(of: "1.2-build5", among: ["1.2-build5", "1.3-build6"]) == nil)
     #expect(try successors(of: "1.2", among: ["1.2", "latest"]) == "- -")
   }

@@ -11,7 +11,7 @@ import Testing
     return node
   }
 
-  @Test func theClusterRangeAvoidsRemoteHostsIfPossible() throws {
+  @Test func theClusterAddressRangeAvoidsAddressesOfRemoteHostsIfPossible() throws {
     let one = node(using: "10.73.0.53")
     #expect(try AddressAllocator.chooseRange(requested: nil, nodes: [one]) == ClusterRange.defaults[1])
     let all = node(using: "10.73.0.53", "10.200.0.1", "10.168.0.1", "198.18.0.1")

@@ -90,7 +90,7 @@ import Testing
     #expect(again.code == 1 && again.errors.contains("error: the update of web is paused; paused by hand"), "\(again)")
   }
 
-  @Test func `A command that waits for a service ends when another scales or deletes it`() async throws {
+  @Test func `A command stops waiting when another command scales or deletes its service`() async throws {
     let manager = try await ManagerProcess()
     let environment = ["WARREN_SOCKET": manager.socket]
     #expect(try await manager.run("service", "create", "web", "--image", "nginx", "--replicas", "0").code == 0)
@@ -181,7 +181,7 @@ import Testing
     #expect(try await manager.run("service", "inspect", "web").code == 0)
   }
 
-  @Test func `A start on a taken address names it and creates no data directory`() async throws {
+  @Test func `Starting on an address in use reports the address and creates no data directory`() async throws {
     let busy = try await ManagerProcess()
     let data = busy.directory + "/other"
     let token = try await busy.run("cluster", "join-token", "worker", "-q").output.trimmingCharacters(in: .newlines)

@@ -14,7 +14,7 @@ import Testing
     #expect(settings.subnet == expected)
   }
 
-  @Test func aSubnetGivenAsAnOptionIsNotReplacedByAFreeOne() {
+  @Test func anExplicitBridgeSubnetIsNeverReplacedAutomatically() {
     var settings = DaemonSettings.empty
     settings.subnet = "10.99.0.0/24"
     settings.chooseSubnet(avoiding: [])

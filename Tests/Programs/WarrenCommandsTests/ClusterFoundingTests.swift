@@ -55,7 +55,7 @@ import Testing
     get throws { try #require(try SecurityDirectory(dataDirectory: directory).keptSealingKeys()) }
   }
 
-  @Test func aManagersFirstStartCreatesAnAuthorityAndItsOwnCertificate() async throws {
+  @Test func aManagerCreatesACertificateAuthorityAndItsOwnCertificateAtFirstStart() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore { store, founding in
       let credentials = try #require(try await founding.run())
@@ -69,7 +69,7 @@ import Testing
     }
   }
 
-  @Test func aManagersSecondStartKeepsItsCertificateAndWritesNothing() async throws {
+  @Test func aRestartedManagerKeepsItsCertificateAndWritesNothing() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore { store, founding in
       let first = try #require(try await founding.run())
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  @Test func aManagerThatRunsContainersIsDownUntilItsWorkerConnects() async throws {
+  @Test func aManagerWithTheWorkerRoleIsMarkedDownUntilItsWorkerConnects() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore(isManagerOnly: false) { store, founding in
       _ = try #require(try await founding.run())
@@ -170,7 +170,7 @@ import Testing
     }
   }
 
-  @Test func aManagerRefusesToStartOnAnotherClustersStore() async throws {
+  @Test func aManagerRefusesToStartOnTheStoreOfAnotherCluster() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore { store, founding in
       try await store.update { try $0.put(Cluster(id: "c2")) }

@@ -162,7 +162,7 @@ import Testing
     try spec.validate()
   }
 
-  @Test func `The command of exec may come with or without dashes`() async throws {
+  @Test func `Service exec accepts its command with or without the -- separator`() async throws {
     for arguments in [
       ["service", "exec", "-i", "web", "ls", "-l"], ["service", "exec", "-i", "web", "--", "ls", "-l"],
     ] {
@@ -198,13 +198,13 @@ import Testing
     }
   }
 
-  @Test func `Help lists every option of a service under a title`() async throws {
+  @Test func `The help for service create groups its options under section headings`() async throws {
     let shown = await ParseScope.$showsTitles.withValue(true) { await outcome(["service", "create", "--help"]) }
     let help = try #require(shown.message)
     for section in ServiceField.Section.allCases { #expect(help.contains("\n\(section.rawValue.uppercased()):\n")) }
   }
 
-  @Test func `The fast parse of only the named options gives the same spec as a full parse`() async throws {
+  @Test func `Parsing with only the options in use gives the same spec as parsing with all options`() async throws {
     let words = [
       "service", "update", "web", "--image=a", "-r", "3", "--no-init", "--env-add", "A=1", "--cap-add-rm", "KILL",
       "--readiness", "tcp://:80", "--readiness-retries=2", "--", "sh", "--user",

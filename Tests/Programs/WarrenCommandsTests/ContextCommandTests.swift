@@ -99,7 +99,7 @@ import Testing
     #expect(log.contains("certificate.renewed") && log.contains("authority.replaced"))
   }
 
-  @Test func clusterInitFailsIfAnotherProgramHasItsAPIAddress() async throws {
+  @Test func clusterInitFailsIfTheAPIAddressIsInUse() async throws {
     let manager = try await ManagerProcess()
     let address = try await manager.run("cluster", "join-token", "worker").output.split(separator: " ").first {
       $0.hasPrefix("127.0.0.1:")

@@ -49,7 +49,7 @@ import Testing
     #expect(error.code == .invalidArgument && error.message.contains(option))
   }
 
-  @Test(arguments: ["", "-a", "a b", "ä", String(repeating: "a", count: 64)]) func `A wrong node id is refused`(
+  @Test(arguments: ["", "-a", "a b", "ä", String(repeating: "a", count: 64)]) func `An invalid node ID is refused`(
     id: String
   ) {
     #expect(throws: WarrenError.self) { try DaemonConfiguration.nodeID(id) }
@@ -64,7 +64,7 @@ import Testing
   }
 
   @Test(arguments: ["", "80", "a:b", "a:65536", "::1:80", "[a]:80", "a b:80", "http://a:80"])
-  func `Text that is not a host and port is refused as an address`(text: String) {
+  func `An address is refused unless it is a valid host and port`(text: String) {
     #expect(throws: WarrenError.self) { try HostPort(parsing: text, option: "--x") }
   }
 

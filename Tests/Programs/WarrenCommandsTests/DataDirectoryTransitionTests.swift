@@ -85,7 +85,7 @@ import Testing
       credentials: credentials, managers: managers, nodeDown: nodeDown, raftProfile: raftProfile)
   }
 
-  @Test func aPromotedWorkerAdoptsTheManagersSettingsUnlessItHasItsOwn() throws {
+  @Test func aPromotedWorkerFillsInMissingSettingsFromTheCluster() throws {
     try Self.withDirectory { directory in
       try Self.keep(.worker, in: directory)
       try directory.keep(DaemonSettings(labels: ["zone": "a"]))
@@ -120,7 +120,7 @@ import Testing
   }
 
   /// A user who is told to run `warren manager rejoin` must not then hear from that command that the log is intact.
-  @Test(arguments: [true, false]) func aManagerWhoseLogIsRefusedAtStartMayRejoin(isCopy: Bool) throws {
+  @Test(arguments: [true, false]) func aManagerMayRejoinIfItsLogIsRefusedAtStart(isCopy: Bool) throws {
     try Self.withDirectory { directory in
       let identity = LogIdentity(clusterID: "c1", nodeID: "n1", memberID: 2)
       let log = try LogDatabase.create(
@@ -146,7 +146,7 @@ import Testing
   }
 
   /// The manager was demoted and promoted again, so its old Raft member was removed.
-  @Test func aManagerThatIsGivenAHigherMemberIDDropsItsOldLog() throws {
+  @Test func aManagerDeletesItsOldLogWhenGivenAHigherMemberID() throws {
     try Self.withDirectory { directory in
       try Self.makeLog(in: directory)
       try Self.keep(.manager, in: directory)
@@ -169,7 +169,7 @@ import Testing
     }
   }
 
-  @Test func aRemovedNodesStateIsDeletedEvenAfterACrash() throws {
+  @Test func theStateOfARemovedNodeIsDeletedEvenAfterACrash() throws {
     try Self.withDirectory { directory in
       try Self.makeLog(in: directory)
       try Self.keep(.manager, in: directory)

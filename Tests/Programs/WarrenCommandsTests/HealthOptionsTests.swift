@@ -54,7 +54,7 @@ struct HealthOptionsTests {
     #expect(usual == TaskSpec(container: ContainerSpec(image: "web")))
   }
 
-  @Test func anUpdateChangesOnlyTheHealthCheckOptionsThatItNames() async throws {
+  @Test func anUpdateChangesOnlyTheGivenHealthCheckOptions() async throws {
     var task = try await spec(
       "--readiness", "http://:80/ready", "--readiness-interval", "5s", "--liveness", "tcp://:80")
     task = try await changed(task, "--readiness-retries", "7", "--liveness", "none")
@@ -69,7 +69,7 @@ struct HealthOptionsTests {
     ["--readiness", "tcp://:80", "--readiness-interval", "1ms"],
     ["--readiness", "tcp://:80", "--readiness-retries", "0"], ["--readiness", "exec:"],
     ["--liveness", "http://:80/a b"], ["--liveness", "tcp://:80", "--liveness-start-period", "25h"],
-  ]) func theErrorForAnInvalidHealthCheckNamesIt(_ arguments: [String]) async throws {
+  ]) func aHealthCheckErrorSaysWhetherReadinessOrLivenessIsInvalid(_ arguments: [String]) async throws {
     let error = await #expect(throws: WarrenError.self) { try await spec(arguments).validate() }
     #expect(error?.code == .invalidArgument && error?.message.contains(arguments[0].dropFirst(2)) == true)
   }

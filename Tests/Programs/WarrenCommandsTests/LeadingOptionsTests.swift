@@ -26,7 +26,7 @@ struct LeadingOptionsTests {
   }
 
   @Test(arguments: ["--context prod docker", "docker --context=prod", "docker -c prod", "--context a docker -c=prod"])
-  func `A leading context is passed to docker commands outside their arguments`(start: String) throws {
+  func `A leading --context reaches docker commands without joining their arguments`(start: String) throws {
     let leading = try read(start + " container ls")
     #expect(leading.arguments == ["docker", "container", "ls"] && leading.contextForDocker == "prod")
   }

@@ -46,7 +46,7 @@ import Worker
     try await body(session, store, leads, others, dialled)
   }
 
-  @Test func theLeadersOwnWorkerOpensItsSessionInProcess() async throws {
+  @Test func theWorkerOnTheLeaderOpensItsSessionInProcess() async throws {
     try await Self.run { session, store, _, others, dialled in
       others.withLockedValue { $0 = [ManagerAddress(node: "m2", address: "m2:8080")] }
       var assignments = try await session.open(Self.node).makeAsyncIterator()
@@ -60,7 +60,7 @@ import Worker
     }
   }
 
-  @Test func aFollowersOwnWorkerDialsTheOtherManagers() async throws {
+  @Test func theWorkerOnAFollowerDialsTheOtherManagers() async throws {
     try await Self.run { session, _, leads, others, dialled in
       leads.withLockedValue { $0 = false }
       let alone = await #expect(throws: WarrenError.self) { _ = try await session.open(Self.node) }

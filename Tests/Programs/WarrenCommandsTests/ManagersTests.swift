@@ -114,7 +114,7 @@ import Testing
     #expect(try await services(at: managers[0]).count == 2)
   }
 
-  @Test func aManagerWhoseAddressChangedIsFoundAgain() async throws {
+  @Test func aManagerIsReachedAgainAfterItsAddressChanges() async throws {
     let managers = try await three()
     let moved = managers[1]
     _ = moved.stop()

@@ -47,7 +47,7 @@ import Testing
     await #expect(throws: (any Error).self) { try await create(words[0], words[1], words[2], words[3]) }
   }
 
-  @Test func aComposeFilesNetworksAndAliasesEndUpInTheSpecs() throws {
+  @Test func composeNetworksAndAliasesEndUpInTheServiceSpecs() throws {
     let text = """
       services:
         app:

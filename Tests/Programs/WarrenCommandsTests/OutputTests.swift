@@ -48,7 +48,7 @@ import WarrenProto
       try Output.render([service], rows: [row()], format: .yaml).contains("tally:\n    running: 0\n    desired: 2\n"))
   }
 
-  @Test func `A node whose runtime cannot be used is degraded, and its tasks say why they wait`() {
+  @Test func `A node with an unusable runtime is shown as degraded, and its tasks show the cause`() {
     var node = Warren_V1_Node.with {
       ($0.id, $0.state, $0.runtimeProblem) = ("edge-1", .ready, "containerd does not answer")
     }
@@ -101,7 +101,7 @@ import WarrenProto
     #expect(try Output.json(try Google_Protobuf_Struct(jsonString: json)) == json)
   }
 
-  @Test func `An empty list prints a notice as a table, and an empty array as JSON or YAML`() throws {
+  @Test func `An empty list prints a notice in table format, and an empty array in JSON or YAML`() throws {
     let none: [ServiceRow] = []
     let payload: [Warren_V1_Service] = []
     #expect(try Output.render(payload, rows: none, format: .table) == "No services found\n")
@@ -194,7 +194,7 @@ import WarrenProto
         == "{\n  \"a\": \"\u{301}b, c\",\n  \"d\": \"e\\\"\u{301} f\"\n}")
   }
 
-  @Test func `A table cuts nothing, aligns wide characters and lets no control character through`() {
+  @Test func `A table never truncates, aligns wide characters and replaces control characters`() {
     let text = TextTable.render(
       header: ["NAME", "X"], rows: [["日本", "1"], [String(repeating: "n", count: 80), "a\nb\u{1B}[31m"]])
     let lines = text.split(separator: "\n")
@@ -203,7 +203,7 @@ import WarrenProto
     #expect(lines[2] == String(repeating: "n", count: 80) + "   a b [31m")
   }
 
-  @Test func `Cluster info keeps the wording of the Go original`() {
+  @Test func `Cluster info uses the same wording as the original Go implementation`() {
     let info = Warren_V1_GetClusterInfoResponse.with {
       $0.leaderID = "manager-1"
       $0.leaderAddress = "host:7946"
@@ -243,7 +243,7 @@ import WarrenProto
     #expect(text.contains("Note: 2 voters tolerate no more failures than 1 do"))
   }
 
-  @Test func `The output of service create keeps the wording of the Go original`() {
+  @Test func `Service create uses the same wording as the original Go implementation`() {
     #expect(ServiceCreate.text(service) == "✓ Service created: web\n  ID: abc\n  Image: nginx\n  Replicas: 2\n")
   }
 

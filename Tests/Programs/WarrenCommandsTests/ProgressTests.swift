@@ -28,7 +28,7 @@ import WarrenProto
     #expect(deletion.isDone)
   }
 
-  @Test func `Each step, setback and log of a verdict is shown once`() {
+  @Test func `Deploy progress shows each step, task failure and log line only once`() {
     let written = Mutex("")
     var display = VerdictDisplay(isForOneService: true) { count in
       ProgressBoard(count: count, terminalWidth: nil) { text in written.withLock { $0 += text } }
@@ -83,7 +83,7 @@ import WarrenProto
     #expect(written.text.hasSuffix("\n"))
   }
 
-  @Test func `The wait for a drain covers its deadline plus the tasks' stop grace`() {
+  @Test func `The drain command waits for the drain deadline plus the longest stop grace period`() {
     let tasks = ([10, 1800] as [Int64]).map { seconds in
       Warren_V1_Task.with { $0.spec.container.stopGrace = .init(seconds: seconds) }
     }

@@ -223,7 +223,7 @@ import Testing
     }
   }
 
-  @Test func aManagerRejoinsItsMovedPeersGivenOneAddress() async throws {
+  @Test func aManagerRejoinsThroughOneKnownAddressAfterAllAddressesChange() async throws {
     let managers = try await three()
     let addresses = managers.map { _ in ("127.0.0.1:\(unusedPort())", "127.0.0.1:\(unusedPort())") }
     func verb(_ number: Int, _ words: [String]) -> [String] {

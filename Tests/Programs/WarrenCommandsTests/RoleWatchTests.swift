@@ -59,7 +59,7 @@ import Testing
       "demoted and promoted again meanwhile")
   }
 
-  @Test func aNodeThatHasItsNewRolesCertificateDoesNotRenewAgain() async throws {
+  @Test func aNodeRenewsItsCertificateOnlyOnceAfterARoleChange() async throws {
     let node = try Case(.role(.manager))
     for _ in 0..<2 { #expect(await node.watch.look() == .becomes(.manager)) }
     #expect(node.renewals.withLockedValue { $0 } == 1, "it has the certificate")

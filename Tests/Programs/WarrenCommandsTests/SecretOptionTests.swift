@@ -16,7 +16,7 @@ import Testing
     return spec
   }
 
-  @Test func secretAndConfigTargetsDefaultToSwarmsPathsAndMode() throws {
+  @Test func secretsAndConfigsDefaultToTheSamePathsAndModeAsInSwarm() throws {
     #expect(try SecretText.parseSecret("db") == SecretReference(name: "db", target: "/run/secrets/db", mode: 0o444))
     #expect(try SecretText.parseConfig("site") == SecretReference(name: "site", target: "/site", mode: 0o444))
     var full = SecretReference(name: "db", target: "/run/secrets/pw", mode: 0o400)
@@ -37,7 +37,7 @@ import Testing
     #expect(throws: (any Error).self) { try created(arguments) }
   }
 
-  @Test func aPasswordGivenAsASecretsNameIsNotShownInTheError() throws {
+  @Test func aPasswordPassedAsASecretNameIsNotShownInTheError() throws {
     let error = try #require(throws: (any Error).self) { try created(["--secret-env", "DB=hunter2!"]) }
     #expect(ExitCodes.outcome(of: error, root: WarrenCommand.self).message?.contains("hunter2") == false)
   }

@@ -84,7 +84,7 @@ private struct TargetGraph {
     #expect(try !Self.graph.get().closure(of: "ClientCommands").contains("CLinux"))
   }
 
-  @Test func `Deploying does not depend on the takeover from Docker`() throws {
+  @Test func `The Deploying target does not depend on the Takeover target`() throws {
     let closure = try Self.graph.get().closure(of: "Deploying")
     #expect(closure.contains("ClientKit") && !closure.contains("Takeover"))
   }

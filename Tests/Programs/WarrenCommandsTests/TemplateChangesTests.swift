@@ -30,7 +30,7 @@ struct TemplateChangesTests {
 
   @Test func aServiceUpdateWithoutOptionsChangesNothing() throws { #expect(try changed() == spec()) }
 
-  @Test func aServiceUpdateKeepsTheRolloutStrategyUnlessItNamesAnother() throws {
+  @Test func aServiceUpdateKeepsTheRolloutStrategyUnlessANewOneIsGiven() throws {
     #expect(try changed("--strategy", "canary").update.strategy == .canary(weights: [10]))
     #expect(
       try changed("--strategy", "canary", "--canary-weight", "10,50%").update.strategy == .canary(weights: [10, 50]))

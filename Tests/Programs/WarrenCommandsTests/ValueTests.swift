@@ -105,7 +105,7 @@ import Testing
     #expect(throws: ValueError.self) { try MountText.parseTmpfs("/run:bind") }
   }
 
-  @Test func `Variables, labels and ulimits parse only as a valid name and value`() throws {
+  @Test func `Variables, labels and ulimits require a valid name and value`() throws {
     #expect(try KeyValue.parseEnvironment("A=b=c") == "A=b=c")
     for wrong in ["A", "=b", "A B=c", ""] { #expect(throws: ValueError.self) { try KeyValue.parseEnvironment(wrong) } }
     #expect(try KeyValue.parseLabel("zone=").value == "")
@@ -129,7 +129,7 @@ import Testing
     }
   }
 
-  @Test func `A node's memory is in GiB unless it says otherwise`() throws {
+  @Test func `A node's memory size defaults to GiB if it has no unit`() throws {
     #expect(try NodeMemory.parse("2") == 2 << 30)
     #expect(try NodeMemory.parse("512MiB") == 512 << 20)
   }
@@ -148,7 +148,7 @@ import Testing
     #expect(throws: ValueError.self) { try TimeText.parse("yesterday") }
   }
 
-  @Test func `A date alone is its local midnight, and a bare number stays an age`() throws {
+  @Test func `A date without a time means local midnight, and a bare number means seconds ago`() throws {
     let midnight = try TimeText.parseAllowingLocal("2026-12-30")
     #expect(try TimeText.parseAllowingLocal("2026-12-30T01:00").seconds == midnight.seconds + 3600)
     #expect(abs(try TimeText.parse("2026-12-30T00:00:00Z").seconds - midnight.seconds) <= 14 * 3600)

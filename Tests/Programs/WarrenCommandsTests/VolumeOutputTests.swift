@@ -26,7 +26,7 @@ import WarrenProto
     return AnonymousVolumeReport(spec.wire, tasks: [task])
   }
 
-  @Test func `A volume's row notes whether it is a host path or a copy of one`() {
+  @Test func `A volume's row says whether the volume is a host path or a copy of a local path`() {
     var volume = volume { $0.path = "/home/x/shop/data" }
     #expect(VolumeRow(volume: volume).note == "path")
     volume.origin = ClusterVolume.Origin(project: "shop", path: "./data").wire

@@ -67,7 +67,7 @@ import Testing
     } catch { return error as? WarrenError }
   }
 
-  @Test func aWorkerJoinsOnceAndResumesWithoutATokenOrManagers() async throws {
+  @Test func aJoinedWorkerRestartsWithoutATokenOrManagerAddresses() async throws {
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       do {
@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func aWorkersOriginalTokenResumesItAfterAnAuthorityRotation() async throws {
+  @Test func aWorkerCanRestartWithItsOriginalTokenAfterACARotation() async throws {
     try await Self.withDirectory { path in
       let (cluster, later) = (try Cluster("c1"), try Cluster("c1"))
       do {
@@ -140,7 +140,7 @@ import Testing
     }
   }
 
-  @Test func aWorkerRefusesAManagersDataDirectory() async throws {
+  @Test func aWorkerRefusesTheDataDirectoryOfAManager() async throws {
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       try DataDirectory(path).prepare()
@@ -153,7 +153,7 @@ import Testing
     }
   }
 
-  @Test func aJoinWhoseAnswerWasLostIsRetriedWithTheSameKey() async throws {
+  @Test func aJoinIsRetriedWithTheSameKeyAfterALostResponse() async throws {
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       let lost = await Self.refusal {
@@ -174,7 +174,8 @@ import Testing
     }
   }
 
-  @Test(arguments: [nil, .notTakenIn] as [WarrenError.Reason?]) func aFailedJoinKeepsItsKeyOnlyIfItMayHaveBeenAdmitted(
+  @Test(arguments: [nil, .notTakenIn] as [WarrenError.Reason?])
+  func aFailedJoinKeepsTheKeyOnlyIfTheNodeMayHaveBeenAdmitted(
     _ reason: WarrenError.Reason?
   ) async throws {
     try await Self.withDirectory { path in

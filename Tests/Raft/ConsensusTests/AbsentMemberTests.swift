@@ -37,7 +37,7 @@ struct AbsentMemberTests {
     try await cluster.close()
   }
 
-  @Test func aMemberWhoseProcessEndedIsInactiveAtOnce() async throws {
+  @Test func aMemberIsMarkedInactiveAsSoonAsItsProcessExits() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let other = try #require(cluster.members.keys.first { $0 != leader.id })
@@ -71,7 +71,7 @@ struct AbsentMemberTests {
   }
 
   /// A member that has just lost power still looks active, which would make it seem safe to take another one down.
-  @Test func aRollCallFindsAMemberThatHasJustGoneSilent() async throws {
+  @Test func aRollCallDetectsANewlyUnreachableMember() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let others = cluster.members.keys.filter { $0 != leader.id }
@@ -100,7 +100,7 @@ struct AbsentMemberTests {
   }
 
   /// The member stored the committed removal of the other voter, and stopped before a snapshot recorded it.
-  @Test func aMemberThatReplaysTheRemovalOfTheOtherVoterBecomesLeader() async throws {
+  @Test func aMemberBecomesLeaderAfterReplayingTheRemovalOfTheOtherVoter() async throws {
     let cluster = RaftTestCluster()
     let log = try LogDatabase.create(
       dataDirectory: cluster.directory(of: 1), identity: LogIdentity(clusterID: "c", nodeID: "n1", memberID: 1),

@@ -28,14 +28,14 @@ struct CommitNoticesTests {
     #expect(notices.release().isEmpty)
   }
 
-  @Test mutating func anAppendWithEntriesReplacesAHeldNotice() {
+  @Test mutating func anAppendWithEntriesReplacesADeferredCommitNotice() {
     let (notice, others) = (Self.append(to: Self.one, commit: 4), Self.append(to: Self.other, commit: 4))
     let entries = Self.append(to: Self.one, entries: [Entry()], commit: 4)
     #expect(pass(notice, others, entries) == [entries])
     #expect(notices.release() == [others])
   }
 
-  @Test mutating func aLaterMessageDoesNotOvertakeAHeldNotice() {
+  @Test mutating func aLaterMessageDoesNotOvertakeADeferredCommitNotice() {
     let (notice, answer) = (Self.append(to: Self.one, commit: 4), Message(.readIndexResponse, to: Self.one, index: 4))
     #expect(pass(notice, answer) == [notice, answer])
     #expect(notices.release().isEmpty)

@@ -44,7 +44,8 @@ import Testing
 
   /// A copy of the files stands in for a power loss. With `stopped`, the process is frozen at an arbitrary point;
   /// otherwise it keeps writing during the copy.
-  @Test(arguments: [true, false]) func aCopyTakenDuringWritesHasAllAcknowledgedOnes(stopped: Bool) async throws {
+  @Test(arguments: [true, false])
+  func aLogCopiedDuringWritesContainsEveryAcknowledgedWrite(stopped: Bool) async throws {
     let scratch = ScratchStore()
     let directory = scratch.directory
     let images = try await onOwnThread {
@@ -79,7 +80,7 @@ import Testing
   }
 
   /// After a failed sync the process acknowledges nothing more and exits. A restart finds every acknowledged write.
-  @Test func aFailedSyncEndsTheProcess() async throws {
+  @Test func aFailedDiskSyncEndsTheProcess() async throws {
     let scratch = ScratchStore()
     let directory = scratch.directory
     let (acknowledged, words, exit) = try await onOwnThread {

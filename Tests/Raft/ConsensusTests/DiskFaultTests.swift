@@ -33,7 +33,7 @@ struct DiskFaultTests {
   /// The sync fails on the leader or a follower, before or after the data reaches the disk. The member stops, the
   /// others continue, and it catches up after a restart.
   @Test(arguments: [true, false], [true, false])
-  func aFailedSyncEndsTheMember(leads: Bool, isWritten: Bool) async throws {
+  func aFailedDiskSyncStopsTheMember(leads: Bool, isWritten: Bool) async throws {
     let (cluster, disks) = try await cluster()
     let (id, member) = try #require(cluster.members.first { $0.value.leadership.isLeader == leads })
     let other = try #require(cluster.members.first { $0.key != id }?.value)
@@ -95,7 +95,7 @@ struct DiskFaultTests {
 
   /// The founding voters are in no log entry. If the recovered member sent only the entries that it has in memory, a
   /// new member would never learn of them.
-  @Test func aLeaderThatHadAFullDiskGivesANewMemberTheWholeConfiguration() async throws {
+  @Test func aLeaderSendsNewMembersTheWholeConfigurationAfterRecoveringFromAFullDisk() async throws {
     let (cluster, disks) = try await cluster()
     let leader = try #require(cluster.leader)
     let (id, member) = try #require(cluster.members.first { $0.key != leader.id })
@@ -119,7 +119,7 @@ struct DiskFaultTests {
   }
 
   /// With its old configuration, a former single voter would elect itself.
-  @Test func aFullDiskJustAfterASnapshotKeepsTheSnapshotsConfiguration() async throws {
+  @Test func theConfigurationFromASnapshotSurvivesAFullDisk() async throws {
     let (cluster, disks) = try await cluster(of: [4])
     let member = try #require(cluster.members[4])
     let gate = DispatchSemaphore(value: 0)
@@ -222,7 +222,7 @@ struct DiskFaultTests {
   }
 
   /// The last entries are on the disk, but the stored commit index does not cover them.
-  @Test func aSingleVoterThatStartsOnAFullDiskAppliesAllAcknowledgedEntries() async throws {
+  @Test func aSingleVoterAppliesAllAcknowledgedEntriesWhenStartedOnAFullDisk() async throws {
     let (cluster, _) = try await cluster(of: [1])
     let member = try #require(cluster.members[1])
     let commands = (0..<5 as Range<UInt8>).map { [$0] }
@@ -242,7 +242,7 @@ struct DiskFaultTests {
 
   /// A change of leadership would end the workers' sessions, and with them `logs` and `exec`.
   @Test(arguments: [false, true])
-  func aSingleMemberLeadsThroughAFullDiskInOneTerm(startsOnFullDisk: Bool) async throws {
+  func aSingleMemberKeepsItsLeadershipAndTermWhileItsDiskIsFull(startsOnFullDisk: Bool) async throws {
     let (cluster, disks) = try await cluster(of: [1])
     _ = try await #require(cluster.members[1]).propose([1])
     if startsOnFullDisk {

@@ -23,11 +23,11 @@ struct LostLeaderTests {
     return role
   }
 
-  @Test func aFollowerThatGrantedItsVoteDoesNotCampaign() async throws {
+  @Test func aFollowerDoesNotCampaignAfterGrantingItsVote() async throws {
     #expect(try await role(afterCandidateWith: LogPosition(term: 1, index: 1)) == .follower)
   }
 
-  @Test func aFollowerThatRefusedAStaleCandidateCampaigns() async throws {
+  @Test func aFollowerCampaignsAfterRefusingAStaleCandidate() async throws {
     #expect(try await role(afterCandidateWith: LogPosition(term: 0, index: 0)) == .preCandidate)
   }
 }

@@ -9,7 +9,7 @@ import Testing
 
 /// Proposals and reads in a cluster of three, with and without a quorum.
 struct RaftClusterTests {
-  @Test func anyMemberTakesProposalsAndReads() async throws {
+  @Test func everyMemberAcceptsProposalsAndServesReads() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let members = cluster.members.values
     for (number, member) in members.enumerated() {
@@ -20,7 +20,7 @@ struct RaftClusterTests {
     try await cluster.close()
   }
 
-  @Test func aRejectionReachesTheProposerOnAnyMember() async throws {
+  @Test func aRejectedCommandReturnsItsErrorToTheProposerOnAnyMember() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     for member in cluster.members.values {
       let error = await #expect(throws: WarrenError.self) { try await cluster.run { try await member.propose([0xff]) } }
@@ -52,7 +52,7 @@ struct RaftClusterTests {
     try await cluster.close()
   }
 
-  @Test func aReadIndexResponseForAnEarlierProcessIsIgnored() async throws {
+  @Test func aReadIndexResponseFromBeforeARestartIsIgnored() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (leader, term) = try (#require(cluster.leaderID), #require(cluster.leader?.leadership.term))
     let (id, member) = try #require(cluster.members.first { $0.key != leader })
@@ -90,7 +90,7 @@ struct RaftClusterTests {
   /// Timeouts follow the clock and not ticks: a busy machine skips most ticks, so its leader may not even have noticed
   /// that it lost the quorum.
   @Test(arguments: [10, 20, 150])
-  func requestsTimeOutByTheClockAndNameTheMissingMembers(millisecondsEachTick: Int) async throws {
+  func requestsTimeOutAtAnyTickRateAndNameTheUnreachableMembers(millisecondsEachTick: Int) async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (id, leader) = try (#require(cluster.leaderID), #require(cluster.leader))
     leader.setNames([1: "one", 2: "two", 3: "three"])

@@ -236,7 +236,7 @@ struct RaftMemberTests {
   }
 
   /// An earlier version wrote this log: commands without session envelopes, all of one term.
-  @Test func aSingleManagersLogFromAnEarlierVersionOpens() async throws {
+  @Test func aSingleManagerCanOpenALogWrittenByAnEarlierVersion() async throws {
     let scratch = ScratchStore()
     let commands = try ["a", "b", "c"].map { name -> [UInt8] in
       var transaction = StoreTransaction(base: StoreView())
@@ -256,7 +256,7 @@ struct RaftMemberTests {
     try await log.close()
   }
 
-  @Test func withoutATransportTheLogOfALargerClusterIsRefused() async throws {
+  @Test func aMultiManagerLogCannotBeOpenedWithoutATransport() async throws {
     let scratch = ScratchStore()
     try scratch.create(founders: [1, 2, 3]).close()
     let error = await #expect(throws: WarrenError.self) { try await scratch.open() }

@@ -17,7 +17,7 @@ import Testing
   }
 
   @Test(arguments: [(0, 1000), (1000, 1000), (2500, 2500), (9000, 4000)])
-  func aSnapshotIsDueWhenTheLogHasGrownByTheLastSnapshotsSize(_ size: Int, _ limit: Int) {
+  func aSnapshotIsDueWhenLogGrowthReachesTheSizeOfTheLastSnapshot(_ size: Int, _ limit: Int) {
     var known = schedule(size: size)
     known.wrote(entries: 1, bytes: limit - 1)
     expect(&known, false)
@@ -36,7 +36,7 @@ import Testing
   }
 
   @Test(arguments: [(0, 1000), (2500, 2500), (9000, 4000)])
-  func theTrailingLogIsAsLargeAsTheSnapshotWithinLimits(_ size: Int, _ trailing: Int) {
+  func theLogKeptAfterCompactionMatchesTheSnapshotSizeWithinLimits(_ size: Int, _ trailing: Int) {
     var limits = RaftMember.Limits()
     limits.trailingBytes = 1000...4000
     #expect(limits.trailing(snapshot: size) == trailing)

@@ -2,7 +2,7 @@ import SimulationEngine
 import Testing
 
 @Suite struct EventQueueTests {
-  @Test func eventsComeInTheOrderOfTimeThenOfScheduling() {
+  @Test func eventsAreOrderedByTimeAndThenByInsertion() {
     var random = SimulationRandom(seed: 1)
     var queue = EventQueue<Int>()
     var expected: [(time: Int, number: Int)] = []

@@ -34,16 +34,16 @@ import Testing
     #expect(holds([get(0, 0, 1), put(1, 2, 3), get(1, 4, 5), put(2, 6, 7), get(2, 8, 9)]))
   }
 
-  @Test func aStaleReadFails() { #expect(!holds([put(1, 0, 1), put(2, 2, 3), get(1, 4, 5)])) }
+  @Test func aStaleReadIsNotLinearizable() { #expect(!holds([put(1, 0, 1), put(2, 2, 3), get(1, 4, 5)])) }
 
-  @Test func aReadOfAValueThatWasNeverWrittenFails() { #expect(!holds([put(1, 0, 1), get(7, 2, 3)])) }
+  @Test func readingANeverWrittenValueIsNotLinearizable() { #expect(!holds([put(1, 0, 1), get(7, 2, 3)])) }
 
   @Test func aReadConcurrentWithAWriteMaySeeEitherValue() {
     #expect(holds([put(1, 0, 1), put(2, 2, 9), get(1, 3, 4), get(2, 5, 6)]))
     #expect(holds([put(1, 0, 1), put(2, 2, 9), get(2, 3, 4), get(2, 5, 6)]))
   }
 
-  @Test func aReadOfAnOlderValueAfterANewerOneFails() {
+  @Test func readingAnOlderValueAfterANewerValueIsNotLinearizable() {
     #expect(!holds([put(1, 0, 1), put(2, 2, 9), get(2, 3, 4), get(1, 5, 6)]))
   }
 
@@ -52,25 +52,25 @@ import Testing
     #expect(!holds([put(1, 0, 9), put(2, 1, 10), get(1, 11, 12), get(2, 13, 14)]))
   }
 
-  @Test func anUnknownWriteMayHaveHappenedAtAnyTimeOrNever() {
+  @Test func anUnansweredWriteMayTakeEffectLateOrNever() {
     #expect(holds([put(1, 0, 1), put(2, 2, nil), get(1, 10, 11)]))
     #expect(holds([put(1, 0, 1), put(2, 2, nil), get(2, 10, 11)]))
     #expect(holds([put(1, 0, 1), put(2, 2, nil), get(1, 10, 11), get(2, 12, 13)]))
   }
 
-  @Test func anUnknownWriteHappensOnceAndNotBeforeItsCall() {
+  @Test func anUnansweredWriteCannotTakeEffectTwiceOrBeforeItsCall() {
     #expect(!holds([put(1, 0, 1), put(2, 2, nil), get(2, 3, 4), put(3, 5, 6), get(2, 7, 8)]))
     #expect(!holds([get(2, 0, 1), put(2, 2, nil)]))
   }
 
-  @Test func aSearchBeyondItsLimitIsUndecided() throws {
+  @Test func theCheckerReportsUndecidedWhenItExceedsItsSearchLimit() throws {
     // Any subset of the adds may have happened before the read, and none explains it.
     let history = (1...30).map { add($0, Int($0), nil) } + [get(7, 40, 41)]
     #expect(try LinearizabilityChecker.check(history, mostTries: 1000) == 1)
     #expect(!holds((1...5).map { add($0, Int($0), nil) } + [get(7, 40, 41)]))
   }
 
-  @Test func addsHappenOnceAndInOrder() {
+  @Test func addOperationsMustTakeEffectOnceAndInOrder() {
     let first = Operation.adding(1, to: 0)
     let second = Operation.adding(2, to: first)
     #expect(holds([add(1, 0, 1, result: first), add(2, 2, 3, result: second), get(second, 4, 5)]))

@@ -16,7 +16,7 @@ struct CRC32CTests {
     #expect(checksum.value == expected)
   }
 
-  @Test func aNumberHasTheChecksumOfItsLittleEndianBytes() {
+  @Test func anIntegerIsChecksummedAsLittleEndianBytes() {
     var number = CRC32C()
     number.update(UInt64(0x0102_0304_0506_0708))
     var bytes = CRC32C()

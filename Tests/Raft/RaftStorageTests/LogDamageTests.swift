@@ -120,7 +120,7 @@ struct LogDamageTests {
   }
 
   /// A mark that came with a copy proves nothing, because the files may have been copied at different times.
-  @Test func anotherFilesAcknowledgementMarkIsIgnored() throws {
+  @Test func anAcknowledgementMarkForAnotherDatabaseFileIsIgnored() throws {
     let (scratch, log) = try original()
     let image = try scratch.crashImage(mark: nil)
     try AcknowledgedMark(path: image.location.mark, of: FileSystem.identity(of: scratch.location.database)).record(60)
@@ -128,7 +128,7 @@ struct LogDamageTests {
   }
 
   /// A file system may give a copy the inode number of the removed original.
-  @Test func anAcknowledgementMarkIsIgnoredIfItsInodeWasReused() throws {
+  @Test func anAcknowledgementMarkIsIgnoredIfTheDatabaseInodeWasReused() throws {
     let scratch = ScratchLog()
     try scratch.create().close()
     let own = try FileSystem.identity(of: scratch.location.database)

@@ -15,7 +15,7 @@ struct LogDiskFullTests {
   }
 
   /// Another program takes all space that is released, also while the log is closed.
-  @Test func aLogWithItsReserveIsWrittenAndReopenedOnAFullDisk() async throws {
+  @Test func reservedSpaceLetsTheLogBeWrittenAndReopenedOnAFullDisk() async throws {
     let scratch = ScratchLog()
     try FileManager.default.createDirectory(atPath: scratch.directory, withIntermediateDirectories: true)
     try #require(mount("tmpfs", scratch.directory, "tmpfs", 0, "size=32m") == 0, "run the tests as root")

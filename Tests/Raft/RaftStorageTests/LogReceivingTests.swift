@@ -116,7 +116,7 @@ struct LogReceivingTests {
     #expect(try log.everything().count == 20)
   }
 
-  @Test func aSnapshotNoNewerThanTheCurrentOneIsRefused() throws {
+  @Test func aReceivedSnapshotIsRefusedUnlessItIsNewerThanTheCurrentOne() throws {
     let log = try scratch.create()
     try log.append(entries(1...60))
     try log.save(snapshot: data, index: 50)

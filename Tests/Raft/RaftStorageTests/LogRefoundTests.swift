@@ -71,7 +71,7 @@ import Testing
     #expect(try scratch.open().everything() == entries(1...30))
   }
 
-  @Test func foundingCreatesALogOnlyWhereThereIsNone() throws {
+  @Test func foundingAClusterCreatesALogOnlyIfNoneExists() throws {
     let scratch = ScratchLog()
     try FileManager.default.createDirectory(atPath: scratch.directory, withIntermediateDirectories: true)
     var identity = scratch.identity

@@ -42,7 +42,7 @@ struct LogRejoinTests {
     #expect(try LogRecovery(dataDirectory: scratch.directory).rejoin(as: identity(10)) != aside)
   }
 
-  @Test func rejoiningRefusesAnotherClusterOrNodeOrAUsedMemberID() throws {
+  @Test func rejoiningIsRefusedWithAWrongClusterIDOrNodeIDOrAReusedMemberID() throws {
     let log = try make()
     let recovery = LogRecovery(dataDirectory: scratch.directory)
     func expectRefusal(_ identity: LogIdentity, _ words: String) {
@@ -68,7 +68,7 @@ struct LogRejoinTests {
     #expect(error?.message.contains("warren cluster recover") == true)
   }
 
-  @Test func anInterruptedRejoinLeavesARefusedLogAndCanBeRepeated() throws {
+  @Test func anInterruptedRejoinKeepsTheLogFromOpeningAndCanBeRepeated() throws {
     try make().close()
     try LogSchema.build(
       in: scratch.location.unfinished, identity: identity(9),

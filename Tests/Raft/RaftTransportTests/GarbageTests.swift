@@ -9,7 +9,7 @@ import Testing
 
 /// Invalid input to a live listener, from unauthenticated clients and from faulty members.
 @Suite struct GarbageTests {
-  @Test func garbageFromStrangersDoesNotDisturbMembers() async throws {
+  @Test func garbageFromUnknownClientsDoesNotDisturbMembers() async throws {
     let authority = try TestAuthority()
     for security in [nil, authority] {
       let members = [
@@ -28,7 +28,7 @@ import Testing
     }
   }
 
-  @Test func garbageFromAMemberIsDroppedAndRarelyLogged() async throws {
+  @Test func garbageFromAMemberIsDroppedWithRateLimitedLogging() async throws {
     let start = ContinuousClock.now
     let members = [try await TestMember.listen(1, nil), try await TestMember.listen(2, nil)]
     try await TestMember.with(members) { members in

@@ -76,7 +76,7 @@ import Testing
     #expect(losses(death + death) == [5, 10])
   }
 
-  @Test func anAnswerResetsTheFailureCount() {
+  @Test func aReplyFromThePeerResetsTheReconnectFailureCount() {
     #expect(
       losses([
         .connected, .ended(.byPeer), .failed, .failed, .answered, .failed, .failed, .connected, .failed, .failed,
@@ -84,7 +84,7 @@ import Testing
       ]) == [])
   }
 
-  @Test func aTimeoutOrALocalCloseIsNotALoss() {
+  @Test func aMemberIsNotReportedLostAfterATimeoutOrALocalClose() {
     for end in [LossDetector.End.silence, .here] {
       #expect(losses([.connected, .connected, .ended(end), .ended(.byPeer), .failed, .failed, .failed, .failed]) == [])
     }

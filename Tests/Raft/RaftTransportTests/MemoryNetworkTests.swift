@@ -60,7 +60,7 @@ import Testing
     #expect(runs[0].dropLast().map(\.commit) != runs[0].dropLast().map(\.commit).sorted(), "some come late")
   }
 
-  @Test func aCutDropsMessagesSilently() async throws {
+  @Test func aOneWayPartitionDropsMessagesSilently() async throws {
     let pair = Pair()
     pair.network.cut(1, to: 2)
     pair.firstTransport.send(Self.heartbeats(1))
@@ -73,7 +73,7 @@ import Testing
     #expect(pair.first[\.lost].isEmpty && pair.first[\.unreachable].isEmpty)
   }
 
-  @Test func aDeadMemberIsReportedLostAndAnUnknownOneUnreachable() async throws {
+  @Test func aDeadMemberIsReportedAsLostAndAnUnknownMemberAsUnreachable() async throws {
     let pair = Pair()
     pair.network.kill(2)
     pair.firstTransport.send([Message(.heartbeat, to: 9, from: 1, term: 1)])

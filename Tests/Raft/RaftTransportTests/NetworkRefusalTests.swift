@@ -23,7 +23,7 @@ import Testing
       stranger: { try await TestMember.listen(2, authority, cluster: "another") })
   }
 
-  @Test func anotherMembersCertificateIsRefused() async throws {
+  @Test func aMemberCannotConnectWithTheCertificateOfAnotherMember() async throws {
     let authority = try TestAuthority()
     try await refused(
       "raft.transport.refused certificate", authority,
@@ -36,7 +36,7 @@ import Testing
       "raft.transport.refused sender", authority, stranger: { try await TestMember.listen(9, authority) })
   }
 
-  @Test func theDialerRefusesAnotherMemberAtTheAddress() async throws {
+  @Test func theDialerRefusesAPeerWithAnUnexpectedMemberID() async throws {
     let authority = try TestAuthority()
     let first = try await TestMember.listen(1, authority)
     let second = try await TestMember.listen(2, authority)

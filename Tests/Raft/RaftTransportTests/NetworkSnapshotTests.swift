@@ -57,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func aSnapshotTransferFailsOnRefusalOrAMissingSnapshotOrPeer() async throws {
+  @Test func aSnapshotTransferFailsIfRefusedOrIfTheSnapshotOrPeerIsMissing() async throws {
     let offer = SnapshotOffer(metadata: Self.metadata, size: 1000, chunkSize: 100)
     let refusing = RecordingUser(wants: false)
     try await Self.withPair(RecordingUser(offer: offer), refusing) { first, _ in
@@ -73,7 +73,7 @@ import Testing
     }
   }
 
-  @Test func aSecondTransferToTheSameMemberFailsAndEachIsReportedOnce() async throws {
+  @Test func concurrentTransfersToOneMemberAreRefusedAndEachResultIsReportedOnce() async throws {
     let offer = SnapshotOffer(metadata: Self.metadata, size: 1000, chunkSize: 100)
     let gate = AsyncStream.makeStream(of: Void.self)
     let receiver = RecordingUser { if $0 == 5 { for await _ in gate.stream {} } }

@@ -81,7 +81,7 @@ import Testing
     try await group.shutdownGracefully()
   }
 
-  @Test func aMembersNewAdvertisedAddressIsReported() async throws {
+  @Test func aChangeOfAdvertisedAddressIsReported() async throws {
     let authority = try TestAuthority()
     let moves = NIOLockedValueBox<[MemberID: HostPort]>([:])
     let stays = try await TestMember.listen(
@@ -154,7 +154,7 @@ import Testing
     }
   }
 
-  @Test func plaintextIsForTheLoopbackOnly() async throws {
+  @Test func plaintextIsAllowedOnlyOnLoopback() async throws {
     await #expect(throws: (any Error).self) {
       let configuration = TransportConfiguration(
         cluster: "c", member: 1, listen: HostPort(host: "0.0.0.0", port: 0), security: .plaintextForTestsOnLoopback)

@@ -28,7 +28,7 @@ import Testing
       })
   }
 
-  @Test func aFormerMemberLearnsItIsSupersededWhenItDials() async throws {
+  @Test func aFormerMemberLearnsItIsSupersededOnAnOutgoingConnection() async throws {
     let authority = try TestAuthority()
     let ears = Ears()
     // The recovered manager was member 1 and is now 100, but still has the certificate that the old members know.
@@ -41,7 +41,7 @@ import Testing
     }
   }
 
-  @Test func aFormerMemberLearnsItIsSupersededWhenItIsDialed() async throws {
+  @Test func aFormerMemberLearnsItIsSupersededOnAnIncomingConnection() async throws {
     let authority = try TestAuthority()
     let ears = Ears()
     let new = try await member(100, authority, founder: 100)

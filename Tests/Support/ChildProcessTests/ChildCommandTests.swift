@@ -22,7 +22,7 @@ import Testing
     #expect(try await run(command).output == "1000\n\(min(nice + 5, 19))\nbest-effort: prio 7\n")
   }
 
-  @Test(arguments: [false, true]) func aBackgroundProgramHasAParentDeathSignal(needsCleanup: Bool) async throws {
+  @Test(arguments: [false, true]) func aBackgroundProgramIsSetToDieWithItsParent(needsCleanup: Bool) async throws {
     var command = ChildCommand("setpriv", ["--dump"])
     command.environment = [:]
     command.priority = .background
@@ -30,7 +30,7 @@ import Testing
     #expect(try await run(command).output.contains("Parent death signal: \(needsCleanup ? "INT" : "KILL")"))
   }
 
-  @Test(arguments: [false, true]) func anOutputReadersErrorEndsTheProcessGroup(needsCleanup: Bool) async throws {
+  @Test(arguments: [false, true]) func anErrorWhileReadingOutputKillsTheProcessGroup(needsCleanup: Bool) async throws {
     let lock = FileManager.default.temporaryDirectory.appending(path: "warren-\(UUID())").path
     defer { unlink(lock) }
     var command = shell("exec 9>\(lock); flock 9; trap 'echo; echo clean >&9; exit' INT; sleep 3600 & echo; wait")
@@ -57,7 +57,7 @@ import Testing
     #expect(exit.status == 3 && exit.errors.utf8.count == 64 << 10)
   }
 
-  @Test func aProgramsStandardErrorArrivesAlthoughItsOutputReaderFails() async {
+  @Test func standardErrorIsDeliveredEvenIfReadingStandardOutputFails() async {
     let errors = Mutex<[UInt8]>([])
     let note: ChildCommand.ErrorReader = { piece in errors.withLock { $0 += piece } }
     _ = try? await shell("printf why >&2; echo").runUntilCancelled(errors: note) {
@@ -88,7 +88,7 @@ import Testing
     #expect(try await run(shell("test ! -e /proc/self/fd/\(descriptor)")).succeeded)
   }
 
-  @Test func theSearchPathHasNoRelativeEntryAndEndsWithTheUsualOnes() async throws {
+  @Test func theSearchPathDropsRelativeEntriesAndAppendsTheSystemDirectories() async throws {
     var command = ChildCommand("env", [])
     command.environment = [:]
     command.searchPath = SearchPath(".:/opt/x::bin:/bin")

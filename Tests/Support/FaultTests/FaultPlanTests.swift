@@ -24,7 +24,7 @@ import Testing
     }
   }
 
-  @Test func aFaultPlanNeverTargetsItsShelteredWorker() {
+  @Test func aFaultPlanLeavesOneDesignatedWorkerUntouched() {
     for (seed, plan) in plans() {
       #expect(["h4", "h5"].contains(plan.sheltered), "seed \(seed)")
       #expect(!plan.steps.contains { $0.target == plan.sheltered }, "seed \(seed)")
@@ -46,7 +46,7 @@ import Testing
     #expect(Set(plans().flatMap { $0.plan.steps.map(\.kind) }) == Set(FaultKind.allCases))
   }
 
-  @Test func aMachinesFaultsNeverOverlapEachOtherOrARestartOfAllManagers() {
+  @Test func faultsNeverOverlapOnOneMachineEvenWhenAllManagersRestart() {
     for (seed, plan) in plans() {
       var now: [FaultPlan.Step] = []
       for step in plan.steps where step.kind.duration != nil {

@@ -178,7 +178,7 @@ import Testing
     #expect(found("h6", 139).count == 1)
   }
 
-  @Test func theOracleReportsAShelteredContainerThatWasRestartedOrRemoved() {
+  @Test func theOracleReportsARestartedOrRemovedContainerOnTheFaultFreeWorker() {
     #expect(Oracle.untouched(before: ["a 10"], after: ["a 10", "b 11"]).isEmpty)
     #expect(Oracle.untouched(before: ["a 10"], after: ["a 12"]).count == 1)
     #expect(Oracle.untouched(before: ["a 10"], after: []).count == 1)

@@ -52,7 +52,7 @@ import Testing
         + ".123456789Z")
   }
 
-  @Test func outputGivesTheSameLogRecordsHoweverItIsChunked() {
+  @Test func logRecordsDoNotDependOnHowTheOutputIsChunked() {
     let text = Array("one\n\ntwo and a half\nrest".utf8)
     let time = Timestamp(seconds: 1).logText
     var whole: [UInt8] = []

@@ -15,7 +15,7 @@ import Testing
 
   private let sixty = (1...60).map { DNSQuery.Record.address(IPv4Address(rawValue: $0)) }
 
-  @Test func aReplyRepeatsTheQuestionAsItWasSpelt() throws {
+  @Test func aDNSReplyKeepsTheLetterCaseOfTheQuestion() throws {
     let query = try #require(DNSQuery(Self.query("WeB")))
     #expect(query.name == "web" && query.problem == nil)
     let header: [UInt8] = [0xab, 0xcd, 0x85, 0x80, 0, 1, 0, 1, 0, 0, 0, 0]
@@ -62,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func resolvConfIsParsedAsTheCLibraryDoes() {
+  @Test func resolvConfParsingSkipsCommentsAndDefaultsToLoopback() {
     #expect(
       Forwarder.servers(in: "# x\r\nnameserver\t127.0.0.53 \r\n;nameserver 1.1.1.1\nnameserver fe80::1%eth0") == [
         "127.0.0.53", "fe80::1%eth0",

@@ -55,13 +55,13 @@ import Testing
   }
 
   @Test(arguments: ["db", "tasks.db", "db.edge.example.com", "db-edge.example.com"])
-  func aServiceThatSharesNoNetworkWithTheAskerIsUnknown(_ name: String) {
+  func aServiceNameResolvesOnlyForTasksInASharedNetwork(_ name: String) {
     #expect(ask(name, from: 6) == .forward)
     #expect(ask("\(name).warren.internal", from: 6) == .noSuchName)
   }
 
   /// The types are NS, SOA, TXT and CAA.
-  @Test(arguments: [UInt16(2), 6, 16, 257]) mutating func anAliasDoesNotHideItsDomainsZone(type: UInt16) {
+  @Test(arguments: [UInt16(2), 6, 16, 257]) mutating func nonAddressQueriesForADomainAliasAreForwarded(type: UInt16) {
     #expect(ask("api.example.com", type: type, from: 6) == .forward)
     #expect(ask("api.example.com", type: 28, from: 6) == .records([]))
     for name in ["app", "tasks.app", "api.example.com.warren.internal"] {
@@ -98,7 +98,7 @@ import Testing
   }
 
   @Test(arguments: ["web", "shop_web", "web.warren.internal", "shop_web-1", "web.1"])
-  mutating func aStackTaskResolvesItsServicesNamesToItsOwnAddress(_ name: String) {
+  mutating func aTaskInAStackResolvesItsOwnServiceNameToItself(_ name: String) {
     zone.set("w", to: Self.stackService)
     #expect(ask(name, from: 7) == only(7))
     #expect(ask("web", from: 6) == only(103))
@@ -113,7 +113,7 @@ import Testing
     #expect(ask("db.back", from: 2) == .forward, "outside a stack")
   }
 
-  @Test mutating func aRoundRobinReplicaGetsItsOwnAddressFirst() {
+  @Test mutating func roundRobinDNSListsTheQueryingReplicaFirst() {
     var web = Self.stackService
     web.isRoundRobin = true
     zone.set("w", to: web)

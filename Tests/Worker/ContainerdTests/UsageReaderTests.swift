@@ -29,7 +29,7 @@ import Testing
       "8:0 Read 10\n8:0 Write 20\n8:0 Total 30\n8:16 Read 1\n8:16 Write 2\nTotal 33\n",
   ]
 
-  @Test func bothCgroupVersionsGiveTheSameFigures() {
+  @Test func cgroupV1AndV2ReportTheSameResourceUsage() {
     var expected = ResourceUsage()
     (expected.cpuSeconds, expected.memoryBytes, expected.processes) = (1.5, 4096, 3)
     (expected.diskReadBytes, expected.diskWrittenBytes) = (11, 22)
@@ -45,7 +45,7 @@ import Testing
 
   @Test func aContainerThatIsGoneHasNoUsage() { #expect(reader(version2).container("other", networkOf: 7) == nil) }
 
-  @Test func theMachinesUsageCountsNeitherIdleTimeNorCaches() {
+  @Test func machineUsageExcludesIdleCPUTimeAndCachedMemory() {
     let files = [
       "/proc/stat": "cpu  100 100 100 9000 900 50 50 70 0 0\ncpu0 1 1",
       "/proc/meminfo": "MemTotal:  10 kB\nMemAvailable:  6 kB\n",

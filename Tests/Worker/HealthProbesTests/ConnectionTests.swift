@@ -54,7 +54,7 @@ import Testing
     }
   }
 
-  @Test func theNextAddressIsNotTriedWhenOneAnswersBadly() async throws {
+  @Test func aProbeDoesNotTryTheNextAddressAfterAnInvalidResponse() async throws {
     try await TestServer.with(answer: "nonsense", then: .stay) { server in
       let outcome = try await probe.run(
         .http(port: server.port, path: "/"), in: nil, at: ["127.0.0.1", "127.0.0.77"], timeout: .seconds(60))

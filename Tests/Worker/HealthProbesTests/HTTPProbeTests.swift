@@ -42,12 +42,12 @@ import Testing
     }
   }
 
-  @Test func aFailuresBodyIsShownOnOneLine() async throws {
+  @Test func anHTTPProbeShowsAnErrorBodyOnOneLine() async throws {
     let outcome = try await outcome(of: "HTTP/1.1 503 x\r\n\r\n{\n\t\"db\": \"down\u{1b}[31m\"\r\n}\n")
     #expect(outcome == ProbeOutcome(isSuccess: false, output: "HTTP 503: { \"db\": \"down [31m\" }"))
   }
 
-  @Test func invalidUTF8InAFailuresBodyIsReplaced() async throws {
+  @Test func anHTTPProbeReplacesInvalidUTF8InAnErrorBody() async throws {
     let answer = Array("HTTP/1.1 500 x\r\n\r\nno".utf8) + [0xff, 0xfe]
     let outcome = try await TestServer.with({ [RawAnswer(answer, then: .close)] }) { try await ask($0) }
     #expect(outcome.output == "HTTP 500: no\u{fffd}\u{fffd}")
@@ -108,7 +108,7 @@ import Testing
     }
   }
 
-  @Test func aFailuresTruncatedBodyIsShown() async throws {
+  @Test func anHTTPProbeShowsATruncatedErrorBody() async throws {
     #expect(try await outcome(of: "HTTP/1.1 500 x\r\nContent-Length: 100\r\n\r\nhalf").output == "HTTP 500: half")
   }
 

@@ -40,7 +40,7 @@ import Testing
     (accept(input, #""warren0""#), ["wrn*", "warren-mesh"]),
     (accept(#"{"ct":{"key":"state"}}"#, #"["established","related"]"#, op: "in"), ["warren0", "wrn*", "warren-mesh"]),
   ])
-  func aChainCountsAsBlockingOnlyIfNoRuleCouldAccept(rule: String, closed: [String]) {
+  func aFirewallChainIsReportedAsBlockingOnlyIfNoRuleCouldAcceptThePacket(rule: String, closed: [String]) {
     let published = Self.accept(#"{"ct":{"key":"status"}}"#, #""dnat""#, op: "in")
     let json = ruleset(
       hook: "forward", policy: "drop", [("base", published), ("base", #"{"jump":{"target":"own"}}"#), ("own", rule)])
@@ -48,7 +48,7 @@ import Testing
     #expect(filters.flatMap(\.interfaces) == closed)
   }
 
-  @Test func anotherBridgesRulesAreNotReportedAsDroppingWarrensPackets() {
+  @Test func aDropRuleForAnotherBridgeIsNotReportedAsBlockingWarren() {
     let guardsOther = Self.accept(#"{"meta":{"key":"oifname"}}"#, #""warren1""#, op: "!=")
     let json = ruleset(hook: "forward", policy: "accept", [("base", guardsOther), ("base", #"{"drop":null}"#)])
     #expect(ForwardFilter.parse(json, links: LinkNames(bridge: "warren0"), hasBridge: true, own: "warren0").isEmpty)

@@ -31,7 +31,7 @@ import Testing
     var setting: String? { try? String(contentsOfFile: forwarding.setting, encoding: .utf8) }
   }
 
-  @Test func aMachineThatForwardsIsLeftAsItIs() throws {
+  @Test func enablingIPForwardingChangesNothingIfItIsAlreadyOn() throws {
     let machine = try Machine(switchedOn: true)
     defer { machine.remove() }
     #expect(try machine.forwarding.rules() == "")

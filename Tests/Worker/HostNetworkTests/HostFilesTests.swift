@@ -13,7 +13,7 @@ import Testing
   }
   private var resolver: String? { try? String(contentsOfFile: "\(folder)/resolv.conf", encoding: .utf8) }
 
-  @Test func nameServersThatComeLaterReachTheContainer() throws {
+  @Test func newNameServersAreWrittenToTheMountedResolvConfInPlace() throws {
     defer { try? FileManager.default.removeItem(atPath: folder) }
     try write("")
     // Keep the file open: like a container's mount, the handle refers to the inode and not the name.
@@ -33,7 +33,7 @@ import Testing
     #expect(resolver == "nameserver 10.9.9.9\n")
   }
 
-  @Test func aContainerThatIsGoneGetsNoFiles() throws {
+  @Test func updatingResolvConfCreatesNoFilesForARemovedContainer() throws {
     #expect(try !HostFiles.renew(resolver: "nameserver 10.0.0.2\n", in: folder))
     #expect(!FileManager.default.fileExists(atPath: folder))
   }

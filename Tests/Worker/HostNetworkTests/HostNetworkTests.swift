@@ -40,7 +40,7 @@ import Testing
 
   @Test func theDefaultRouteWithTheLowestMetricIsChosen() { #expect(HostRoutes.defaultInterface(table) == "eth0") }
 
-  @Test func aSubnetClashIsReportedWithAFreeSubnet() throws {
+  @Test func aSubnetConflictErrorSuggestsAFreeSubnet() throws {
     func network(_ subnet: String, bridge: String = "warren0") throws -> NetworkConfiguration {
       NetworkConfiguration(bridge: bridge, subnet: try IPv4Subnet(subnet), stateDirectory: "/s")
     }

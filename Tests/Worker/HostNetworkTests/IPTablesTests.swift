@@ -14,7 +14,7 @@ import Testing
     }
   }
 
-  @Test func aChainThatAcceptsIsLeftAlone() {
+  @Test func noRulesAreAddedToAForwardChainThatAcceptsByDefault() {
     #expect(commands("-P FORWARD ACCEPT", "-A FORWARD -s 192.0.2.7/32 -j DROP").isEmpty)
     #expect(commands().isEmpty)
   }
@@ -24,7 +24,7 @@ import Testing
     #expect(commands("-P FORWARD DROP", own) == ["-A FORWARD -o"])
   }
 
-  @Test func forwardRulesGoAfterTheAdministratorsAndBeforeAFinalRule() {
+  @Test func forwardRulesAreInsertedAfterExistingBansAndBeforeACatchAllReject() {
     let ban = "-A FORWARD -s 192.0.2.7/32 -j DROP"
     #expect(commands("-P FORWARD ACCEPT", ban, reject) == ["-I FORWARD 2 -i", "-I FORWARD 3 -o"])
     #expect(commands(#"-A FORWARD -m comment --comment "the rest" -j DROP"#) == ["-I FORWARD 1 -i", "-I FORWARD 2 -o"])
@@ -32,7 +32,7 @@ import Testing
     #expect(commands(own, reject) == ["-I FORWARD 2 -o"])
   }
 
-  @Test func aJumpIsFinalOnlyIfItsChainDoesNothingButReject() {
+  @Test func aJumpCountsAsACatchAllRejectOnlyIfItsTargetChainRejectsEverything() {
     #expect(commands("-A FORWARD -j last", "-A last -j REJECT") == ["-I FORWARD 1 -i", "-I FORWARD 2 -o"])
     #expect(commands("-A FORWARD -j list", "-A list -s 192.0.2.7/32 -j RETURN", "-A list -j DROP").isEmpty)
   }

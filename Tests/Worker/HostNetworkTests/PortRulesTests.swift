@@ -17,7 +17,7 @@ import Testing
     #expect(!script.contains("dport"))
   }
 
-  @Test func tasksOfOnePortTakeTurnsInAFixedOrder() {
+  @Test func aPublishedPortIsBalancedRoundRobinOverTasksInAFixedOrder() {
     let port = PublishedPort(hostPort: 8080, containerPort: 80)
     let script = rules.script(publishing: [
       PublishedTask(address: "10.88.0.3", ports: [port]), PublishedTask(address: "10.88.0.2", ports: [port]),
@@ -30,7 +30,7 @@ import Testing
       "for the moment in which the map is replaced")
   }
 
-  @Test func aPortOnOneAddressIsMatchedBeforeItsWildcard() throws {
+  @Test func aPortRuleForASpecificAddressPrecedesTheWildcardRule() throws {
     let script = rules.script(publishing: [
       PublishedTask(address: "10.88.0.2", ports: [PublishedPort(hostPort: 53, containerPort: 53, transport: .udp)]),
       PublishedTask(

@@ -40,7 +40,7 @@ import Testing
 
   private mutating func backends() -> [IPv4Address]? { router.takeUpdate()?.routes["s0"]?.backends.map(\.address) }
 
-  @Test mutating func aSilentNodesTasksGetTrafficOnlyAsALastResort() {
+  @Test mutating func tasksOnASilentNodeGetTrafficOnlyAsALastResort() {
     router.apply(Changes(updated: [Self.task(on: 1), Self.task(on: 2)]))
     #expect(backends() == [Self.address(1), Self.address(2)])
     router.observe(["n1": PeerHealth(isSilent: true)])
@@ -50,7 +50,7 @@ import Testing
     #expect(backends() == [Self.address(1), Self.address(2)])
   }
 
-  @Test mutating func aNodesOwnTaskReportOverridesTheManagersReport() {
+  @Test mutating func taskReadinessFromTheHostingNodeOverridesReadinessFromTheManager() {
     router.apply(
       Changes(updated: [
         Self.task(on: 0), Self.task(on: 1), Self.task(on: 1, 3, .notReady), Self.task(on: 1, 4, .stopping),
@@ -62,7 +62,7 @@ import Testing
     #expect(backends() == nil, "the same news changes nothing")
   }
 
-  @Test mutating func aCompleteViewReplacesAllEarlierRecords() {
+  @Test mutating func aFullUpdateReplacesAllEarlierRoutingRecords() {
     router.apply(Changes(updated: [Self.task(on: 1)]))
     let kept = router.records.values.filter { $0 != Self.task(on: 1) }
     #expect(router.apply(Changes(updated: kept), isComplete: true) == ["task/t1.2"])
@@ -144,7 +144,7 @@ import Testing
     return router.takeUpdate()?.routes["s0"]?.targets.map(\.address)
   }
 
-  @Test mutating func aStackServiceRoutesToRunningTasksUntilOneIsReady() {
+  @Test mutating func aStackServiceFallsBackToUnreadyTasksWhileNoTaskIsReady() {
     #expect(targets(after: Self.task(on: 1, 9, .notReady)) == [], "outside a stack")
     #expect(targets(after: Self.stackTask(on: 1)) == [Self.address(1)], "it may run unreported")
     #expect(targets(after: Self.stackTask(on: 2) { $0.isRunning = true }) == [Self.address(2)])
@@ -221,7 +221,7 @@ import Testing
     }
   }
 
-  @Test mutating func aPeerIsLostAfterFourSilentTicksInARow() {
+  @Test mutating func aPeerIsDeclaredLostAfterFourConsecutiveTicksOfSilence() {
     router.apply(Changes(updated: [Self.task(on: 1)]))
     var loss = PeerLoss()
     let resets = [true, true, true, false, true, true, true, true, true, true].map { isSilent in
@@ -235,7 +235,7 @@ import Testing
     #expect(route?.backends == [] && route?.absent == ["t1.2"])
   }
 
-  @Test mutating func aSilentPeerIsLostAsSoonAsItsTasksAreRemoved() {
+  @Test mutating func aSilentPeerIsDeclaredLostAsSoonAsItsTasksAreRemoved() {
     router.apply(Changes(updated: [Self.task(on: 1), Self.task(on: 2)]))
     var loss = PeerLoss()
     #expect(loss.update(["n1": PeerHealth(isSilent: true)], in: router) == [])

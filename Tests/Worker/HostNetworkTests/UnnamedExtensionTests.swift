@@ -31,12 +31,12 @@ import Testing
     #expect(closedPorts(policy: "drop", Self.ssh, Self.range) == [7946])
   }
 
-  @Test func aRejectWithACommentClosesThePortsOfLaterRules() {
+  @Test func aCommentedRejectRuleBlocksPortsThatLaterRulesAccept() {
     let reject: Rule = (#"-m comment --comment "no -m tcp" -j REJECT"#, [Self.unnamed, Self.unnamed])
     #expect(closedPorts(policy: "accept", Self.ssh, reject, Self.range) == [7946, 8080])
   }
 
-  @Test func aFinalLogRuleClosesNothing() {
+  @Test func aTrailingLogRuleBlocksNoPorts() {
     #expect(closedPorts(policy: "accept", ("-j LOG", [Self.unnamed])).isEmpty)
   }
 }

@@ -98,7 +98,7 @@ struct ArchiveImportTests {
   }
 
   @Test(arguments: [("-C in site", 1), ("-C in ./site", 2), ("-C in .", 2), ("in", 2), ("./in/site", 3)])
-  func anArchiveWithOneTopDirectoryGetsARemarkOnHowMuchToStrip(members: String, count: Int) async throws {
+  func importingAnArchiveWithOneTopDirectorySuggestsStripComponents(members: String, count: Int) async throws {
     #expect(try await load("tar -c \(members)").first?.hasSuffix("--strip-components \(count)") == true)
     try await node.directories.delete("a")
     #expect(try await load("tar -c \(members)", strip: count) == [])
@@ -119,7 +119,7 @@ struct ArchiveImportTests {
   @Test(arguments: [
     ("-C in/site f", 0, "70:71 2700"), ("-C in site/f", 1, "70:71 2700"), ("-C in/site .", 0, "33:34 750"),
   ])
-  func anImportKeepsTheVolumesOwnerUnlessTheArchiveHasATopEntry(members: String, strip: Int, top: String) async throws {
+  func anImportKeepsTheVolumeOwnerIfTheArchiveHasNoRootEntry(members: String, strip: Int, top: String) async throws {
     try await node.directories.make("old", name: "data")
     try await node.shell("chown 70:71 volumes/old/data; chmod 2700 volumes/old/data")
     try await load("tar -c \(members)", strip: strip, replaces: "old")

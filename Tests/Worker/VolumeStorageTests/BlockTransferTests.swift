@@ -98,7 +98,7 @@ import Testing
     try await scratch.shell("cmp source/f incoming/data/f; test $(stat -c %b incoming/data/f) -lt 18000")
   }
 
-  @Test func aFileWhoseGrowthDoesNotFitIsLeftToRsync() async throws {
+  @Test func aBlockTransferIsSkippedIfTheGrownFileWouldNotFitOnTheDisk() async throws {
     try await scratch.shell("mkdir volumes; mount -t tmpfs -o size=12m tmpfs volumes; cp -a source volumes/data")
     #expect(try await preparedTree(in: "volumes").wantsBlocks)
     try await scratch.shell("head -c 4M /dev/urandom >>source/f")
@@ -106,7 +106,7 @@ import Testing
   }
 
   @Test(arguments: ["rm f", "truncate -s 5M f", "rm f; mkfifo f", "head -c 9M /dev/zero >../other; ln -sf ../other f"])
-  func aFileThatCannotBeReadIsLeftToRsync(_ change: String) async throws {
+  func aBlockTransferLeavesUnreadableFilesToRsync(_ change: String) async throws {
     try await scratch.shell("cp -a source/f before")
     let tree = try await preparedTree()
     try await scratch.shell("cd source; \(change)")
@@ -117,7 +117,7 @@ import Testing
   }
 
   @Test(arguments: ["ln source/f source/g", "truncate -s 1M incoming/data/f"])
-  func hardLinksAndNewFilesAreLeftToRsync(_ change: String) async throws {
+  func aBlockTransferSkipsHardLinksAndNewFiles(_ change: String) async throws {
     try await scratch.shell(change)
     #expect(try await !preparedTree().wantsBlocks)
   }

@@ -77,7 +77,7 @@ import Testing
       "rm link; mkdir link; touch link/planted", "truncate -s 5000 big", "fallocate -p -o 4096 -l 256K big",
       "chown 5 d/hard; chmod 700 .", "rm -r ./*",
     ], [false, true])
-  func aCopyFollowsEachKindOfChangeToItsOriginal(_ change: String, justBeforeTheFreeze: Bool) async throws {
+  func copyingAgainAppliesEveryKindOfChangeInTheSource(_ change: String, justBeforeTheFreeze: Bool) async throws {
     try await scratch.shell(
       """
       mkdir outside; cd source; mkdir d; echo a >a; echo b >b; ln a d/hard; ln -s \(scratch.base)/outside link
@@ -107,7 +107,7 @@ import Testing
     #expect(try await scratch.shell(times) == before)
   }
 
-  @Test func aCopySeesWritesToADirtyMappedPage() async throws {
+  @Test func aCopyIncludesUnflushedWritesToAMemoryMappedFile() async throws {
     try await scratch.shell("truncate -s 4096 source/mapped")
     let file = open("\(scratch.base)/source/mapped", O_RDWR | O_CLOEXEC)
     defer { close(file) }
@@ -179,7 +179,7 @@ import Testing
     #expect(try await scratch.shell("ls volumes") == "")
   }
 
-  @Test func aLinkInAMountedPathMustStayInIt() async throws {
+  @Test func aCopyRefusesASymlinkThatEscapesAMountedPath() async throws {
     try await scratch.shell("mkdir outside source/d; ln -s ../outside source/out; ln -s d source/in; ln -s source own")
     try PathNotes(directories: scratch.directories).update("other") { _ in
       var note = StoredRecord(name: "other")
@@ -202,7 +202,7 @@ import Testing
   }
 
   @Test(arguments: [("missing", "may not be mounted"), (".", "own volumes"), ("source", "directories deep")])
-  func aMissingTooDeepOrSelfContainingPathIsNotCopied(_ path: String, _ reason: String) async throws {
+  func copyingFailsIfThePathIsMissingOrTooDeepOrWouldContainTheCopy(_ path: String, _ reason: String) async throws {
     try await scratch.shell("mkdir -p source/\(String(repeating: "d/", count: 210))")
     let error = await #expect(throws: WarrenError.self) { try await copy(path) }
     #expect(error?.message.contains(reason) == true)
@@ -224,7 +224,7 @@ import Testing
     try await expectEqual()
   }
 
-  @Test func onlyIdleUnwantedCopiesAreRemoved() async throws {
+  @Test func cleanupKeepsCopiesThatAreInUseOrStillWanted() async throws {
     try await scratch.shell("mkdir -p volumes/kept.copy volumes/old.copy volumes/kept.dump volumes/old/data")
     try await store.withCopy(of: ["v": try await locate()], freeze: { try await $0() }) { _ in
       try await store.removeIdle { $0 == "kept" }
@@ -232,7 +232,7 @@ import Testing
     #expect(try await scratch.shell("ls volumes") == "kept.copy\nold\nv.copy\n")
   }
 
-  @Test func onlyACompleteDumpIsPassedOn() async throws {
+  @Test func aFailedOrOversizedDatabaseDumpIsDiscarded() async throws {
     try await scratch.useSmallDisk()
     func dump(_ script: String) async throws -> String {
       try await store.withDump(of: "v", name: "v", from: scratch.output(of: script)) {

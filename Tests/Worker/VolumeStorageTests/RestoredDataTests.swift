@@ -42,7 +42,7 @@ import Testing
     try await scratch.shell("cd srv/db; echo -n $(stat -c %u:%a .; grep . *)")
   }
 
-  @Test(arguments: [false, true]) func theFilesThatARestoreReplacesGoToTheTrash(isMountPoint: Bool) async throws {
+  @Test(arguments: [false, true]) func aRestoreMovesTheReplacedFilesToTheTrash(isMountPoint: Bool) async throws {
     if isMountPoint { try await scratch.useSmallDisk() }
     try await makePath(isMountPoint: isMountPoint)
     defer { unmount() }
@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: [false, true], 0...6)
-  func aRestoresSwitchIsUndoneAfterACrashAtAnyRename(isMountPoint: Bool, renames: Int) async throws {
+  func aRestoreCanBeUndoneAfterACrashAtAnyRename(isMountPoint: Bool, renames: Int) async throws {
     try await makePath(isMountPoint: isMountPoint)
     defer { unmount() }
     try await stage()
@@ -77,7 +77,7 @@ import Testing
     await #expect(throws: WarrenError.self) { try await step(.install) }
   }
 
-  @Test func replacedFilesThatDoNotFitTheTrashStayBesideThePath() async throws {
+  @Test func aRestoreLeavesReplacedFilesNextToThePathIfTheTrashHasNoRoom() async throws {
     try await scratch.useSmallDisk()
     try await makePath(isMountPoint: false)
     try await scratch.shell("head -c 900000 /dev/urandom >srv/db/large")
@@ -87,7 +87,7 @@ import Testing
     #expect(try await scratch.shell("ls srv/.warren-restore-\(Self.id)/old/db; ls volumes") == "a\nb\nlarge\n")
   }
 
-  @Test func aFileBehindALinkIsRestoredAtTheLinksTarget() async throws {
+  @Test func restoringToASymlinkReplacesItsTargetFile() async throws {
     try await scratch.shell("mkdir srv; echo old >real; ln -s ../real srv/db")
     try await stage("echo new >data")
     try await step(.install)
@@ -95,7 +95,7 @@ import Testing
     #expect(try await scratch.shell("test -L srv/db; cat real volumes/\(Self.id).trash/data/real") == "new\nold\n")
   }
 
-  @Test func aRestoreIsRefusedInADirectoryThatAContainerWritesTo() async throws {
+  @Test func aRestoreIsRefusedWhileAContainerCanWriteToTheParentDirectory() async throws {
     try await makePath(isMountPoint: false)
     let error = await #expect(throws: WarrenError.self) { try await stage(writers: ["\(scratch.base)/srv": "web"]) }
     #expect(error?.message.contains("service stop web") == true)

@@ -58,14 +58,14 @@ import Testing
     #expect(try await copy(before: change) == 1)
   }
 
-  @Test(arguments: changes) func aSkippedEntryChangedBeforeTheFreezeCausesASecondFreeze(_ change: String) async throws
+  @Test(arguments: changes) func aCopyFreezesAgainIfASkippedFileChangedBeforeTheFreeze(_ change: String) async throws
   {
     #expect(try await copy(before: change) == 2)
   }
 
   /// A change after the thaw may hide one from before the freeze, which the copy would lack.
   @Test(arguments: changes + ["mv busy other", "rm -r cold; touch cold"])
-  func aSkippedEntryThatChangedAfterTheThawCausesASecondFreeze(_ change: String) async throws {
+  func aCopyFreezesAgainIfASkippedFileChangedAfterTheThaw(_ change: String) async throws {
     #expect(try await copy(after: change) == 2)
   }
 

@@ -92,7 +92,7 @@ import Testing
     #expect(throws: WarrenError.self) { try subpath.open(names) }
   }
 
-  @Test func aSubpathThatBecomesALinkAfterItIsOpenedMountsTheOriginal() async throws {
+  @Test func replacingAnOpenedSubpathWithASymlinkDoesNotRedirectTheMount() async throws {
     let subpath = Subpath(path: "in", root: root, volume: "data")
     let descriptor = try subpath.open([Array("in".utf8)])
     defer { close(descriptor) }

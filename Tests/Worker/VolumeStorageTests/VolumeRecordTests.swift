@@ -20,7 +20,7 @@ struct VolumeRecordTests {
 
   private func list() async -> [VolumeCopy] { await node.directories.list(nil, withSizes: false) }
 
-  @Test func aVolumeRecordSurvivesAnImportAndItsLastUseNeverDecreases() async throws {
+  @Test func volumeMetadataSurvivesAnImportAndTheLastUseTimeNeverDecreases() async throws {
     var volume = volume()
     volume.labels = ["backup": "daily"]
     volume.origin = .init(project: "shop", path: "./data")
@@ -36,7 +36,7 @@ struct VolumeRecordTests {
   @Test(arguments: [
     "rm record.json", "echo '{\"na' >record.json", "echo '{\"version\":2,\"name\":\"x\"}' >record.json",
   ])
-  func aMissingOrDamagedRecordHidesNoData(damage: String) async throws {
+  func aVolumeWithMissingOrDamagedMetadataIsStillListed(damage: String) async throws {
     try await node.start(volume())
     try await node.shell("cd volumes/a; echo x >data/f; \(damage)")
     #expect(await list() == [VolumeCopy(dataID: "a", name: "data")])
@@ -80,7 +80,7 @@ struct VolumeRecordTests {
     #expect(try await node.shell("ls volumes; cat volumes/a/data/f") == "a\nx\n")
   }
 
-  @Test func deleteRemovesATrashedVolumeAndPurgeKeepsALiveOne() async throws {
+  @Test func deleteAlsoRemovesATrashedVolumeButPurgeIgnoresAnUntrashedVolume() async throws {
     try await node.start(volume())
     try await trash.purge("a")
     try await trash.add(VolumeCopy(volume()))

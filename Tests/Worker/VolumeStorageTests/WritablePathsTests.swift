@@ -55,13 +55,13 @@ import Testing
     await #expect(throws: WarrenError.self, "a restart opens it again") { try await self.mounting("app/conf") }
   }
 
-  @Test func anInnerWritableDirectoryConfinesItsOwnLinks() async throws {
+  @Test func aSymlinkMayNotEscapeANestedWritableDirectory() async throws {
     try await mounter().noteWritable("\(base)/app/conf")
     try await shell("mkdir app/other; ln -s ../other app/conf/link")
     await #expect(throws: WarrenError.self) { try await self.mounting("app/conf/link") }
   }
 
-  @Test func aMountedLinkStaysAllowedWhenItsDirectoryBecomesWritable() async throws {
+  @Test func aPreviouslyMountedSymlinkStaysAllowedWhenItsDirectoryBecomesWritable() async throws {
     try await shell("mkdir apps; ln -s ../secret apps/data")
     #expect(try await mounting("apps/data") == "outside\n")
     try await mounter().noteWritable("\(base)/apps")
@@ -70,13 +70,13 @@ import Testing
     await #expect(throws: WarrenError.self) { try await self.mounting("apps/data") }
   }
 
-  @Test func aWritableDirectoryWithoutADataRecordAlsoConfinesItsLinks() async throws {
+  @Test func aSymlinkMayNotEscapeAWritableDirectoryThatHasNoDataRecord() async throws {
     try await shell("ln -s /etc out")
     try await mounter().noteWritable("/tmp")
     await #expect(throws: WarrenError.self) { try await self.mounting("out", ":") }
   }
 
-  @Test func aBindVolumesDeviceMayNotLeaveAWritableDirectoryByALink() async throws {
+  @Test func aBindVolumeMayNotEscapeAWritableDirectoryThroughASymlink() async throws {
     func mounting(device: String) async throws -> String {
       var volume = ClusterVolume(id: "a", name: "data")
       volume.options = VolumeOptions(["type": "none", "o": "bind", "device": "\(base)/\(device)"])
@@ -93,13 +93,13 @@ import Testing
   }
 
   @Test(arguments: ["ln -s ../secret", "mkdir"])
-  func noDirectoryIsMadeThroughANameThatIsNotUTF8(command: String) async throws {
+  func aNonUTF8PathComponentPreventsDirectoryCreation(command: String) async throws {
     try await shell(#"name=$(printf '\377'); \#(command) "app/$name"; ln -s "$name" app/out"#)
     await #expect(throws: WarrenError.self) { try await self.mounter().makeDirectory("\(self.base)/app/out/new") }
     #expect(try await shell("find . -name new") == "")
   }
 
-  @Test func noDirectoryIsMadeThroughALinkWhosePathIsTooLongToRead() async throws {
+  @Test func aSymlinkWithAnOverlongResolvedPathPreventsDirectoryCreation() async throws {
     let deep = Array(repeating: String(repeating: "d", count: 250), count: 9).joined(separator: "/")
     try await shell("mkdir -p app/\(deep); ln -s \(deep) app/a; mkdir -p app/a/\(deep); ln -s \(deep) app/a/b")
     try await shell("ln -s \(base)/secret app/a/b/out")
@@ -107,7 +107,7 @@ import Testing
     #expect(try await shell("rm -r app; ls secret") == "file\n")
   }
 
-  @Test func noDirectoryIsMadeOrCopiedThroughALinkThatLeadsOut() async throws {
+  @Test func anEscapingSymlinkPreventsDirectoryCreationAndCopying() async throws {
     try await shell("ln -s ../secret app/out")
     await #expect(throws: WarrenError.self) { try await self.mounter().makeDirectory("\(self.base)/app/out/new") }
     #expect(try await shell("ls secret") == "file\n")

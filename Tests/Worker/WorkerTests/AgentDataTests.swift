@@ -15,7 +15,7 @@ struct AgentDataTests {
 
   private let binding = VolumeBinding(ClusterVolume(id: "p", path: "/srv/db", on: "n1"), at: "/data", pins: true)
 
-  @Test func aWriterWaitsForAnotherServiceThatStillWritesToItsPath() async throws {
+  @Test func aTaskWaitsUntilAnotherServiceStopsWritingToAnOverlappingPath() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         await node.engine.setStubborn("old")
@@ -66,7 +66,7 @@ struct AgentDataTests {
     }
   }
 
-  @Test func aNewTaskStartsOnlyAfterItsBindingsAreVerified() async throws {
+  @Test func aNewTaskDoesNotStartWhileItAwaitsVerification() async throws {
     try await AgentFixture.with { node in
       try await node.life { agent in
         for id: TaskID in ["t", "unwanted"] {

@@ -66,7 +66,7 @@ struct AgentEngineTests {
     }
   }
 
-  @Test func aFailingEnginesFirstErrorIsKeptUntilItRecovers() {
+  @Test func theFirstContainerEngineErrorIsKeptUntilTheEngineRecovers() {
     struct Silence: Error { let number: Int }
     let words: (any Error) -> String = { "\(($0 as? Silence)?.number ?? 0)" }
     let ill = EngineState.unknown.after(.failure(Silence(number: 1)), words: words)

@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  @Test func aWithdrawnSecretLeavesNoSealedCopy() async throws {
+  @Test func anUnassignedSecretIsErasedFromTheJournalFiles() async throws {
     try await AgentFixture.with { node in
       try await start(secret(), on: node)
       let journal = try Journal(path: node.journalPath)
@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func aContainerGetsItsSecretVariablesAndOnlyItsOwnRegistrysLogin() async throws {
+  @Test func aContainerGetsItsSecretVariablesAndOnlyTheLoginForItsRegistry() async throws {
     try await AgentFixture.with { node in
       let logins = ["docker.io", "other.example"].map {
         NodeSecret(id: .init($0), kind: .registry, name: $0, data: Array($0.utf8))

@@ -31,7 +31,7 @@ struct AgentSessionTests {
     }
   }
 
-  @Test func everyNewSessionCarriesAssignmentsAndReports() async throws {
+  @Test func assignmentsAndStatusReportsResumeAfterEveryReconnect() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         for round in 1...5 {

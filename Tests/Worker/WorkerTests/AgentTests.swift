@@ -19,7 +19,7 @@ struct AgentTests {
     }
   }
 
-  @Test func anUnknownTaskIsUnavailableBeforeRecoveryAndNotFoundAfter() async throws {
+  @Test func lookingUpAnUnknownTaskReturnsUnavailableUntilTheWorkerHasRecovered() async throws {
     try await AgentFixture.with { node in
       let early = try await node.agent()
       #expect(try await #require(throws: WarrenError.self) { try await early.container(of: "t") }.code == .unavailable)
@@ -183,7 +183,7 @@ struct AgentTests {
     }
   }
 
-  @Test func aTaskTheWorkerNeverHadIsReportedAsEnded() async throws {
+  @Test func aTaskAssignedAsShutDownIsReportedWithoutBeingStarted() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         var task = node.task()

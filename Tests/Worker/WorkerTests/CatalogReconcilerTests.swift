@@ -51,7 +51,7 @@ import Testing
     AdoptedContainer(container: TaskContainer(task: task, attempt: 0), isServing: isServing)
   }
 
-  @Test func onlyATaskThatUsesTheDockerAPIGetsItsSocket() async throws {
+  @Test func theDockerSocketIsMountedOnlyForTasksThatUseTheDockerAPI() async throws {
     try await life(journal: state(["shop"])) { catalog in
       #expect(try await catalog.inputs(for: .sample()).mounts.isEmpty)
       #expect(inode == nil)

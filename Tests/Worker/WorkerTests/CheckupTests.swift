@@ -91,7 +91,7 @@ struct CheckupTests {
       "one success is enough")
   }
 
-  @Test func aTaskHeldOutOfServiceIsReadyButNotPublished() {
+  @Test func aTaskWithheldFromTrafficCanBeReadyWithoutBeingPublished() {
     var (machine, begun) = running { $0.readiness = check() }
     var told = machine.container.task
     told.isStandby = true
@@ -112,7 +112,7 @@ struct CheckupTests {
     #expect(!begun.contains(.publish(false)), "it is in none")
   }
 
-  @Test func aTaskWithoutAReadinessCheckIsPublishedOnlyWhenInService() {
+  @Test func aTaskWithheldFromTrafficStaysUnpublishedEvenWithoutAReadinessCheck() {
     var standby = task { _ in }
     standby.isStandby = true
     var machine = TaskMachine(record: TaskRecord(assigned: standby), boot: BootID(rawValue: "1"))
@@ -207,7 +207,7 @@ struct CheckupTests {
   }
 
   @Test(arguments: [Checkup.Role.liveness, .image])
-  func aComposeOrImageCheckRestartsOnlyAfterItsFirstSuccess(_ role: Checkup.Role) {
+  func aComposeOrImageHealthCheckRestartsAContainerOnlyAfterPassingOnce(_ role: Checkup.Role) {
     var (machine, _) = running(imageCheck: check()) {
       if role == .liveness { $0.liveness = check { $0.waitsForFirstSuccess = true } }
     }
@@ -227,7 +227,7 @@ struct CheckupTests {
     #expect(begun.contains(.probe(.image, check { $0.retries = 9 }, after: .zero)))
   }
 
-  @Test func theImagesCheckDecidesReadinessAndLivenessUnlessOverridden() {
+  @Test func theImageHealthCheckDecidesReadinessAndLivenessUnlessOverridden() {
     let image = check { $0.probe = .exec(["true"]) }
     var (machine, begun) = running(imageCheck: image) { _ in }
     #expect(begun.contains(.start(isPublished: false)) && begun.contains(.probe(.image, image, after: .zero)))

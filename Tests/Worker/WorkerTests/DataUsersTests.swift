@@ -13,7 +13,7 @@ import Testing
     _ = users.add(.init(service: "admin", written: ["/srv/db2"], read: ["/srv/db"]), as: "admin")
   }
 
-  @Test func dataUsersFindNestedWritersAndEscapingLinks() {
+  @Test func writersAndEscapingSymlinksBelowADirectoryAreDetected() {
     var users = DataUsers()
     _ = users.add(.init(service: "monitor", written: ["/"]), as: "m")
     #expect(!users.hasWriter(within: ["/mnt/x"]))
@@ -23,7 +23,7 @@ import Testing
     #expect(users.escapingMount(below: "/srv/data", real: "/mnt/x") == nil)
   }
 
-  @Test func aPathsWritersIncludeMountsAboveAndBelowIt() {
+  @Test func containersThatMountAParentOrChildPathCountAsWriters() {
     #expect(users.writers(of: ["/srv/db"]) == ["db", "run", "above", "below"])
   }
 
@@ -41,7 +41,7 @@ import Testing
     #expect(added == [false, true, true])
   }
 
-  @Test mutating func aDataWatchRemembersAWriterThatHasEnded() {
+  @Test mutating func watchingAPathDetectsAWriterThatHasAlreadyExited() {
     let watch = users.beginWatch(of: ["/data"], blockingWriters: false)
     #expect(!users.sawWriter(during: watch))
     _ = users.add(.init(service: "job", written: ["/data"]), as: "job")

@@ -29,7 +29,7 @@ struct JournalTests {
     }
   }
 
-  @Test func emptyingTheWriteAheadLogKeepsItsReserve() async throws {
+  @Test func emptyingTheWriteAheadLogKeepsItsReservedDiskSpace() async throws {
     try await withFolder { folder in
       let journal = try Journal(path: "\(folder)/worker.sqlite")
       try await journal.renewReserve()

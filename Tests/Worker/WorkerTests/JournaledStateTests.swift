@@ -36,7 +36,7 @@ import Testing
 
   private func execute(_ sql: String) async throws { try await journal.database.write { try $0.execute(sql: sql) } }
 
-  @Test func journaledChangesAccumulateAndACompleteStateReplacesThem() async throws {
+  @Test func theJournalAccumulatesChangesUntilAFullAssignmentReplacesThem() async throws {
     await state.save(assignment(["a", "b"], isComplete: true))
     await state.save(assignment(["c"], removing: ["a"]))
     #expect(try await state.load() == assignment(["b", "c"]))
@@ -44,7 +44,7 @@ import Testing
     #expect(try await state.load() == assignment(["c", "d"]))
   }
 
-  @Test func journalingAnUnchangedCompleteStateWritesNothing() async throws {
+  @Test func savingTheSameFullAssignmentAgainWritesNothing() async throws {
     await state.save(assignment(["a"], isComplete: true))
     let before = try await journal.database.read { $0.totalChangesCount }
     await state.save(assignment(["a"], isComplete: true))
@@ -69,7 +69,7 @@ import Testing
     }
   }
 
-  @Test func aCompleteStateReplacesOrRemovesUnreadableSecrets() async throws {
+  @Test func aFullAssignmentReplacesOrRemovesUnreadableSecrets() async throws {
     await state.save(assignment(["a", "b"], isComplete: true))
     try await execute("UPDATE secret SET sealed = x'00'")
     #expect(try await state.load().secrets.isEmpty)

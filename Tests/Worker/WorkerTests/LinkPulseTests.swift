@@ -17,7 +17,7 @@ struct LinkPulseTests {
     }
   }
 
-  @Test func anUnansweredDialTimesOutAfterTwoSeconds() {
+  @Test func aConnectionAttemptToAManagerTimesOutAfterTwoSeconds() {
     var pulse = LinkPulse()
     #expect(Self.untilLost(&pulse).0 == .seconds(2))
   }
@@ -28,7 +28,7 @@ struct LinkPulseTests {
     #expect(Self.untilLost(&pulse, heardEach: true).0 == .seconds(5))
   }
 
-  @Test func aLinkSendsHeartbeatsAndNoticesSilenceWithinTwoSeconds() {
+  @Test func aWorkerSendsHeartbeatsAndDetectsASilentManagerWithinTwoSeconds() {
     var pulse = LinkPulse()
     pulse.heard()
     pulse.opened(workerInterval: .seconds(2), managerInterval: .milliseconds(500))
@@ -61,17 +61,17 @@ struct LinkPulseTests {
     return nil
   }
 
-  @Test func receivedDataKeepsALinkAliveButPingsDoNot() {
+  @Test func receivedDataKeepsAManagerConnectionAliveButPingsDoNot() {
     #expect(Self.lifetime(Self.opened()) { $0 * 1400 } == nil)
     #expect(Self.lifetime(Self.opened()) { $0 * 39 } == .milliseconds(1500))
   }
 
-  @Test func workInProgressExtendsALinksSilenceLimit() {
+  @Test func aBusyWorkerWaitsLongerForASilentManager() {
     #expect(Self.lifetime(Self.opened(), hasOperations: true) { _ in 0 } == .seconds(5))
     #expect(Self.lifetime(Self.opened()) { min($0, 3) * 1400 } == .seconds(6), "a message that stalls after 1 s")
   }
 
-  @Test func aWorkerWaitsLongerForItsOnlyManagerOnceConnected() {
+  @Test func aConnectedWorkerWaitsLongerIfThereIsNoOtherManager() {
     var open = Self.opened()
     open.hasAlternative = false
     #expect(Self.lifetime(open) { _ in 0 } == .seconds(6))

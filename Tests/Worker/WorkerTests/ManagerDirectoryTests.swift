@@ -58,7 +58,7 @@ struct ManagerDirectoryTests {
     for _ in 0..<10 { #expect(directory.order { .random(in: 0..<1) } == ["d", "a", "b", "c"]) }
   }
 
-  @Test func emptyOrUnchangedManagerListsAreIgnoredAndLongOnesAreCut() {
+  @Test func emptyOrUnchangedManagerListsAreIgnoredAndLongListsAreTruncated() {
     var directory = ManagerDirectory(seeds: ["a"])
     let one = Self.managers(["a": 1])
     let many = (0..<1000).map { ManagerAddress(node: NodeID("m\($0)"), address: "m\($0):1") }

@@ -50,7 +50,7 @@ final class OwnPortReconcilerTests: Sendable {
 
   private func awaitYield() async throws { try await eventually("the yield") { !record.read().isEmpty } }
 
-  @Test func aYieldedPortStaysYieldedForAReplacementTaskAndIsThenTakenBack() async throws {
+  @Test func theDaemonReclaimsItsPortOnlyAfterNoTaskHasNeededItForAWhile() async throws {
     try await withDaemon(journal: .complete([task()])) { ports, holder in
       try await awaitYield()
       await ports.take(.complete([]))
@@ -70,7 +70,7 @@ final class OwnPortReconcilerTests: Sendable {
     }
   }
 
-  @Test func aRefusedPortYieldFailsTheTaskUntilTheSecondPortIsOpen() async throws {
+  @Test func aTaskCannotTakeTheDaemonPortUntilTheAlternatePortIsOpen() async throws {
     refusal.withLockedValue { $0 = WarrenError(.failedPrecondition, "open 24781/tcp") }
     try await withDaemon(journal: .complete([task()])) { ports, holder in
       try await awaitSleep(OwnPortReconciler.retryDelay)
@@ -83,7 +83,7 @@ final class OwnPortReconcilerTests: Sendable {
     }
   }
 
-  @Test func aRestartedDaemonYieldsItsPortAgainWithoutAManager() async throws {
+  @Test func aRestartedDaemonGivesItsPortToATaskAgainWithoutAManager() async throws {
     try await withDaemon(journal: .complete([task()])) { _, _ in try await awaitYield() }
     refusal.withLockedValue { $0 = WarrenError(.unavailable, "no manager") }
     try await withDaemon(journal: .complete([task()])) { ports, holder in
@@ -92,7 +92,7 @@ final class OwnPortReconcilerTests: Sendable {
     }
   }
 
-  @Test func aPortIsYieldedToARunningContainerEvenWithoutAJournal() async throws {
+  @Test func theDaemonGivesItsPortToARunningContainerEvenWithoutAJournal() async throws {
     let container = AdoptedContainer(container: TaskContainer(task: task(), attempt: 0), isServing: true)
     try await withDaemon(journal: Assignment(), running: [container]) { _, holder in
       try await awaitYield()
@@ -100,7 +100,7 @@ final class OwnPortReconcilerTests: Sendable {
     }
   }
 
-  @Test func aRemoteMeshPortClaimsADaemonPortOnlyIfTheProtocolMatches() {
+  @Test func aMeshPortOnAnotherNodeConflictsWithADaemonPortOnlyForTheSameProtocol() {
     var endpoint = TaskEndpoint(id: "t", service: "s", node: "other", address: IPv4Address(rawValue: 2))
     endpoint.meshPorts = [8080, 51820].map { PublishedPort(hostPort: $0, containerPort: 80) }
     var state = Assignment()

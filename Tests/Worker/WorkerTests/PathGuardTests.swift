@@ -47,7 +47,7 @@ import VolumeStorage
     await #expect(throws: WarrenError.self) { try await self.volumes.inputs(for: task) }?.message ?? ""
   }
 
-  @Test func aMissingPathThatHadDataIsNotCreatedAgain() async throws {
+  @Test func aPathIsNotRecreatedEmptyAfterItsDataGoesMissing() async throws {
     let path = "\(base)/new"
     try await volumes.inputs(for: task(path))
     #expect(rmdir(path) == 0)
@@ -63,7 +63,7 @@ import VolumeStorage
     #expect(exists(path))
   }
 
-  @Test(arguments: ["", "/db"]) func anEmptyDirectoryUnderAMissingDiskIsRefused(below: String) async throws {
+  @Test(arguments: ["", "/db"]) func aBindMountIsRefusedWhileItsDiskIsUnmounted(below: String) async throws {
     let path = disk + below
     try makeDirectory(path)
     try mountDisk()
@@ -81,7 +81,7 @@ import VolumeStorage
     #expect(await volumes.paths.survey([path]).paths == [path: .empty])
   }
 
-  @Test func aBindVolumesDeviceOnAMissingDiskIsRefused() async throws {
+  @Test func aBindVolumeIsRefusedWhileItsDiskIsUnmounted() async throws {
     var volume = ClusterVolume(id: "v", name: "data")
     volume.options = VolumeOptions(["type": "none", "o": "bind", "device": disk])
     var task = ClusterTask.sample { $0.mounts = [Mount(kind: .volume, source: "data", target: "/data")] }
@@ -93,7 +93,7 @@ import VolumeStorage
     #expect(await volumes.paths.survey([]).copies.isEmpty)
   }
 
-  @Test func thePathOfAnAlreadyRunningTaskIsNotedAsHavingData() async throws {
+  @Test func theUnmountedDiskCheckAlsoCoversTasksThatWereAlreadyRunning() async throws {
     try mountDisk()
     var running = task(disk)
     running.status.state = .running
@@ -106,7 +106,7 @@ import VolumeStorage
     #expect(await refusal(of: task(disk)).contains("had data and is empty"))
   }
 
-  @Test func pathNotesAreNotListedAsVolumesAndDeletingOneKeepsItsFiles() async throws {
+  @Test func aTrackedHostPathIsNotListedAsAVolumeAndUntrackingItKeepsItsFiles() async throws {
     let path = "\(base)/contents"
     for seconds: Int64 in [300, 200] { try await volumes.inputs(for: task(path, usedAt: seconds)) }
     let notes = await volumes.paths.survey([]).copies
@@ -118,7 +118,7 @@ import VolumeStorage
     #expect(exists("\(path)/db/table"))
   }
 
-  @Test func aFileSystemThatHangsIsLeftOutOfASurvey() async throws {
+  @Test func aSurveyOfPathsOmitsAHungFileSystem() async throws {
     try makeDirectory("\(disk)/lost+found")
     try Data().write(to: URL(filePath: "\(base)/file"))
     let expected: [String: NodeData.PathState] = [

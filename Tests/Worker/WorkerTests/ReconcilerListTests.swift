@@ -85,7 +85,7 @@ import Testing
     }
   }
 
-  @Test func aFailedPrepareReleasesEveryReconcilerBeforeTheNextAttempt() async throws {
+  @Test func allReconcilersCleanUpAfterAFailedPreparationBeforeTheRetry() async throws {
     calls.failing.withLockedValue { $0 = ["prepare b"] }
     try await withNode { node in
       try await node.life { _ in
@@ -99,7 +99,7 @@ import Testing
     }
   }
 
-  @Test func aReconcilerIsReleasedOnlyAfterTheContainerAndLaterReconcilers() async throws {
+  @Test func reconcilersCleanUpInReverseOrderOnlyAfterTheContainerIsRemoved() async throws {
     try await withNode { node in
       try await node.life { _ in
         await node.manager.assign(node.task())
@@ -162,7 +162,7 @@ import Testing
     }
   }
 
-  @Test func aStartWithoutManagersGivesReconcilersTheJournaledState() async throws {
+  @Test func reconcilersStartFromTheJournalWhenNoManagerIsReachable() async throws {
     try await withNode { node in
       let secret = NodeSecret(id: "s.1", name: "db", data: [1])
       await node.manager.grant([secret])

@@ -27,7 +27,7 @@ struct StoppedTaskAccessTests {
     }
   }
 
-  @Test func aFileCopyStallsOnlyWhileItWaitsForTheClient() async throws {
+  @Test func aFileCopyTimesOutOnlyWhileItWaitsForTheClient() async throws {
     let clock = ManualClock()
     let watch = StallWatch()
     let copy = Task { try await watch.run(clock: clock) { try await Task.sleep(for: .seconds(60)) } }

@@ -121,7 +121,7 @@ struct TaskMachineTableTests {
     }
   }
 
-  @Test func theTaskMachineIgnoresARepeatedForgottenEvent() {
+  @Test func unassigningATaskASecondTimeDoesNothing() {
     for phase in Phase.allCases where phase != .waiting && phase != .ended {
       var machine = machine(in: phase)
       #expect(machine.handle(.forgotten, now: start).first == .save, "\(phase)")
@@ -161,7 +161,7 @@ struct TaskMachineTableTests {
     #expect(machine.record.restarts == before.restarts && machine.record.next == nil)
   }
 
-  @Test func anInterruptedRemovalEndsATaskThatIsNoLongerWanted() {
+  @Test func anUnwantedTaskShutsDownAfterItsInterruptedContainerRemovalFinishes() {
     var record = machine(in: .removing).record
     record.task.desiredState = .shutdown
     var machine = TaskMachine(record: record, boot: .unknown)
@@ -189,7 +189,7 @@ struct TaskMachineTableTests {
     #expect(machine.phase == .running(since: start))
   }
 
-  @Test func aTaskForgottenWhileItsContainerIsRemovedIsDroppedAfterwards() {
+  @Test func anUnassignedTaskIsForgottenOnlyAfterItsContainerIsRemoved() {
     let record = machine(in: .ended).record
     var machine = TaskMachine(record: record, boot: .unknown)
     #expect(machine.handle(.begin(nil), now: start).map(name) == ["shutdown", "remove"])

@@ -43,7 +43,7 @@ import Testing
     return events.flatMap { machine.handle($0, now: start) }
   }
 
-  @Test func aContainersKeptFilesAreRemovedOnlyWhenItsTaskIsReplaced() {
+  @Test func containerFilesKeptAcrossRestartsAreRemovedOnlyWhenTheTaskIsReplaced() {
     var machine = running {
       $0.container.options.keepsFiles = true
       $0.restart.condition = .onFailure
@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func aPostStartHookRunsAgainAfterAFailureOrWithNewFiles(keepsFiles: Bool) {
+  func aPostStartHookRerunsOnRestartUnlessItSucceededAndFilesAreKept(keepsFiles: Bool) {
     var machine = running {
       $0.container.options.keepsFiles = keepsFiles
       $0.container.options.postStart = [LifecycleHook(command: ["true"])]
@@ -77,7 +77,7 @@ import Testing
     #expect(states(machine.handle(.removed(), now: start)) == [.waiting])
   }
 
-  @Test func onlyTheResultOfTheCurrentImageRequestIsReported() {
+  @Test func theResultOfAnOutdatedImagePullIsNotReported() {
     var machine = running()
     let request = ImageRequest(reference: "web:2", revision: 2, at: start)
     var asked = task()
@@ -159,7 +159,7 @@ import Testing
     #expect(machine.container.id == "t-1")
   }
 
-  @Test func aCrashIsReportedBeforeItIsJournaledAndItsContainerRemoved() {
+  @Test func aCrashIsReportedBeforeTheJournalWriteAndTheContainerRemoval() {
     var machine = running()
     var expected = machine.record.status
     expected.health = TaskHealth(state: .starting, isReady: false, output: "exited with 1")
@@ -168,7 +168,7 @@ import Testing
     #expect(!machine.record.status.isUp)
   }
 
-  @Test func aContainerThatCompletesSendsNoUnreadyReport() {
+  @Test func aContainerThatExitsSuccessfullyIsNotReportedAsUnready() {
     var machine = running { $0.restart.condition = .onFailure }
     #expect(machine.handle(.exited(ExitStatus(code: 0, reason: "exited", at: start)), now: start) == [.save, .remove])
   }
@@ -238,7 +238,7 @@ import Testing
     #expect(machine.handle(.forgotten, now: start) == [.forget])
   }
 
-  @Test func aStoppingTasksLingerFlagIsPassedToTheRuntime() {
+  @Test func aTaskShutdownPassesTheLingerFlagToTheRuntime() {
     var machine = running()
     var task = unwanted()
     task.lingers = true
@@ -283,7 +283,7 @@ import Testing
   }
 
   @Test(arguments: [nil, RuntimeContainer.State.lost])
-  func aContainerLostWithItsRuntimeCountsAsExitedOnlyIfItHadStarted(
+  func aContainerLostInARuntimeCrashCountsAsExitedOnlyIfItHadStarted(
     _ found: RuntimeContainer.State?
   ) {
     var machine = TaskMachine(record: running().record, boot: boot)
@@ -298,7 +298,7 @@ import Testing
   }
 
   /// After each reboot the containers restart at once, and the restart policy does not count it.
-  @Test(arguments: [nil, RuntimeContainer.State.lost]) func aContainerLostWithItsMachineRestartsAtOnceAndIsNotCounted(
+  @Test(arguments: [nil, RuntimeContainer.State.lost]) func aRebootRestartsAContainerAtOnceWithoutCountingAsAFailure(
     _ found: RuntimeContainer.State?
   ) {
     var record = running { $0.restart.maxAttempts = 1 }.record
@@ -315,7 +315,7 @@ import Testing
     }
   }
 
-  @Test func aContainerThatMustRunOnlyOnceDoesNotRunAgainAfterItsMachineWentDown() {
+  @Test func aTaskWithTheRestartPolicyNoneFailsAfterAReboot() {
     var machine = TaskMachine(record: running { $0.restart.condition = .none }.record, boot: BootID(rawValue: "2"))
     _ = machine.handle(.begin(.lost), now: start)
     #expect(states(machine.handle(.removed(), now: start)) == [.failed])

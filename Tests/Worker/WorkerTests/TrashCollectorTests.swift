@@ -27,7 +27,7 @@ import VolumeStorage
   }
 
   /// By the node's clock, one entry was deleted decades ago and the other decades in the future.
-  @Test func aTrashedVolumeIsKeptForAWeekOfRunningTimeWhateverTheClockSays() async throws {
+  @Test func aTrashedVolumeIsKeptForAWeekOfUptimeRegardlessOfTheWallClock() async throws {
     try await delete("past", at: 0)
     try await delete("future", at: 4_000_000_000)
     await run(for: VolumeCopy.trashPeriod / 2)

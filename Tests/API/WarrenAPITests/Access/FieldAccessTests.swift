@@ -9,7 +9,7 @@ import WarrenProto
 @testable import ManagerAPI
 
 @Suite struct FieldAccessTests {
-  @Test func everyFieldThatAViewerOrADeployerCanReachIsClassified() throws {
+  @Test func everyFieldInTheAPIForViewersAndDeployersHasAnAccessLevel() throws {
     let schema = try ProtoSchema()
     var levels: [String: [String: FieldAccess.Level]] = [:]
     for (name, fields) in FieldAccess.levels { levels[try #require(name.components(separatedBy: ".").last)] = fields }
@@ -30,7 +30,7 @@ import WarrenProto
     try Wire(jsonString: message.jsonString())
   }
 
-  @Test func theFieldFilterLeavesOpenFieldsUnchanged() throws {
+  @Test func theFieldFilterLeavesUnrestrictedFieldsUnchanged() throws {
     for seed: UInt64 in 1...30 {
       var random = RandomModel(seed: seed)
       let service = try known(random.service().wire)
@@ -63,7 +63,7 @@ import WarrenProto
     #expect(shown.spec.labels == ["auth": "(hidden)", ServiceSpec.stackLabel: "shop"])
   }
 
-  @Test func aDeployerThatSetsAnAdminOnlyFieldIsRefusedWithItsName() throws {
+  @Test func settingAnAdminOnlyFieldAsADeployerFailsWithAnErrorThatNamesTheField() throws {
     let request = Warren_V1_CreateVolumeRequest.with { $0.options = ["device": "/"] }
     let error = #expect(throws: WarrenError.self) { try FieldFilter.check(request: request, for: .deployer) }
     #expect(error?.code == .permissionDenied && error?.message.contains("'options'") == true)

@@ -14,7 +14,7 @@ struct ExitCauseTests {
     return Exit(wire: wire).cause
   }
 
-  @Test func anExitFromAnOlderReleaseGetsItsCauseFromTheReasonText() {
+  @Test func theExitCauseIsInferredFromTheReasonTextIfAnOlderReleaseOmitsIt() {
     let reasons: [Exit.Cause: [String]] = [
       .exited: ["exited", "exited with 3", "killed by SIGKILL"],
       .outOfMemory: ["out of memory", "exited with 1 after running out of memory"],

@@ -76,7 +76,7 @@ struct WireRoundTripTests {
   }
 
   @Test(arguments: ["StoreSnapshot", "AssignmentPart"])
-  func everyStoredOrAssignedKindHasARoundTripTest(in message: String) throws {
+  func everyMessageTypeInTheStoreOrInAssignmentsHasARoundTripTest(in message: String) throws {
     let schema = try ProtoSchema()
     let members = try #require(schema.messages[message]).map(\.type).filter { schema.messages[$0] != nil }
     #expect(!members.isEmpty)
@@ -126,7 +126,7 @@ struct WireRoundTripTests {
     }
   }
 
-  @Test func assignmentPartsThatDoNotFitTogetherAreRefused() throws {
+  @Test func aFullAssignmentCannotBeContinuedByAnIncrementalPart() throws {
     var assembly = AssignmentAssembly()
     let first = try assembly.add(
       .with {

@@ -67,7 +67,7 @@ struct WireVersionTests {
     #expect(try ClusterNode(wire: wire).unknown.bytes.isEmpty)
   }
 
-  @Test func aTasksSizeEstimateCountsAllItsStrings() throws {
+  @Test func theEstimatedSizeOfATaskIncludesAllOfItsStrings() throws {
     let text = String(repeating: "x", count: 1000)
     var container = ContainerSpec(image: text)
     container.env = [text, text]
@@ -98,7 +98,7 @@ struct WireVersionTests {
     #expect(try ClusterTask(wire: Warren_V1_Task()).nodeID == nil)
   }
 
-  @Test func anUnknownWireValueIsRefusedWithItsFieldsName() {
+  @Test func anUnknownWireValueIsRefusedWithAnErrorThatNamesTheField() {
     func refusal(_ body: () throws -> Void) -> String {
       do { try body() } catch let error as WarrenError { return "\(error.code) \(error.message)" } catch {}
       return "nothing"

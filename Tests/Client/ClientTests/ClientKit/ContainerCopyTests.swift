@@ -13,7 +13,7 @@ struct ContainerCopyTests {
   }
 
   @Test(arguments: [["a", "b"], ["a:/x", "b:/x"], [":/x", "a"], ["web:", "a"], ["web:/x", ""]])
-  func aCopyNeedsExactlyOneServicePathAndNoEmptyPart(paths: [String]) {
+  func cpRequiresExactlyOneServicePathAndRefusesEmptyNamesOrPaths(paths: [String]) {
     #expect(throws: WarrenError.self) { try ContainerCopy(source: paths[0], destination: paths[1]) }
   }
 

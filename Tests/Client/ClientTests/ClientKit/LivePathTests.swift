@@ -19,7 +19,7 @@ struct LivePathTests {
     }
   }
 
-  @Test func onlyTheDeployingNodeMountsTheOriginalOfARelativePath() async throws {
+  @Test func aRelativePathIsBindMountedOnlyOnTheDeployingNode() async throws {
     let set = try await resolve(besides: "/c/cache")
     let task = set.services[0].spec.task
     let path = try #require(task.container.livePaths(on: "n1").first)
@@ -36,13 +36,13 @@ struct LivePathTests {
     }
   }
 
-  @Test func aRelativePathMissingAnInnerMountPointIsCopiedNotMounted() async throws {
+  @Test func aRelativePathIsCopiedInsteadOfMountedIfANestedMountPointIsMissing() async throws {
     let set = try await resolve(besides: "/c/modules")
     #expect(set.services[0].spec.task.container.options.livePaths.isEmpty)
     #expect(set.notes.map { $0.message.hasSuffix("/conf/modules") } == [true])
   }
 
-  @Test func removingTheMountOfACopiedPathAlsoUnmountsItsOriginal() async throws {
+  @Test func removingARelativePathMountAlsoRemovesTheBindMountOnTheDeployingNode() async throws {
     var container = try await resolve().services[0].spec.task.container
     container.mounts = []
     #expect(container.livePaths(on: "n1").isEmpty)

@@ -18,7 +18,7 @@ struct DockerNetworkTests {
     #expect(throws: WarrenError.self) { try DockerNetworkCreate.parse([option, "lan"]).request() }
   }
 
-  @Test func dockerRunFindsANetworkByIDAndPublishesOnItsAddress() throws {
+  @Test func dockerRunFindsANetworkByIDAndUsesItsDefaultHostIPForPorts() throws {
     var network = Warren_V1_Network()
     network.id = "k3x9abcdef"
     network.name = "private"

@@ -34,7 +34,7 @@ import Testing
     #expect(try plan([machine(1), machine(2, "hostname=host1"), machine(3)]).map(\.id) == ["m1", "m2", "host3"])
   }
 
-  @Test func setupInstallsThePackageOnlyOnMachinesThatLackItsVersion() throws {
+  @Test func setupSkipsInstallationOnMachinesThatAlreadyHaveTheSameVersion() throws {
     let machines = try [machine(1), machine(2, "version=1.0.0", "package=installed"), machine(3, "version=0.3.0")]
     #expect(try plan(machines).map(\.package) == [package, nil, package])
   }

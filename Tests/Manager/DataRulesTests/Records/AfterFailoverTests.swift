@@ -101,7 +101,7 @@ import Testing
     #expect(cluster.starts.count == 2 && cluster.data(of: "shop_db") == data)
   }
 
-  @Test func supersededDataSurvivesTheDeletionOfItsStack() throws {
+  @Test func deletingAStackKeepsTheOldDataThatFailoversLeftBehind() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     for (from, to) in [(1, 2), (2, 1)] {
       try failOver(from: from, to: to)

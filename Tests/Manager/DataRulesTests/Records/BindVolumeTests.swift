@@ -16,7 +16,7 @@ import Testing
     try cluster.cutOff(1)
   }
 
-  @Test func aNewBindVolumeIsRefusedWhileTheNodeWithItsDirectoryIsDown() throws {
+  @Test func aNewBindVolumeIsRefusedIfItsDirectoryMayBeOnADownNode() throws {
     #expect(try cluster.refusal { try cluster.up(DataFile(db)) }.contains("node n1 could not be asked"))
     #expect(cluster.view.volumes.isEmpty)
     try cluster.reconnect(1)
@@ -24,12 +24,12 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1"])
   }
 
-  @Test func aConstraintThatExcludesTheNodeOfANewBindVolumeIsRefused() throws {
+  @Test func aNewBindVolumeIsRefusedIfConstraintsExcludeTheNodeThatHasItsDirectory() throws {
     try cluster.reconnect(1)
     #expect(try cluster.refusal { try cluster.up(DataFile(db, machine: 2)) }.contains("exclude node n1"))
   }
 
-  @Test func aServiceConstrainedToTheDownNodeOfItsBindVolumeWaitsForIt() throws {
+  @Test func aServiceWithABindVolumeWaitsForTheDownNodeThatItsConstraintNames() throws {
     try cluster.up(DataFile(db, machine: 1))
     try cluster.reconnect(1)
     try cluster.settle()

@@ -21,7 +21,7 @@ import WarrenProto
     return record
   }
 
-  @Test func legacyClaimsOnOneDirectoryMergeIntoOneStackKey() {
+  @Test func legacyClaimsByTwoServicesOnOneDirectoryMergeIntoOneStackWideKey() {
     let records = [claimed(on: "n1", by: ("db", 1), ("job", 0)), claimed(on: "n2", by: ("db", 2))]
     let bindings = DataBindings(records, nodes: [])
     #expect(bindings.record("n1")?.allKeys == [.path("/srv", ofStack: "shop")])
@@ -42,7 +42,7 @@ import WarrenProto
     #expect(bindings.nextCounter(of: .volume("shop_data"), at: .epoch) > counter)
   }
 
-  @Test func choosingAPathsNodeIsRefusedIfItWouldSplitASlotsData() throws {
+  @Test func choosingANodeForAPathIsRefusedIfTheReplicaHasOtherDataElsewhere() throws {
     let db = DataService("db", .path("/srv/db"), .volume("data"))
     try cluster.up(DataFile(db), from: .on(1))
     try cluster.up(DataFile(db, machine: 2))
@@ -65,7 +65,7 @@ import WarrenProto
     #expect(cluster.nodes(of: "db") == ["n2", "n1"])
   }
 
-  @Test func aLoneSecondReplicaRunsUntilARolloutReplacesIt() throws {
+  @Test func afterAScaleDownTheReplicaInSlotTwoRunsUntilARolloutReplacesIt() throws {
     try cluster.up(DataFile(DataService("db", replicas: 2), stack: nil))
     let first = try cluster.task(of: "db").id
     for machine in cluster.machines { machine.crash(first) }
@@ -82,7 +82,7 @@ import WarrenProto
   }
 
   @Test(arguments: [DataService("db", .anonymous), DataService("db", .existingPath), DataService("db", image: "db:1")])
-  func aScaleDownKeepsTheDataOfARestartedFirstReplica(service: DataService) throws {
+  func scalingUpAndDownKeepsTheDataOfTheFirstReplicaAfterItCrashed(service: DataService) throws {
     try cluster.up(DataFile(service, stack: nil))
     let data = cluster.data(of: "db")
     let first = try cluster.task(of: "db").id

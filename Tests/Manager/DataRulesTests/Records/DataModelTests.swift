@@ -64,7 +64,7 @@ import Testing
   }
 
   @Test(arguments: try FileManager.default.contentsOfDirectory(atPath: traceDirectory).filter { $0 != openFaults })
-  func theTracesOfFixedFaultsBreakNoDataRule(file: String) throws {
+  func replayingTheTracesOfFixedBugsBreaksNoDataRule(file: String) throws {
     for trace in try Self.traces(in: "\(Self.traceDirectory)/\(file)") {
       let run = try DataRun(DataStep.parse(trace: trace))
       #expect(run.violation?.description == nil, "\(trace.prefix { $0 != "\n" })")
@@ -73,7 +73,7 @@ import Testing
   }
 
   /// This test fails once an open fault is fixed. Move its trace to the fixed ones then.
-  @Test func openFaultTracesStillViolateTheirStatedRules() throws {
+  @Test func replayingTheTracesOfOpenBugsStillBreaksTheExpectedRules() throws {
     for trace in try Self.traces(in: "\(Self.traceDirectory)/\(Self.openFaults)") {
       let name = trace.prefix { $0 != "\n" }
       let violation = try DataRun(DataStep.parse(trace: trace)).violation
@@ -82,7 +82,8 @@ import Testing
     }
   }
 
-  @Test(.enabled(if: environment["WARREN_DATA_TRACE"] != nil)) func tracesGivenInTheEnvironmentBreakNoRule() throws {
+  @Test(.enabled(if: environment["WARREN_DATA_TRACE"] != nil))
+  func replayingTracesFromAnEnvironmentVariableBreaksNoDataRule() throws {
     for trace in try Self.traces(in: Self.environment["WARREN_DATA_TRACE", default: ""]) {
       let run = try DataRun(DataStep.parse(trace: trace), traces: true)
       print(run.cluster.trace.joined(separator: "\n"), terminator: "\n\n")

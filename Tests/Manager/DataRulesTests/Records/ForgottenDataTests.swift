@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aRestoreKeepsTheDirectoriesOfReplicasSpreadAfterTheBackup() throws {
+  @Test func aClusterRestoreKeepsTheDataOfReplicasThatMovedApartAfterTheBackup() throws {
     var db = DataService("db", .path("/srv/db"), replicas: 2)
     try cluster.deploy(DataFile(db), from: .on(1))
     cluster.backUp()
@@ -32,7 +32,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1", "n1"])
   }
 
-  @Test func aClusterRestoreKeepsARestoredPathOnItsNewNode() throws {
+  @Test func aClusterRestoreDoesNotUndoTheRestoreOfAPathOntoAnotherNode() throws {
     try cluster.up(DataFile(DataService("db", .path("./data"))), from: .on(2))
     cluster.backUp()
     cluster.backUpVolumes()
@@ -45,7 +45,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1"])
   }
 
-  @Test func useLocalReplacesADirectoryCreatedAfterTheBackup() throws {
+  @Test func afterAClusterRestoreTheUseLocalFlagReplacesAnUnrecordedDirectory() throws {
     let file = DataFile(DataService("db", .path("./data")), DataService("job", .path("./data")))
     cluster.backUp()
     try cluster.up(file, from: .on(1))
@@ -56,7 +56,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") + cluster.nodes(of: "shop_job") == ["n2", "n2"])
   }
 
-  @Test func aRestoreFindsAMovedVolumeWhileItsFormerNodeIsUnreachable() throws {
+  @Test func aClusterRestoreFindsAMovedVolumeWhileItsFormerNodeIsUnreachable() throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
     let data = cluster.data(of: "shop_db")
     cluster.backUp()
@@ -78,7 +78,7 @@ import Testing
     #expect(cluster.records.map(\.nodeID) == ["n2"])
   }
 
-  @Test func aConstraintDoesNotSeparateAServiceFromDataWrittenAfterTheBackup() throws {
+  @Test func afterAClusterRestoreADeployWarnsIfConstraintsExcludeTheNodeWithNewerData() throws {
     let db = DataService("db", .path("/srv/db"))
     try cluster.deploy(DataFile(db), from: .on(1))
     cluster.backUp()
@@ -87,7 +87,7 @@ import Testing
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
   }
 
-  @Test func aRestoreKeepsARelativePathsNewerDirectory() throws {
+  @Test func aClusterRestoreKeepsTheDirectoryThatARelativePathGotAfterTheBackup() throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.deploy(file, from: .on(1, "/mnt/b"))
     cluster.backUp()

@@ -72,7 +72,7 @@ import Testing
     #expect(try cluster.prune(all: true).isEmpty)
   }
 
-  @Test func aPruneKeepsTheVolumesOfSlotsThatAreScaledAway() throws {
+  @Test func aPruneKeepsTheVolumesOfAServiceScaledToZero() throws {
     try cluster.up(DataFile(DataService("db", .volume("v-{{.Task.Slot}}"), replicas: 3), stack: nil))
     let data = cluster.data(of: "db")
     try cluster.scale("db", to: 0)

@@ -40,7 +40,7 @@ import Testing
     #expect(try cluster.task(of: "shop_db").volumeNote.hasPrefix("started without its earlier /var/lib/db"))
   }
 
-  @Test func aTaskWithDataWaitsForItsNodesSlowContainerRuntime() throws {
+  @Test func aTaskWithDataStaysOnItsNodeWhileContainerdIsUnresponsive() throws {
     let data = try deployDatabase()
     var node = try #require(cluster.view.node("n1"))
     node.runtimeProblem = "containerd does not answer"
@@ -61,7 +61,7 @@ import Testing
     #expect(cluster.data(of: "shop_db").contains(data))
   }
 
-  @Test func theFirstCopyOfARelativePathGoesToTheNodeWithTheServicesData() throws {
+  @Test func aNewRelativePathIsPlacedOnTheNodeWhereTheServiceAlreadyHasData() throws {
     _ = try deployDatabase()
     cluster.judge.write("/home/a/shop/backups", on: cluster.machine(2))
     try cluster.deploy(DataFile(DataService("db", .path("./backups"), image: "db:1")), from: .on(2))
@@ -78,7 +78,7 @@ import Testing
     #expect(cluster.data(of: "shop_db").contains(data))
   }
 
-  @Test func aConstraintCanMoveAServiceAwayFromItsImageVolume() throws {
+  @Test func aConstraintCanMoveAServiceAwayFromAVolumeDeclaredByItsImage() throws {
     _ = try deployDatabase()
     let findings = try cluster.up(DataFile(database, machine: 2))
     #expect(findings.text(.dataMissing).contains("which its constraints exclude; its task may start without it"))

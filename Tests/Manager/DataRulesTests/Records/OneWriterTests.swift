@@ -12,7 +12,7 @@ import WarrenProto
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aNewWriterWaitsForAGlobalServiceThatLeavesItsNode() throws {
+  @Test func aServiceCanTakeOverAPathOnANodeThatAGlobalServiceIsLeaving() throws {
     let agent = DataService("agent", .path("/srv/www"), replicas: nil)
     try cluster.up(DataFile(agent, stack: nil))
     try cluster.deploy(DataFile(agent, stack: nil, machine: 2))
@@ -20,14 +20,14 @@ import WarrenProto
     #expect(cluster.nodes(of: "one") == ["n1"] && cluster.nodes(of: "agent") == ["n2"])
   }
 
-  @Test(arguments: [nil, 2]) func aSharedPathGetsAWarningBeforeScheduling(replicas: Int?) throws {
+  @Test(arguments: [nil, 2]) func aDeployWarnsOfASharedPathBeforeItsTasksAreScheduled(replicas: Int?) throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 2))
     let other = DataService("agent", .path("/srv/db/wal"), replicas: replicas)
     let findings = try cluster.deploy(DataFile(other, stack: nil), from: .on(1))
     #expect(findings.text(.dataShared).contains("shop_db of stack shop"))
   }
 
-  @Test func aRenameWithoutPruneIsRefusedEvenIfTheOldServiceHasNoTaskYet() throws {
+  @Test func renamingAServiceWithoutPruneIsRefusedEvenIfItHasNoTaskYet() throws {
     try cluster.deploy(DataFile(DataService("db", .volume("data"))))
     let refusal = try cluster.refusal { try cluster.deploy(DataFile(DataService("store", .volume("data")))) }
     #expect(refusal.contains("deploy with --prune"))
@@ -51,7 +51,7 @@ import WarrenProto
     #expect(refusal.hasPrefix("service shop_db, which the file no longer has, still writes to"))
   }
 
-  @Test func blueGreenIsRefusedForTheVolumeOfAnImage() throws {
+  @Test func aBlueGreenUpdateIsRefusedIfTheImageDeclaresAVolume() throws {
     try cluster.up(DataFile(DataService("db", image: "db:1"), stack: nil))
     var spec = try cluster.find("db").spec
     spec.task.container.image = "db:2"
@@ -81,7 +81,7 @@ import WarrenProto
     #expect(try cluster.up(second).text(.dataShared).contains("a_b shares its data"))
   }
 
-  @Test func aSharedVolumeGetsAWarningBeforeItsFirstTask() throws {
+  @Test func aDeployWarnsOfASharedVolumeEvenBeforeTheOtherServiceHasATask() throws {
     try cluster.deploy(DataFile(DataService("one", .volume("data")), stack: nil))
     let findings = try cluster.up(DataFile(DataService("two", .volume("data")), stack: nil))
     #expect(findings.text(.dataShared) == "two writes to volume data, and so does service one")

@@ -11,14 +11,14 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aConstraintThatExcludesABindVolumeGivesAWarning() throws {
+  @Test func aDeployWarnsIfConstraintsExcludeTheNodeOfAnExistingBindVolume() throws {
     try cluster.choose(.init(path: DataMount.device, user: "shop_db"), on: 1)
     let db = DataService("db", .bindVolume("device"))
     try cluster.up(DataFile(db), from: .on(1))
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
   }
 
-  @Test func aNewWriterIsPlacedWithTheReplicatedWriterNotTheGlobalOne() throws {
+  @Test func aNewServiceSharesAPathWithTheReplicatedServiceRatherThanTheGlobalOne() throws {
     let db = DataService("db", .path("/srv/db"))
     let agent = DataService("agent", .path("/srv/db"), replicas: nil)
     try cluster.up(DataFile(db, agent), from: .on(2))
@@ -26,7 +26,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_web") == ["n2"])
   }
 
-  @Test func aServicesFirstPathIsPlacedWithinItsConstraints() throws {
+  @Test func aNewPathIsPlacedOnANodeThatSatisfiesTheConstraintsOfItsService() throws {
     try cluster.cutOff(2)
     try cluster.up(DataFile(DataService("db")))
     try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 2))
@@ -35,7 +35,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
 
-  @Test func aConstraintThatExcludesADeletedStacksDataGivesAWarning() throws {
+  @Test func redeployingADeletedStackWarnsIfConstraintsExcludeTheNodeWithItsData() throws {
     let db = DataService("db", .path("/srv/db"))
     try cluster.up(DataFile(db), from: .on(1))
     try cluster.down()
@@ -43,7 +43,7 @@ import Testing
     #expect(findings.text(.dataLeftBehind).contains("/srv/db on node n1 is left behind"))
   }
 
-  @Test func replicasMissingFromARestoredStoreGetTheirDirectoriesBack() throws {
+  @Test func replicasRedeployedAfterAClusterRestoreGetTheirDirectoriesBack() throws {
     let file = DataFile(DataService("db", .path("/srv/db"), replicas: 2), stack: nil)
     cluster.backUp()
     try cluster.up(file, from: .on(2))
@@ -65,13 +65,13 @@ import Testing
     #expect(cluster.data(of: "shop_store") == data)
   }
 
-  @Test func replicasSharingANewVolumeStayOnOneNodeDespiteTheirPath() throws {
+  @Test func replicasThatShareANewVolumeRunOnOneNodeEvenIfEveryNodeHasTheirPath() throws {
     for machine in cluster.machines { cluster.judge.write("/srv/db", on: machine) }
     try cluster.up(DataFile(DataService("db", .path("/srv/db"), .volume("data"), replicas: 2), stack: nil))
     #expect(cluster.nodes(of: "db") == ["n1", "n1"])
   }
 
-  @Test func writersDeployedWithNoAvailableNodeLaterShareOneDirectory() throws {
+  @Test func servicesDeployedWhileAllNodesAreDownStillShareOneDirectory() throws {
     for number in 1...2 { try cluster.cutOff(number) }
     try cluster.up(DataFile(DataService("db", .path("/srv/db"), replicas: 2), DataService("job", .path("/srv/db"))))
     for number in 1...2 { try cluster.reconnect(number) }
@@ -85,7 +85,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_job") == ["n1"])
   }
 
-  @Test func aRollbackMountsARelativePathsCurrentDirectory() throws {
+  @Test func aRollbackMountsTheCurrentDirectoryOfARelativePath() throws {
     try cluster.up(DataFile(DataService("db", .path("./data"))))
     try cluster.up(DataFile(DataService("db", .anonymous)))
     try cluster.delete(volume: cluster.volume("./data"))
@@ -104,7 +104,7 @@ import Testing
     #expect(try cluster.task(of: "shop_db").nodeID == "n2")
   }
 
-  @Test func aServiceWaitsIfANewConstraintExcludesItsData() throws {
+  @Test func aServiceWaitsIfANewConstraintExcludesTheNodeWithItsData() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
     let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
     try cluster.deploy(DataFile(db))
@@ -113,7 +113,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db").isEmpty)
   }
 
-  @Test func aGlobalServicesDataStaysOnANodeThatItNoLongerUses() throws {
+  @Test func aGlobalServiceLeavesItsDataBehindOnANodeThatAConstraintExcludes() throws {
     let agent = DataService("agent", .path("/mnt/db"), replicas: nil)
     try cluster.up(DataFile(agent))
     cluster.reboot(1, without: "/mnt")
@@ -123,7 +123,7 @@ import Testing
   }
 
   @Test(arguments: [DataMount.bindVolume("device"), .path(DataMount.device)])
-  func aDirectoryWithFilesOnSeveralNodesIsRefusedUntilOneIsChosen(_ mount: DataMount) throws {
+  func aDeployIsRefusedUntilANodeIsChosenIfSeveralNodesHaveFilesInItsDirectory(_ mount: DataMount) throws {
     let file = DataFile(DataService("db", mount))
     let refusal = try cluster.refusal { try cluster.up(file, from: .on(1)) }
     #expect(refusal.contains("node n1 (") && refusal.contains("node n2 ("))
@@ -133,7 +133,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
 
-  @Test func useLocalReportsTheDirectoryLeftBehindEvenIfNoServiceMountsIt() throws {
+  @Test func theUseLocalFlagReportsTheDirectoryThatADeletedStackLeavesBehind() throws {
     let db = DataService("db", .path("./data"))
     try cluster.up(DataFile(db), from: .on(1))
     try cluster.down()
@@ -149,7 +149,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
 
-  @Test func aConstraintThatExcludesOneReplicasDataGivesAWarning() throws {
+  @Test func aDeployWarnsIfConstraintsExcludeTheNodeWithTheDataOfOneReplica() throws {
     var db = DataService("db", .path("/srv/db"), replicas: 2)
     db.spreads = true
     try cluster.up(DataFile(db), from: .on(1))
@@ -167,7 +167,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
 
-  @Test func deployingAReaderDoesNotRecreateAWritersMissingPath() throws {
+  @Test func deployingAServiceThatOnlyReadsAMissingPathDoesNotRecreateThePath() throws {
     try cluster.up(DataFile(DataService("db", .path("/mnt/db"))), from: .on(1))
     cluster.reboot(1, without: "/mnt")
     let findings = try cluster.up(DataFile(DataService("backup", .reads("/mnt/db")), stack: nil))

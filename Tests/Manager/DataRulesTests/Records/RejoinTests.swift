@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aDeployFindsAnUndeletedVolumeOnARenamedMachine() throws {
+  @Test func aVolumeRestoredFromTheTrashIsFoundAfterItsMachineIsRenamed() throws {
     let file = DataFile(DataService("db", .volume("data")))
     try cluster.up(file)
     let data = cluster.data(of: "shop_db")
@@ -42,7 +42,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func aPathWithoutDataDoesNotWaitForARemovedNode() throws {
+  @Test func aServiceDoesNotWaitForARemovedNodeIfItsPathHasNoDataYet() throws {
     let file = DataFile(DataService("db", .path("/srv/db")))
     try cluster.deploy(file, from: .on(1))
     try cluster.rejoin(1)
@@ -76,7 +76,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db").isEmpty)
   }
 
-  @Test func aWriterThatWaitsForARemovedNodeCountsAsASecondWriter() throws {
+  @Test func aDeployWarnsOfASharedPathEvenIfTheOtherServiceWaitsForARemovedNode() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/db"))), from: .on(1))
     try cluster.rejoin(1)
     let findings = try cluster.up(DataFile(DataService("agent", .path("/srv"), replicas: nil), stack: nil))

@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func releasingAPathDoesNotMoveAReadersOtherData() throws {
+  @Test func releasingAPathDoesNotMoveTheOtherDataOfAServiceThatOnlyReadsIt() throws {
     let db = DataService("db", .path("/srv/db"), .reads("/srv/www"))
     try cluster.up(DataFile(db, DataService("web", .path("/srv/www"))), from: .on(1))
     try cluster.release(cluster.volume("/srv/www"))
@@ -19,14 +19,14 @@ import Testing
     #expect(try cluster.volume("/srv/db").hasUser("shop_db"))
   }
 
-  @Test func releasingAPathKeepsTheServicesUnmountedPath() throws {
+  @Test func releasingOnePathKeepsAnotherPathThatTheServiceNoLongerMounts() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
     try cluster.up(DataFile(DataService("db", .path("/srv/db"))))
     try cluster.release(cluster.volume("/srv/db"))
     #expect(try cluster.volume("/srv/www").hasUser("shop_db"))
   }
 
-  @Test func releasingAPathOfAScaledAwaySlotKeepsItsOtherPaths() throws {
+  @Test func releasingOnePathOfAReplicaAfterAScaleDownKeepsItsOtherPaths() throws {
     let file = DataFile(DataService("db", .path("/srv/db"), .path("/srv/www"), replicas: 2), stack: nil)
     try cluster.up(file, from: .on(1))
     try cluster.scale("db", to: 1)
@@ -35,13 +35,13 @@ import Testing
     #expect(try cluster.volume("n2:/srv/www").hasUser("db", slot: 2))
   }
 
-  @Test func aReleaseIsRefusedIfItWouldSeparateWritersThatHaveNotStarted() throws {
+  @Test func releasingAPathIsRefusedIfItWouldSeparateUnstartedServicesThatShareData() throws {
     let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
     try cluster.deploy(DataFile(db, DataService("job", .path("/srv/db"))), from: .on(1))
     #expect(try cluster.refusal { try cluster.release(cluster.volume("/srv/www")) }.contains("cannot be released"))
   }
 
-  @Test func releasingAnInnerPathMovesAllOfItsWritersTogether() throws {
+  @Test func releasingANestedPathMovesAllServicesThatWriteToItToTheSameNode() throws {
     let db = DataService("db", .path("/srv/db"), .path("/srv/db/wal"))
     try cluster.up(DataFile(db, DataService("job", .path("/srv/db/wal"))), from: .on(1))
     let inner = try cluster.volume("/srv/db/wal")
@@ -69,7 +69,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1r1"])
   }
 
-  @Test func releasingARemovedNodesPathWarnsOfOtherWritersOnTheNewNode() throws {
+  @Test func releasingAPathOnARemovedNodeWarnsIfAnotherServiceWritesToItOnTheNewNode() throws {
     try cluster.deploy(DataFile(DataService("one", .path("/srv/db")), stack: nil), from: .on(2))
     try cluster.deploy(DataFile(DataService("db", .path("/srv/db")), machine: 1))
     try cluster.rejoin(2)
@@ -84,7 +84,7 @@ import Testing
     #expect(refusal.contains("is in use by service shop_db"))
   }
 
-  @Test func aRecreatedServiceRunsOnItsStacksNewNodeAfterARelease() throws {
+  @Test func aRecreatedServiceFollowsItsStackToTheNewNodeAfterAPathIsReleased() throws {
     let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
     let file = DataFile(db, DataService("job", .path("/srv/db")))
     try cluster.up(file, from: .on(1))

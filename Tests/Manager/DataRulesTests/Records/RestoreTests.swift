@@ -37,7 +37,7 @@ import Testing
     #expect(cluster.data(of: "shop_agent") == data)
   }
 
-  @Test func aRestoreKeepsAnImageVolumeCreatedAfterTheBackup() throws {
+  @Test func aClusterRestoreKeepsAnImageDeclaredVolumeCreatedAfterTheBackup() throws {
     try cluster.deploy(DataFile(DataService("db", .path("/srv/db"), image: "db:1")))
     cluster.backUp()
     try cluster.settle()
@@ -79,7 +79,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func aDeployWarnsThatAForgottenPathOfAGlobalServiceIsMissing() throws {
+  @Test func afterAClusterRestoreADeployWarnsIfAPathOfAGlobalServiceIsMissing() throws {
     let file = DataFile(DataService("agent", .path("/mnt/db"), replicas: nil))
     cluster.backUp()
     try cluster.up(file)
@@ -97,7 +97,7 @@ import Testing
     #expect(refusal.contains("a global service mounts it only on node n1"))
   }
 
-  @Test func aWorkerIsNotifiedWhenItsTasksDataIsVerified() throws {
+  @Test func aWorkerIsNotifiedWhenTheDataOfItsTaskHasBeenVerified() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     let verified = try cluster.task(of: "shop_db")
     var held = verified
@@ -126,7 +126,7 @@ import Testing
     #expect(refusal.hasPrefix("volume shop_data has data already"))
   }
 
-  @Test func aRestoredVolumeRecordGetsItsLastUseTimeFromItsNode() throws {
+  @Test func afterAClusterRestoreTheNodeReportsWhenAVolumeWasLastUsed() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     cluster.backUp()
     try cluster.restart("shop_db")

@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aNeverMountedPathIsNoLongerLostWhenItsNodeReturns() throws {
+  @Test func aPathThatWasNeverMountedLosesItsLostMarkWhenItsNodeReturns() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     cluster.backUpVolumes()
     try cluster.cutOff(1)
@@ -28,7 +28,8 @@ import Testing
     #expect(cluster.data(of: "shop_db") == first)
   }
 
-  @Test(arguments: [true, false]) func reusingARemoteAnonymousVolumeNeedsAMoveOrRelease(moved: Bool) throws {
+  @Test(arguments: [true, false])
+  func anAnonymousVolumeOnAnotherNodeMustBeMovedOrReleasedBeforeARedeploy(moved: Bool) throws {
     let first = try leaveAnAnonymousVolume()
     let second = cluster.data(of: "shop_db")
     let deploy = "deploy shop from=2:/home/a | db db:1 1 anonymous; wait"
@@ -40,7 +41,7 @@ import Testing
     #expect((cluster.data(of: "shop_db").first == first.first) == moved)
   }
 
-  @Test func returningToAnImageWhoseVolumeIsOnAnotherNodeIsRefused() throws {
+  @Test func redeployingAnEarlierImageIsRefusedIfItsVolumeIsOnAnotherNode() throws {
     _ = try leaveAnAnonymousVolume()
     try perform("rollBackService shop_db; wait")
     let unused = try #require(cluster.records.first { $0.nodeID == "n2" }).name
@@ -77,7 +78,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func aGlobalServicesAnonymousVolumeIsNotRestoredOverAnother() throws {
+  @Test func restoringAnAnonymousVolumeIsRefusedIfTheGlobalServiceHasAnotherOnTheNode() throws {
     try cluster.up(DataFile(DataService("agent", .anonymous, replicas: nil)))
     cluster.backUpVolumes()
     try cluster.rejoin(1)
@@ -87,7 +88,7 @@ import Testing
     #expect(try cluster.refusal { try cluster.restore(volume: volume) }.contains("has its own volume on node"))
   }
 
-  @Test func remountingAPathIsRefusedIfTheAnonymousVolumeHasMoved() throws {
+  @Test func mountingAnEarlierPathAgainIsRefusedIfTheAnonymousVolumeMovedToAnotherNode() throws {
     try cluster.up(DataFile(DataService("db", .existingPath, image: "db:1")), from: .on(1))
     try cluster.up(DataFile(DataService("db", image: "db:1")))
     try cluster.move(try #require(cluster.records.first { !$0.isPath }), to: 2)
@@ -96,7 +97,7 @@ import Testing
     #expect(refusal.contains("is on node n2, but it has had /opt/existing on node n1"))
   }
 
-  @Test func aRollbackDoesNotMountARelativePathsFormerDirectory() throws {
+  @Test func aRollbackDoesNotReturnARelativePathToItsFormerDirectory() throws {
     let file = DataFile(DataService("db", .path("./data")), DataService("job", .reads("./data")))
     try cluster.up(file, from: .on(1))
     var newer = file
@@ -110,7 +111,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_job") == ["n2"] && cluster.data(of: "shop_db") == data)
   }
 
-  @Test func useLocalReportsALeftBehindDirectoryThatIsNoLongerMounted() throws {
+  @Test func theUseLocalFlagReportsTheOldDirectoryEvenIfNoServiceMountsIt() throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.up(file, from: .on(1))
     try cluster.deploy(file, from: .on(1, "/mnt/b"), usesLocal: true)
@@ -120,7 +121,7 @@ import Testing
     #expect(findings.text(.dataLeftBehind).contains("/mnt/b/shop/data on node n1 is left behind"))
   }
 
-  @Test func aRemovedSlotsNodeIsNotRecordedAsHavingData() throws {
+  @Test func aPathIsNotRecordedAsHavingDataOnTheNodeOfARemovedReplica() throws {
     try cluster.up(DataFile(DataService("db", .anonymous, replicas: 2), stack: nil))
     try cluster.up(DataFile(DataService("db", .path("/srv/db")), stack: nil))
     let id = try cluster.find("db").id
@@ -128,7 +129,7 @@ import Testing
     #expect(cluster.records.filter { $0.isPath && $0.hasData }.map(\.nodeID) == cluster.nodes(of: "db"))
   }
 
-  @Test func aFormerWriterWaitsForTheDownNodeThatHasItsPath() throws {
+  @Test func makingAMountWritableAgainWarnsIfItsEarlierDataIsOnADownNode() throws {
     let writer = DataFile(DataService("one", .path("/srv/db")), stack: nil)
     try cluster.up(writer, from: .on(1))
     try cluster.up(DataFile(DataService("one", .reads("/srv/db")), stack: nil, machine: 2))
@@ -136,7 +137,7 @@ import Testing
     #expect(try cluster.up(writer).text(.dataMissing).contains("/srv/db on node n1, which is down"))
   }
 
-  @Test func aStackRollbackUsesThePathsCurrentNode() throws {
+  @Test func aStackRollbackRunsAServiceOnTheNodeThatNowHasItsPath() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/db"))), from: .on(1))
     try cluster.up(DataFile(DataService("web", .path("/srv/db")), machine: 2), prunes: true)
     try cluster.rollBack(stack: "shop")

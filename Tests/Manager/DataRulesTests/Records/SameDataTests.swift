@@ -30,7 +30,8 @@ import WarrenProto
     #expect(findings.text(.dataKept) == "/m0 of shop_db is /srv/db on node n2, with its data")
   }
 
-  @Test(arguments: [DataClient.laptop, .on(1), .on(2)]) func aFirstDeployRunsOnTheNodeWithTheFiles(client: DataClient)
+  @Test(arguments: [DataClient.laptop, .on(1), .on(2)])
+  func aNewServiceRunsOnTheNodeThatAlreadyHasItsFiles(client: DataClient)
     throws
   {
     let marker = cluster.judge.write("/srv/db", on: cluster.machine(2))
@@ -38,7 +39,7 @@ import WarrenProto
     #expect(cluster.data(of: "shop_db") == [marker])
   }
 
-  @Test func aReaderRunsBesideItsWriter() throws {
+  @Test func aServiceThatReadsAPathRunsOnTheSameNodeAsTheServiceThatWritesIt() throws {
     try cluster.up(
       DataFile(DataService("backup", .reads("/srv/db")), DataService("db", .path("/srv/db"))), from: .on(2))
     #expect(cluster.nodes(of: "shop_db") + cluster.nodes(of: "shop_backup") == ["n2", "n2"])
@@ -93,7 +94,7 @@ import WarrenProto
     #expect(cluster.nodes(of: "shop_db") == ["n1"])
   }
 
-  @Test func aGlobalServiceGetsTheDeviceOfItsBindVolumeOnEveryNode() throws {
+  @Test func aGlobalServiceWithABindVolumeMountsTheLocalDirectoryOnEachNode() throws {
     try cluster.choose(.init(path: DataMount.device, user: "shop_db"), on: 1)
     try cluster.up(DataFile(DataService("agent", .bindVolume("device"), replicas: nil)))
     #expect(cluster.data(of: "shop_agent") == cluster.machines.map { $0.disk.markers[DataMount.device] })
@@ -108,14 +109,14 @@ import WarrenProto
     #expect(findings.text(.dataNew).contains("volume shop_files"))
   }
 
-  @Test func renamingAServiceSaysThatTheVolumeOfItsImageIsLeftBehind() throws {
+  @Test func renamingAServiceReportsThatTheVolumeDeclaredByItsImageIsLeftBehind() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"), image: "db:1")))
     let findings = try cluster.up(DataFile(DataService("store", .volume("data"), image: "db:1")), prunes: true)
     #expect(findings.text(.dataLeftBehind).contains("it was /var/lib/db of shop_db"))
     #expect(findings.text(.dataKept).contains("volume shop_data on node n1, with its data"))
   }
 
-  @Test func mountingAVolumeInsideAnImagesVolumeKeepsBoth() throws {
+  @Test func mountingAVolumeInsideAVolumeDeclaredByTheImageKeepsBoth() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"), image: "db:1"), stack: nil))
     var spec = try cluster.find("db").spec
     spec.task.container.mounts[0].target = "\(DataService.imageVolume)/data"
@@ -124,7 +125,7 @@ import WarrenProto
     #expect(findings.text(.dataKept).contains("/var/lib/db/data of db is volume data"))
   }
 
-  @Test func adoptingAVolumeWakesItsPendingTask() throws {
+  @Test func adoptingAVolumeStartsTheTaskThatWasWaitingForIt() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     let data = cluster.data(of: "shop_db")
     try cluster.rejoin(1)

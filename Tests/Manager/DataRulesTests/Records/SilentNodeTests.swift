@@ -28,7 +28,7 @@ import Testing
     try cluster.restore()
   }
 
-  @Test func afterARestoreATaskWaitsForTheSilentNodeAndGetsItsNewerData() throws {
+  @Test func afterAClusterRestoreATaskWaitsForTheSilentNodeThatHasNewerData() throws {
     #expect(try cluster.task(of: "shop_db").dataFindings.map(\.remedy) == [.adopt])
     try cluster.reconnect(2)
     try cluster.settle()
@@ -38,12 +38,12 @@ import Testing
     #expect(DataSurvey.pathsToSurvey(for: [stateless], in: cluster.view) == nil)
   }
 
-  @Test func aRestoreDoesNotRestartATaskThatItsNodeStillRuns() {
+  @Test func aClusterRestoreDoesNotRestartATaskThatIsStillRunning() {
     #expect(cluster.nodes(of: "blog_db") == ["n1"])
     #expect(cluster.starts.count { $0.hasPrefix("blog_db") } == 1)
   }
 
-  @Test func chosenDataInUseIsKeptWhenASilentNodeReturns() throws {
+  @Test func aReturningNodeDoesNotReplaceDataThatTheUserKeptAndStartedUsing() throws {
     try cluster.followChoices()
     try cluster.settle()
     try cluster.reconnect(2)
@@ -51,7 +51,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == older)
   }
 
-  @Test func aRemovedMachineThatRejoinsDoesNotReplaceDataInUse() throws {
+  @Test func dataInUseIsNotReplacedWhenARemovedMachineRejoins() throws {
     cluster.judge.forget(newer)
     try cluster.scale("shop_db", to: 0)
     let node = try #require(cluster.view.node("n2"))
@@ -64,7 +64,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == older)
   }
 
-  @Test func unusedChosenDataIsReplacedByAReturningNodesNewerData() throws {
+  @Test func aReturningNodeWithNewerDataReplacesDataThatTheUserKeptButNeverUsed() throws {
     let record = try cluster.volume("./data")
     try cluster.update { try Rebinding.keep(record, in: &$0) }
     try cluster.reconnect(2)
@@ -72,21 +72,21 @@ import Testing
     #expect(cluster.data(of: "shop_db") == newer)
   }
 
-  @Test func onlyDataInUseIsBackedUpWhileARestoreAwaitsANode() {
+  @Test func afterAClusterRestoreOnlyDataInUseIsBackedUpWhileANodeIsSilent() {
     let saved = BackupCoverage(cluster.view).entries.filter { $0.exclusion == nil }
     #expect(saved.map(\.item.volume.name) == ["blog_data"])
   }
 
-  @Test func anImportIsRefusedWhileARestoreAwaitsANode() throws {
+  @Test func afterAClusterRestoreAVolumeImportIsRefusedWhileANodeIsSilent() throws {
     #expect(try cluster.refusal { try cluster.importVolume("files", on: 1) }.contains("n2 may have newer data"))
   }
 
-  @Test func aTaskWithAPreexistingPathWaitsWhileARestoreAwaitsANode() throws {
+  @Test func afterAClusterRestoreATaskThatMountsAnExistingPathWaitsForSilentNodes() throws {
     try cluster.up(DataFile(DataService("one", .existingPath), stack: nil))
     #expect(try cluster.task(of: "one").dataFindings.map(\.remedy) == [.adopt])
   }
 
-  @Test func aNewTaskAvoidsAReadyNodeThatARestoreStillAwaits() throws {
+  @Test func afterAClusterRestoreNewTasksAvoidANodeThatHasNotReportedItsData() throws {
     var node = try #require(cluster.view.node("n2"))
     node.state = .ready
     try cluster.update { try $0.put(node) }
@@ -100,7 +100,7 @@ import Testing
     "deploy blog only=2 from=0:/home/a | db app:1 1 volume:data",
     "deploy blog only=1 from=0:/home/a prune | web app:1 1",
   ])
-  func dataIsNeitherMovedNorDeletedWhileARestoreAwaitsANode(_ command: String) throws {
+  func afterAClusterRestoreDataCannotBeMovedOrDeletedWhileANodeIsSilent(_ command: String) throws {
     let step = try #require(try DataStep.parse(trace: command).first)
     let refusal = try cluster.refusal { try step.perform(on: cluster) }
     #expect(refusal.hasSuffix("warren node remove n2 --force"))
@@ -108,7 +108,7 @@ import Testing
     #expect(try !cluster.refusal { try step.perform(on: cluster) }.contains("the cluster was restored"))
   }
 
-  @Test func aDeployWithUnchangedMountsIsAcceptedWhileARestoreAwaitsANode() throws {
+  @Test func afterAClusterRestoreASilentNodeDoesNotBlockADeployThatKeepsItsMounts() throws {
     try cluster.deploy(DataFile(DataService("db", .volume("data"), image: "app:2"), stack: "blog", machine: 1))
     #expect(try cluster.find("blog_db").spec.task.container.image == "app:2")
   }

@@ -15,7 +15,7 @@ import WarrenProto
     try site.enable { $0.failover = .auto }
   }
 
-  @Test func volumesTiedByMountsOrASharedNetworkJoinOneStandbyGroup() throws {
+  @Test func volumesJoinOneStandbyGroupIfTheirServicesShareAVolumeOrANetworkNamespace() throws {
     try site.deploy("archiver", ["wal", "archive"])
     try site.deploy("sidecar", ["cache"]) { $0.task.networkOf = "db" }
     try site.deploy("other", ["unrelated"])
@@ -51,7 +51,7 @@ import WarrenProto
     #expect(site.group?.generation == 2)
   }
 
-  @Test func aStandbyNodeThatThePolicyNamesIsKeptWhileItIsDown() throws {
+  @Test func anExplicitlyChosenStandbyNodeIsNotReplacedWhileItIsDown() throws {
     try site.enable { $0.nodeID = "n3" }
     try site.node("n3") { $0.state = .down }
     site.now = site.now + .seconds(3600)
@@ -64,7 +64,7 @@ import WarrenProto
     #expect(site.group?.standbyNode == "n3")
   }
 
-  @Test func aStandbyThatIsTheOnlyCopyIsRemovedOnlyByForce() throws {
+  @Test func removingAStandbyRequiresForceIfItIsTheOnlyCopyOfTheData() throws {
     let before = site.group
     site.view.remove(try #require(site.view.node("n1")))
     try site.node("n2") {
@@ -82,7 +82,7 @@ import WarrenProto
     #expect(site.group == nil)
   }
 
-  @Test func dataThatMovesToItsStandbyNodeGetsANewStandbyAndEpoch() throws {
+  @Test func movingDataToItsStandbyNodeRaisesTheEpochAndPicksANewStandby() throws {
     try site.enable { $0.nodeID = "n2" }
     let id = site.group?.id
     try site.node("n1") { $0.state = .down }
@@ -102,13 +102,13 @@ import WarrenProto
     #expect(site.group == group)
   }
 
-  @Test func deletingItsVolumesRemovesAStandbyGroup() throws {
+  @Test func aStandbyGroupIsRemovedWhenItsVolumesAreDeleted() throws {
     for volume in site.view.volumes { site.view.remove(volume) }
     try site.align()
     #expect(site.view.standbyGroups.isEmpty)
   }
 
-  @Test func failoverIsManualWhileLosingThePrimaryWouldLoseQuorum() throws {
+  @Test func failoverBecomesManualWhileTheQuorumDependsOnThePrimary() throws {
     try site.node("n3") { $0.roles = [.worker] }
     #expect(site.group?.policy.failover == .manual)
     #expect(site.conditions().map(\.kind) == ["standby-unusable"])

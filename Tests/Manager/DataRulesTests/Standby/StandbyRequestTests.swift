@@ -31,7 +31,7 @@ import WarrenProto
   }
 
   @Test(arguments: ["host's network", "NET_ADMIN", "/srv/logs", "global service"])
-  func autoFailoverAndAnIncompatibleServiceAreRefusedInEitherOrder(reason: String) throws {
+  func automaticFailoverAndAnIncompatibleServiceCannotBeCombinedInEitherOrder(reason: String) throws {
     func spoil(_ spec: inout ServiceSpec) {
       switch reason {
       case "host's network": spec.task.network = .host
@@ -47,7 +47,7 @@ import WarrenProto
     site.refuses(reason) { try site.enable { $0.failover = .auto } }
   }
 
-  @Test func autoFailoverIsRefusedForAServiceThatJoinsAHostNetworkService() throws {
+  @Test func automaticFailoverIsRefusedIfAServiceUsesTheHostNetworkThroughAnother() throws {
     try site.deploy("vpn", []) { $0.task.network = .host }
     try site.deploy { $0.task.networkOf = "vpn" }
     site.refuses("host's network") { try site.enable { $0.failover = .auto } }
@@ -62,7 +62,7 @@ import WarrenProto
     #expect(site.group?.standbyNode == "n3")
   }
 
-  @Test func theLatestFileOrCommandChangeSetsTheStandbyPolicy() throws {
+  @Test func theStandbyPolicyFollowsTheLatestChangeFromEitherTheFileOrACommand() throws {
     var policy = StandbyPolicy()
     #expect(try site.deploy { $0.standbys["/rows"] = policy }.contains(StandbyPolicy.lossWarning))
     try site.update { try StandbyPolicies.removeStandby(of: "rows", force: false, in: &$0) }
@@ -75,7 +75,7 @@ import WarrenProto
     #expect(site.group == nil)
   }
 
-  @Test func aDownStacksStandbyIsKeptWhenAnotherServiceMountsItsVolume() throws {
+  @Test func aStandbyOutlivesItsServiceEvenIfAnotherServiceMountsTheVolume() throws {
     try site.deploy { $0.standbys["/rows"] = StandbyPolicy() }
     site.view.remove(try #require(site.view.service("db")))
     try site.deploy("repair", ["rows"])

@@ -57,7 +57,7 @@ import WarrenProto
   }
 
   @Test(arguments: [WarrenError.Code.unavailable, .unimplemented, .resourceExhausted])
-  func aFailedDirectCopyGoesThroughTheLeaderUnlessTheDiskIsFull(code: WarrenError.Code) async throws {
+  func aMoveFallsBackToCopyingThroughTheLeaderUnlessTheDiskIsFull(code: WarrenError.Code) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.connectNodes()
       fixture.disks.change { $0.syncError = WarrenError(code, "no") }

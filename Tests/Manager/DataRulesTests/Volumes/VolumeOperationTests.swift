@@ -68,7 +68,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func cancellingAMoveAfterItsSwitchHasNoEffect() async throws {
+  @Test func cancellingAMoveHasNoEffectOnceTheVolumeIsOnTheNewNode() async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.held = "delete" }
       let id = try await fixture.startMove()
@@ -107,7 +107,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aMoveDoesNotLandOnANodeThatWasDrainedMeanwhile() async throws {
+  @Test func aMoveChoosesAnotherTargetIfTheFirstIsDrainedDuringTheCopy() async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.held = "checksum" }
       let move = try await fixture.startMove(to: "")
@@ -122,7 +122,7 @@ extension VolumeFixture {
   }
 
   @Test(arguments: [false, true])
-  func aMoveIsPlannedAgainWhenAVolumesUserChangesMeanwhile(mayFollow: Bool) async throws {
+  func aMoveIsPlannedAgainIfANewServiceMountsTheVolumeDuringTheCopy(mayFollow: Bool) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("extra", "more")
       fixture.disks.change { $0.held = "checksum" }

@@ -149,7 +149,7 @@ import Testing
     #expect(wanted("web").flatMap(\.volumes).filter(\.isAnonymous).map(\.volumeID) == [first.id])
   }
 
-  @Test mutating func aGlobalTaskOnARenamedMachineReportsItsEarlierVolume() throws {
+  @Test mutating func aGlobalTaskOnARenamedMachineSuggestsAdoptingItsEarlierVolume() throws {
     try add("agent", "state") { $0.mode = .global }
     try settle()
     let old = try #require(view.volumes.first { $0.nodeID == "n3" })

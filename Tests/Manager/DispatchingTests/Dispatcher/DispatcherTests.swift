@@ -32,7 +32,7 @@ import Testing
     }
   }
 
-  @Test func aReportIsStoredAndNotSentBack() async throws {
+  @Test func aTaskStatusReportIsStoredAndNotEchoedToTheWorker() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await fixture.addTask("t1", on: "n1")
       var worker = try await FakeWorker("n1", fixture.dispatcher)
@@ -129,7 +129,7 @@ import Testing
     }
   }
 
-  @Test func aReportOnAnotherNodesTaskIsRefused() async throws {
+  @Test func aNodeCannotReportTheStatusOfATaskOnAnotherNode() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await fixture.addTask("mine", on: "n1")
       try await fixture.addTask("theirs", on: "n2")
@@ -142,7 +142,7 @@ import Testing
     }
   }
 
-  @Test func aReportOnAnUnknownTaskIsAnsweredWithARemoval() async throws {
+  @Test func aWorkerThatReportsAnUnknownTaskIsToldToRemoveIt() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)
       _ = try await worker.next()

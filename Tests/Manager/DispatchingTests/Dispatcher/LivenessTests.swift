@@ -23,7 +23,7 @@ import Testing
     try await fixture.settle { fixture.clock.sleepers == 1 }
   }
 
-  @Test func registeringAgainWritesNothing() async throws {
+  @Test func registeringAnUnchangedNodeAgainWritesNothingToTheStore() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       var first = try await FakeWorker("n1", fixture.dispatcher)
       _ = try await first.next()
@@ -109,7 +109,7 @@ import Testing
     }
   }
 
-  @Test func aFormerManagerThatNeverBecomesAWorkerIsDown() async throws {
+  @Test func aDemotedManagerIsMarkedDownIfItsWorkerNeverConnects() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       var manager = PlanFixture.node("m1")
       manager.roles = [.manager]
@@ -125,7 +125,7 @@ import Testing
     }
   }
 
-  @Test func aNodeIsDownWhenItsWorkerStaysAway() async throws {
+  @Test func aNodeIsMarkedDownWhenItsWorkerIsDisconnectedForTenSeconds() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       try await Self.comeAndGo(fixture)
       fixture.clock.advance(by: .seconds(9))
@@ -176,7 +176,7 @@ import Testing
 
   /// If all workers were silent, it was probably the manager that was cut off. The first worker to reconnect must not
   /// get the tasks of those that are about to.
-  @Test func theFirstWorkerBackAfterAnOutageRenewsAllGracePeriods() async throws {
+  @Test func afterAFullOutageAllNodesGetANewGracePeriodWhenOneWorkerReconnects() async throws {
     try await LoopsFixture.run { fixture in
       let sessions = ["n1", "n2"].map { id in
         Task {
@@ -213,7 +213,7 @@ import Testing
 
   /// Both grace periods end together. The first worker reconnects after both nodes are stored as down, but before that
   /// write has returned to the dispatcher.
-  @Test func aWorkerReturningAsAllAreMarkedDownRenewsAllGracePeriods() async throws {
+  @Test func allNodesGetANewGracePeriodIfOneReconnectsWhileAllAreBeingMarkedDown() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       for id in ["n1", "n2"] {
         _ = try await FakeWorker(NodeID(id), fixture.dispatcher)
@@ -237,7 +237,7 @@ import Testing
     }
   }
 
-  @Test func aWorkerReturningWhileAllAreSilentRenewsAllGracePeriods() async throws {
+  @Test func allNodesGetANewGracePeriodIfOneReconnectsWhileAllAreDisconnected() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       let sessions = ["n1", "n2"].map { id in
         Task {

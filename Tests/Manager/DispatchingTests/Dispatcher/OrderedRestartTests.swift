@@ -69,7 +69,7 @@ import Testing
     }
   }
 
-  @Test func aRestartingNodeIsNotMarkedDownWithTheOtherSilentOnes() async throws {
+  @Test func aRestartingNodeStaysReadyWhenOtherSilentNodesAreMarkedDown() async throws {
     try await withNewLeader(nodes: ["n1", "n2"]) { fixture in
       try await awaitSleep(of: .seconds(10), fixture)
       fixture.clock.advance(by: .seconds(10))
@@ -78,7 +78,7 @@ import Testing
     }
   }
 
-  @Test func aNodeThatDisconnectsUnderARestartOrderStaysReady() async throws {
+  @Test func aNodeStaysReadyWhenItDisconnectsForARequestedRestart() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       let worker = try await FakeWorker("n1", fixture.dispatcher)
       try await order(OrderedRestart(.upgrade, orderedAt: fixture.clock.timestamp), fixture)
@@ -107,7 +107,7 @@ import Testing
   }
 
   @Test(arguments: [(599, 599, 600), (600, 600, nil), (9000, 60, 600), (-9000, 600, -8400)] as [(Int, Int, Int?)])
-  func aRebootIsAwaitedForTenMinutes(age: Int, leading: Int, deadline: Int?) {
+  func theLeaderWaitsTenMinutesForARebootingNode(age: Int, leading: Int, deadline: Int?) {
     let start = Timestamp(seconds: 1_000_000)
     var node = PlanFixture.node("n1")
     node.orderedRestart = OrderedRestart(.reboot, orderedAt: start)
@@ -134,7 +134,7 @@ import Testing
     Arrival(isManager: true, member: 4, hasManagerCertificate: true, endsTheOrder: false),
     Arrival(isManager: false, member: 0, hasManagerCertificate: true, endsTheOrder: false),
   ])
-  func onlyADaemonWithTheNewRoleClearsTheRestartOrder(_ arrival: Arrival) {
+  func aRestartForARoleChangeEndsOnlyWhenTheNodeRegistersWithItsNewRole(_ arrival: Arrival) {
     var stored = PlanFixture.node("n1")
     stored.roles = arrival.isManager ? [.manager, .worker] : [.worker]
     stored.memberID = 5

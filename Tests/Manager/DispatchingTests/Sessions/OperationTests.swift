@@ -155,7 +155,7 @@ import Worker
   }
 
   /// The connection's certificate can expire during a session.
-  @Test func aWorkerWhoseCallsAreRefusedEndsItsSession() async throws {
+  @Test func aWorkerEndsItsSessionIfTheManagerRefusesItsCalls() async throws {
     try await Self.run(on: FakeNode()) { fixture, remote in
       fixture.managers[0].refuses.withLockedValue { $0 = true }
       #expect(await failure { _ = try await remote.listImages() }?.code == .unavailable)
@@ -163,7 +163,7 @@ import Worker
     }
   }
 
-  @Test func onlyTheAddressedNodeCanClaimAnOperation() async throws {
+  @Test func anOperationCanBeClaimedOnlyByTheNodeThatItWasSentTo() async throws {
     let table = ConnectedWorkers()
     let messages = table.connect("n1", session: table.newSession())
     let asking = Task { try await table.begin(.listImages(.init()), on: "n1") }

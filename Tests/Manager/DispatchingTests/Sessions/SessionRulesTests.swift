@@ -21,7 +21,7 @@ import Worker
     #expect(try await assignments.next() != nil)
   }
 
-  @Test func aSessionMustStartWithOneOpenMessageNamingTheCaller() async throws {
+  @Test func aSessionMustStartWithASingleOpenMessageThatNamesTheCallingNode() async throws {
     try await SessionFixture.run { fixture in
       let address = fixture.addresses[0]
       let report = Warren_V1_WorkerMessage.with { $0.report.number = 1 }
@@ -125,7 +125,7 @@ import Worker
     }
   }
 
-  @Test func aSilentWorkerLosesItsSessionAndIsDownAfterTheGrace() async throws {
+  @Test func aSilentWorkerLosesItsSessionAndIsMarkedDownAfterTheGracePeriod() async throws {
     try await SessionFixture.run { fixture in
       let manager = fixture.managers[0]
       let error = try await ending(of: manager.address, [openMessage()]) {

@@ -39,7 +39,7 @@ import Worker
     }
   }
 
-  @Test func aReportOnAnotherNodesTaskIsRefusedAndTheSessionContinues() async throws {
+  @Test func reportingATaskOfAnotherNodeIsRefusedWithoutEndingTheSession() async throws {
     try await SessionFixture.run { fixture in
       try await fixture.addTask("mine")
       try await fixture.addTask("theirs", on: "n2")

@@ -48,7 +48,7 @@ import Testing
     #expect(site.orders.isEmpty && site.conditions.isEmpty && site.view.certificates.count == 1)
   }
 
-  @Test func aHostWithTwoCertificatesReportsTheOneThatTraefikServes() throws {
+  @Test func forAHostWithTwoCertificatesTheStatusShowsTheOneThatTraefikServes() throws {
     try site.importing(names: "zz.example.com", app, age: 30)
     let newer = try TestCertificate([app], from: site.now)
     let warnings = try site.importing(newer.pem, key: newer.key)
@@ -65,7 +65,7 @@ import Testing
     #expect(try site.state() == "valid")
   }
 
-  @Test func aPublishedNameLosesItsCertificateOnlyByForce() throws {
+  @Test func removingTheCertificateOfAPublishedHostRequiresForce() throws {
     try site.importing(names: "example.com", app)
     #expect(site.refusal { try site.delete("example.com") }.contains("in use for \(app)"))
     #expect(site.refusal { try site.importing(names: "example.com") }.contains("it lacks \(app)"))

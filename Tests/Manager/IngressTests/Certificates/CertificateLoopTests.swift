@@ -94,7 +94,7 @@ import Testing
     #expect(made.map(\.dns?.provider) == ["one", "two"])
   }
 
-  @Test func anAccountThatLegoRegisteredIsStoredAndUsed() async throws {
+  @Test func anACMEAccountRegisteredByLegoIsStoredAndReused() async throws {
     let key = P256.Signing.PrivateKey()
     let made = try await lead(first: { [pem = key.pemRepresentation] in .registered(accountKey: pem) })
     let used = try P256.Signing.PrivateKey(pemRepresentation: try #require(made.last).accountKey)

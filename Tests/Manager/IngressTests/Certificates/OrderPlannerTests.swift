@@ -53,7 +53,7 @@ import WarrenProto
     #expect(site.conditions.isEmpty)
   }
 
-  @Test func atMostFiveOrdersFailInAnHourDespiteRetriesAndDeletions() throws {
+  @Test func failingCertificateOrdersAreLimitedToFiveAnHourDespiteManualRetries() throws {
     site.failure = .dns
     for pass in 0..<40 {
       try site.run(hours: 0.1, steps: 2)
@@ -115,7 +115,7 @@ import WarrenProto
     #expect(site.orders.count == 2)
   }
 
-  @Test func correctingAMistypedACMEServerOrdersNoNewCertificate() throws {
+  @Test func correctingAMistypedACMEServerDoesNotReplaceAValidCertificate() throws {
     try site.run()
     try site.stack.enableIngress { $0.acmeServer = "https://ca.test/dri" }
     site.failure = .acmeServer
@@ -138,7 +138,7 @@ import WarrenProto
     #expect(site.orders.count == 3)
   }
 
-  @Test func anOrderThatLackedLegoIsRetriedAsSoonAsLegoIsInstalled() throws {
+  @Test func aCertificateOrderIsRetriedAsSoonAsTheMissingLegoBinaryIsInstalled() throws {
     site.failure = .legoMissing
     try site.run(hours: 1, steps: 20)
     #expect(site.conditions.first?.summary.contains("lego is not installed") == true)
@@ -148,7 +148,7 @@ import WarrenProto
     #expect(site.served == [app])
   }
 
-  @Test(arguments: [-400, 400]) func aWrongClockRaisesAConditionAndRepeatsNoCertificateOrder(days: Int) throws {
+  @Test(arguments: [-400, 400]) func aWrongClockRaisesAConditionWithoutOrderingTheCertificateAgain(days: Int) throws {
     site.skew = .seconds(days * 86_400)
     try site.run(hours: 48)
     #expect(site.orders.count == 1 && site.conditions.map(\.kind) == ["certificate-clock"])
@@ -159,7 +159,7 @@ import WarrenProto
     #expect(site.orders.count == 2)
   }
 
-  @Test func anOrdersBackoffStillEndsAfterTheClockIsSetBack() throws {
+  @Test func aFailedCertificateOrderIsStillRetriedAfterTheClockIsSetBack() throws {
     site.failure = .dns
     try site.run(hours: 1, steps: 20)
     site.stack.cluster.jump(to: site.now + .seconds(-400 * 86_400))
@@ -168,7 +168,7 @@ import WarrenProto
     #expect(site.served == [app])
   }
 
-  @Test func aRotatedDNSSecretEndsTheOrdersBackoffAndCannotBeDeleted() throws {
+  @Test func updatingTheDNSSecretRetriesAFailedOrderAndDeletingTheSecretIsRefused() throws {
     try site.add(app)
     site.failure = .dnsProvider
     try site.run(hours: 24, steps: 6)

@@ -26,7 +26,7 @@ import Testing
     #expect(time(from: "soon", to: "later") == nil)
   }
 
-  @Test func anACMEServersSuggestedTimeBringsTheRenewalForward() throws {
+  @Test func aCertificateIsRenewedEarlyIfTheACMEServerSuggestsIt() throws {
     let site = try CertificateSite()
     try site.run()
     var certificate = try #require(site.view.certificates.first)

@@ -26,7 +26,7 @@ import WarrenProto
     #expect(fixture.view.ingressSettings?.constraints == [])
   }
 
-  @Test func aTrustedLoopbackAddressIsTranslatedForTheProxy() throws {
+  @Test func trustingTheLoopbackAddressMakesTheProxyTrustLocalConnections() throws {
     var fixture = try StackFixture()
     try fixture.enableIngress { $0.trustedProxies = ["127.0.0.1"] }
     #expect(fixture.view.ingressProxy?.spec.task.trustsLoopback == true)
@@ -72,7 +72,7 @@ import WarrenProto
     #expect(error?.message.contains("port 443, which service own publishes") == true)
   }
 
-  @Test func theIngressNeverReplacesOrIsReplacedByAUsersStack() throws {
+  @Test func theIngressAndAUserStackWithTheSameNameCannotReplaceEachOther() throws {
     var fixture = try StackFixture()
     try fixture.publish(StackFixture.service("own"), stack: IngressProxy.stack)
     #expect(throws: WarrenError.self) { try fixture.enableIngress() }
@@ -83,7 +83,7 @@ import WarrenProto
     #expect(throws: WarrenError.self) { try fixture.publish(StackFixture.service("own"), stack: IngressProxy.stack) }
   }
 
-  @Test func ingressSettingsFollowARollbackOrDeletionOfTheProxysStack() throws {
+  @Test func rollingBackOrDeletingTheProxyStackUpdatesTheIngressSettings() throws {
     var fixture = try StackFixture()
     try fixture.enableIngress { $0.image = "traefik:one" }
     try fixture.enableIngress { $0.image = "traefik:two" }

@@ -74,7 +74,7 @@ import Testing
     #expect(conditions.map(\.kind) == ["route-broken", "route-broken"])
   }
 
-  @Test func theIngressIgnoresLabelsMeantForAUsersOwnTraefik() throws {
+  @Test func theIngressIgnoresTraefikLabelsIfAUserRunsTheirOwnTraefik() throws {
     var fixture = try enabled()
     let own = StackFixture.service("own", image: "docker.io/traefik:v2")
     try fixture.publish(own, StackFixture.labelled("b", rule: "Host(`y.test`)"), StackFixture.published("a", "x.test"))
@@ -118,7 +118,7 @@ import Testing
     #expect(warnings.first?.text.contains(row[2]) == true)
   }
 
-  @Test func aHostsDefaultPortComesFromExposeThenPortsThenTheImage() throws {
+  @Test func theDefaultPortOfAHostComesFromExposeThenPublishedPortsThenTheImage() throws {
     var fixture = try enabled()
     var spec = try StackFixture.published("a", "x.test")
     try fixture.publish(spec)
@@ -138,7 +138,7 @@ import Testing
     #expect(error?.message.contains("ports 82, 83") == true)
   }
 
-  @Test func routesGoToAnOrphanedProxysNodeButNotToAnExcludedNode() throws {
+  @Test func aNodeGetsRoutesIfItsProxyTaskIsOrphanedButNotIfConstraintsExcludeIt() throws {
     var fixture = try StackFixture()
     try fixture.enableIngress { $0.constraints = ["node.id==n1"] }
     try fixture.publish(StackFixture.published("a", "x.test:80"))

@@ -29,12 +29,12 @@ import Testing
     #expect(adapted == expected)
   }
 
-  @Test func anHTTPOnlyRouterMovesToHTTPSUnlessItsEntrypointIsCustom() throws {
+  @Test func anHTTPOnlyRouterMovesToHTTPSAndARouterOnACustomEntrypointIsDropped() throws {
     #expect(try adapt(["a.rule": "Host(`a.test`)", "a.entrypoints": "web"])["a.entrypoints"] == "websecure")
     #expect(try adapt(["a.rule": "Host(`a.test`)", "a.entrypoints": "vpn"]).isEmpty)
   }
 
-  @Test func aTraefikRuleYieldsOnlyValidHostNamesThatAreNotNegated() {
+  @Test func parsingATraefikRuleSkipsInvalidAndNegatedHostNames() {
     let rule = TraefikRule("Host(`A.test`,`b.test`) && !Host(`c.test`) || HostRegexp(`d.test`) || Host(`--x`)")
     #expect(rule.hosts == ["a.test", "b.test"])
     #expect(rule.text.hasPrefix("(Host(`A.test`) || Host(`b.test`)) && !Host(`c.test`)"))

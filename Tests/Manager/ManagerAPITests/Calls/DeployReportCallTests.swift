@@ -29,7 +29,7 @@ import WarrenProto
     try await fixture.client.call { try await $0.applyServices(request) }
   }
 
-  @Test func aDeployAndItsRetryReportTheSameAsItsDryRun() async throws {
+  @Test func aDeployReportsTheSameResultAsItsDryRunAndItsRetry() async throws {
     try await VolumeFixture.run { fixture in
       var request = Self.request(volumes: ["files"], fixture)
       request.dryRun = true

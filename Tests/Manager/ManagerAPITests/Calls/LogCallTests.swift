@@ -102,7 +102,7 @@ import WarrenProto
     }
   }
 
-  @Test func aFollowedServiceLogEndsWithTheErrorOfOneTasksLog() async throws {
+  @Test func followingAServiceLogFailsIfTheLogOfOneTaskCannotBeRead() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       for (slot, id) in ["t1", "t2"].enumerated() {

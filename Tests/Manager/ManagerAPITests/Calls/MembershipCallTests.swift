@@ -57,7 +57,7 @@ import WarrenProto
     }
   }
 
-  @Test func aManagersRemovalIsUnderWayUntilItHasLeftRaft() async throws {
+  @Test func removingAManagerIsReportedAsUnderWayUntilTheManagerHasLeftRaft() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       var second = ClusterNode(id: "m2", roles: [.manager], description: NodeDescription(hostname: "m2"))
@@ -116,7 +116,7 @@ import WarrenProto
   }
 
   /// A deposed leader would count the other managers as lost, because they now answer the new leader.
-  @Test func aLeaderDeposedDuringTheRollCallRefusesToRemoveAManager() async throws {
+  @Test func removingAManagerFailsIfTheLeaderIsDeposedWhileCheckingTheQuorum() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       var overview = RaftOverview.alone
@@ -141,7 +141,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRoleChangeOrUpgradeSetsARestartOrder() async throws {
+  @Test func aRoleChangeOrUpgradeMarksTheNodeAsExpectedToRestart() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       func reason() -> OrderedRestart.Reason? { fixture.store.view.node("w1")?.orderedRestart?.reason }

@@ -24,7 +24,7 @@ import WarrenProto
     return try ClusterNode(wire: try await fixture.client.call { [request] in try await $0.updateNode(request) }.node)
   }
 
-  @Test func aDrainHasADeadlineThatActivatingTheNodeClears() async throws {
+  @Test func drainingANodeSetsADeadlineAndActivatingTheNodeClearsIt() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       let usual = try await Self.update(fixture) { $0.availability = .drain }

@@ -88,7 +88,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aReleasedVolumesDataStaysOnDiskAndCanBeAdoptedAgain() async throws {
+  @Test func releasingAVolumeLeavesItsDataOnDiskForLaterAdoption() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addUser()
       _ = try await fixture.client.call { try await $0.releaseVolume(.with { $0.id = "data" }) }
@@ -133,7 +133,7 @@ extension VolumeFixture {
 }
 
 @Suite struct VolumeTrashCallTests {
-  @Test func deletingReplacedDataFromTheTrashLeavesTheVolumeAlone() async throws {
+  @Test func deletingOldDataFromTheTrashKeepsTheCurrentDataOfTheVolume() async throws {
     try await VolumeFixture.runLeading { fixture in
       try await fixture.importArchive("data", "new", replace: true)
       let trashed = try #require(try await fixture.client.deletedVolumes(.defaults).volumes.first)

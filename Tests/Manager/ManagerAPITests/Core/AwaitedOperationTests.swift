@@ -78,7 +78,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test(arguments: [false, true]) func anImportIsUndoneWhenItsCallIsLost(whileStopping: Bool) async throws {
+  @Test(arguments: [false, true]) func anImportIsUndoneWhenTheClientCancelsItsCall(whileStopping: Bool) async throws {
     try await VolumeFixture.runLeading { fixture in
       if whileStopping { try await fixture.addUser() }
       fixture.disks.change { $0.held = "imported" }
@@ -155,7 +155,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func anOutdatedManagerBlocksUndeleteAndImportButNotDelete() async throws {
+  @Test func anOutdatedManagerPreventsUndeletingAndImportingAVolumeButNotDeletingIt() async throws {
     try await VolumeFixture.runLeading { fixture in
       try await fixture.store.update { transaction in
         var manager = PlanFixture.node("m2")
@@ -171,7 +171,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func importOperationsAreHiddenFromOldClientsAndEvictNoOtherResults() async throws {
+  @Test func importsAreHiddenFromOldClientsAndDoNotEvictOtherFinishedOperations() async throws {
     try await VolumeFixture.runLeading { fixture in
       let move = try await fixture.client.startMove(ofVolume: "data", to: "n1", .defaults).id
       for number in 0..<Operations.mostFinished + 3 { try await fixture.importArchive("v\(number)", "new") }

@@ -22,14 +22,14 @@ import Testing
     view.imageSources(view.images[first.id], for: "w3").map(\.rawValue).sorted()
   }
 
-  @Test func workersSupplyAnUnrecordedImageOnlyWhileAManagerIsOutdated() throws {
+  @Test func workersAreSourcesForAnUnrecordedImageOnlyWhileAManagerIsOutdated() throws {
     let upgraded = try cluster().view
     let mixed = try cluster(managerLevel: .stacks).view
     #expect(sources(upgraded) == ["m1"])
     #expect(sources(mixed) == ["m1", "w1", "w2"])
   }
 
-  @Test func onlyNodesWithAnImagesLatestContentAreItsSources() throws {
+  @Test func anImageIsCopiedOnlyFromNodesThatHaveItsLatestContent() throws {
     var transaction = try cluster()
     try ImageRecords.record(first, on: "w1", in: &transaction)
     try ImageRecords.noteCopy(of: first, to: "w2", in: &transaction)
@@ -54,7 +54,7 @@ import Testing
     ImageSupply(of: MissingImage(reference: "web:1", digest: digest, ownDigest: own), name: name, for: "w2", in: view)
   }
 
-  @Test func anImageRecordStaysWithItsContentWhenTheTagMoves() throws {
+  @Test func anImageRecordFollowsItsDigestWhenTheTagPointsToANewImage() throws {
     var transaction = try takenOver(follows: true)
     let images = [(name, "new"), ("\(name)@old", "old")].map {
       NodeImage(reference: $0, digest: $1, sizeBytes: 1, createdAt: .epoch)
@@ -76,14 +76,14 @@ import Testing
     #expect(supply("other architecture", own: "old", in: try takenOver(follows: false).view) == .own)
   }
 
-  @Test func loadingNewContentMakesARegistryImageLocal() throws {
+  @Test func loadingAnImageOverARegistryImageChangesItsOriginToLocal() throws {
     var transaction = try takenOver(follows: true)
     try ImageRecords.record(
       ImageRecord(reference: name, digests: ["mine"], archiveBytes: 1), on: "w1", in: &transaction)
     #expect(transaction.view.imageRecord(of: "web:1")?.origin == .local)
   }
 
-  @Test func anImageRecordIsRemovedWhenItsLastNodeLosesTheImage() throws {
+  @Test func anImageRecordIsRemovedWhenNoNodeHasTheImageAnyMore() throws {
     var transaction = try cluster()
     for node in ["w1", "w2", "removed"] { try ImageRecords.record(first, on: NodeID(node), in: &transaction) }
     try ImageRecords.forgetImages(["web:1"], on: "w1", in: &transaction)

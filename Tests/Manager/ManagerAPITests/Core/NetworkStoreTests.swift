@@ -73,7 +73,7 @@ import Testing
     #expect(view.node("w1")?.blocks.count == 1)
   }
 
-  @Test mutating func taskAddressesAreUniqueAndANodeWithAFullBlockGetsAnother() throws {
+  @Test mutating func tasksGetUniqueAddressesAndANodeGetsASecondAddressBlockWhenNeeded() throws {
     try addNode("m1", .manager)
     try addService("web", replicas: 300)
     try addService("agent") { $0.network = .host }
@@ -147,7 +147,7 @@ import Testing
     #expect(error?.message.contains(words) == true)
   }
 
-  @Test mutating func theLargestPortRangeIsValidAndBlocksOtherServicesFromItsPorts() throws {
+  @Test mutating func aServiceMayPublishTheMaximumNumberOfPortsAndNoOtherServiceCanTakeThem() throws {
     try addNode("m1", .manager)
     let ports = (0..<UInt16(TaskSpec.mostPorts)).map {
       PublishedPort(hostIP: "127.0.0.1", hostPort: 10000 + $0, containerPort: 10000 + $0, transport: .udp)

@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  @Test func aJoiningManagerGetsTheSealingKeysThatOpenTheAuthority() async throws {
+  @Test func aJoiningManagerGetsTheKeysThatDecryptTheCertificateAuthority() async throws {
     try await NetworkFixture.run { fixture in
       let member = try await fixture.join("m2", .manager, token: try await fixture.token(.manager)).run()
       let keys = try #require(member.sealingKeys)

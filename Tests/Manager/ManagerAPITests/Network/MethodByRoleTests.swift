@@ -88,7 +88,7 @@ import WarrenProto
     }
   }
 
-  @Test func anAdministratorsBrowserCanMakeOnlyDashboardChanges() {
+  @Test func anAdministratorInABrowserCanMakeOnlyTheChangesThatTheDashboardOffers() {
     let methods = RPCPolicy.methods(for: .admin, isBrowser: true)
     let changes = [
       "ChangeRollout", "ControlServices", "LogOut", "RollBackStack", "RunBackup", "SilenceAlerts", "StartUpdate",
@@ -98,7 +98,7 @@ import WarrenProto
     #expect(!methods.contains { RPCPolicy.table[$0]?.has(.entersContainers) == true })
   }
 
-  @Test func aBrowsersCertificateIsRefusedForEveryMethodThatIsNotOpenToBrowsers() async throws {
+  @Test func aBrowserCannotCallMethodsThatThePolicyDoesNotAllowForBrowsers() async throws {
     try await NetworkFixture.run(services: Self.sessions) { fixture in
       try await fixture.withClient(try await fixture.browser(.admin, "x1")) { client in
         for method in Warren_V1_WarrenAPI.Method.descriptors + Warren_V1_WorkerSessions.Method.descriptors
@@ -110,7 +110,7 @@ import WarrenProto
   }
 
   /// An administrator's context needs no record, so without the mark in the certificate this one would gain all rights.
-  @Test func aBrowserWhoseRecordWasLostByARestoreIsRefused() async throws {
+  @Test func aBrowserIsRefusedIfItsLoginIsMissingFromTheStore() async throws {
     try await NetworkFixture.run { fixture in
       let credentials = try await fixture.browser(.admin, "x1")
       try await fixture.store.update { for context in $0.view.contexts { try $0.remove(context) } }

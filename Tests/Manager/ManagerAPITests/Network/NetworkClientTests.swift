@@ -38,7 +38,7 @@ import WarrenProto
     }
   }
 
-  @Test func whenNoManagerAnswersTheErrorGivesEachOnesReason() async throws {
+  @Test func whenNoManagerAnswersTheErrorGivesAReasonForEachAddress() async throws {
     try await NetworkFixture.run { fixture in
       let admin = try await fixture.member(.admin, "alice")
       let dead = try Self.deadAddress()
@@ -70,7 +70,7 @@ import WarrenProto
     }
   }
 
-  @Test func aStreamCutByARevocationReportsTheRevocation() async throws {
+  @Test func anOpenStreamFailsWithARevocationErrorWhenItsCertificateIsRevoked() async throws {
     try await NetworkFixture.run { fixture in
       let admin = try await fixture.member(.admin, "alice")
       let serial = admin.certificate.serialText

@@ -67,7 +67,7 @@ import WarrenProto
     #expect(try await ManagerReach(["127.0.0.1:8081"]).resolve().map(\.port) == [8081])
   }
 
-  @Test func aWorkerMayRequestACheckOfOnlyItsOwnMeshPort() async throws {
+  @Test func aWorkerMayRequestAPortCheckOnlyForItsOwnMeshPort() async throws {
     try await NetworkFixture.run { fixture in
       try await fixture.connected(try await fixture.member(.worker, "w1")) { stub in
         let other = await #expect(throws: WarrenError.self) { try await stub.requireSecondPort(.mesh, of: "m1") }

@@ -90,7 +90,7 @@ import WarrenProto
     }
   }
 
-  @Test func aDemotedManagersCertificateIsNotRenewedUntilItHasLeftRaft() async throws {
+  @Test func aDemotedManagerCannotRenewItsCertificateUntilItHasLeftRaft() async throws {
     try await NetworkFixture.run { fixture in
       let credentials = try await fixture.member(.manager, "m2")
       let calls = CertificateCalls(

@@ -60,7 +60,7 @@ import WarrenProto
     }
   }
 
-  @Test func updatingASecretRollsItsServicesAndARollbackRestoresTheOldValue() async throws {
+  @Test func updatingASecretUpdatesItsServicesAndARollbackRestoresTheOldValue() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.create("db", "one")
       _ = try await fixture.client.createService(SecretFixture.spec("web", secret: "db"))
@@ -169,7 +169,7 @@ import WarrenProto
     }
   }
 
-  @Test func everyManagerCanDecryptAPromotedWorkersSecrets() async throws {
+  @Test func everyManagerCanDecryptSecretsSealedByANewlyPromotedManager() async throws {
     try await SecretFixture.run { fixture in
       let promoted = fixture.network.keys.adopting(SealingKeyring())
       let secret = ClusterSecret(id: "s", name: "db")

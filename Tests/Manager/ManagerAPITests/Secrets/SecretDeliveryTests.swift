@@ -22,7 +22,7 @@ import WarrenAPI
     try await fixture.store.update { [task] in try $0.put(task) }
   }
 
-  @Test func aNodeHasASecretFromItsTasksAssignmentUntilTheTaskHasStopped() async throws {
+  @Test func aNodeHoldsASecretOnlyWhileItHasATaskThatNeedsIt() async throws {
     try await Self.withDispatcher { fixture, dispatcher in
       try await fixture.create("db", "one")
       try await fixture.create("unused", "two")

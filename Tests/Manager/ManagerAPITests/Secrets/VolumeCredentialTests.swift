@@ -53,7 +53,7 @@ import WarrenProto
     }
   }
 
-  @Test func aDeploySealsAVolumesCredentialsAndMayChangeNoOtherOption() throws {
+  @Test func aDeployEncryptsVolumeCredentialsAndCanChangeThemButNoOtherVolumeOption() throws {
     var fixture = try StackFixture()
     _ = try Self.deploy(Self.options(), &fixture)
     let stored = try fixture.view.findVolume("data")

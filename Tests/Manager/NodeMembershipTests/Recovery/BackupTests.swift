@@ -54,7 +54,7 @@ import Testing
     #expect(try read.view() == view(keys).withAuthority(of: read.view()))
   }
 
-  @Test func aReaderThatOnlyVerifiesABackupKeepsNoState() async throws {
+  @Test func verifyingABackupDoesNotKeepItsStateInMemory() async throws {
     var reader = BackupReader("FILE", keepsState: false)
     for byte in try await file(backup()) { try reader.add([byte]) }
     #expect(try reader.finish().state.isEmpty)
@@ -80,7 +80,7 @@ import Testing
     }
   }
 
-  @Test func aForeignFileAndALaterVersionsBackupGetDifferentErrors() throws {
+  @Test func aNonBackupFileAndABackupFromALaterVersionGetDifferentErrors() throws {
     for foreign in ["", "hello, this is a text and no backup", "warren", "warren-backup x and more"].map({
       Array($0.utf8)
     }) + [
@@ -98,7 +98,7 @@ import Testing
       #expect(throws: WarrenError.self) { try read(Backup.magic + [0xff, 0xff, 0xff, 0xff, 1]) }?.code == .dataLoss)
   }
 
-  @Test func aBackupWhoseKeysDoNotUnsealItsAuthorityIsRefused() throws {
+  @Test func aBackupIsRefusedIfItsKeysCannotDecryptItsCertificateAuthority() throws {
     let backup = try Backup(view(SealingKeyring()), term: 1, madeBy: "m1", version: "1", at: Self.now, keys: keys)
     #expect(throws: WarrenError.self) { try backup.view() }
   }

@@ -62,7 +62,7 @@ import Testing
     #expect(after.index > before.index && cluster.meta.version == after.index)
   }
 
-  @Test func aFoundersMemberIDExceedsAllKnownOnesEvenIfTheClockIsWrong() throws {
+  @Test func aRecoveredManagerGetsAHigherMemberIDThanAnyBeforeEvenIfTheClockIsWrong() throws {
     #expect(refounding(now: .epoch).founder(of: before) == 1007)
     let again = try refounding(now: .epoch)(refounding()(before))
     #expect(again.cluster?.founder == 1_800_000_001_000)
@@ -74,7 +74,7 @@ import Testing
       refounding("m2", now: Self.now + .milliseconds(1)).founder(of: before) > refounding("m1").founder(of: before))
   }
 
-  @Test func aRestoreFencesTheFormerManagerOfTheSameName() throws {
+  @Test func aClusterRestoreLocksOutTheFormerManagerEvenIfItHasTheSameName() throws {
     let backup = Timestamp(seconds: 1_799_000_000)
     let after = try refounding(backup: backup)(before)
     #expect(
@@ -87,7 +87,7 @@ import Testing
   }
 
   /// A worker that was away all the time has a certificate from before the first restore.
-  @Test func aSecondRestoreKeepsTheFirstBackupsTimestamp() throws {
+  @Test func aSecondClusterRestoreKeepsTheTimestampOfTheFirstBackup() throws {
     let first = Timestamp(seconds: 1_799_000_000)
     var once = try refounding(backup: first, now: first + .seconds(60))(before)
     var back = try #require(once.node("w1"))
@@ -109,7 +109,7 @@ import Testing
     #expect(after.isLastingManager && !after.forced)
   }
 
-  @Test func aRecoveryKeepsTheKeysOfRemovedNodesOnRecord() throws {
+  @Test func aRecoveryKeepsTheListOfRemovedNodeKeys() throws {
     var view = before
     var cluster = try #require(view.cluster)
     cluster.remember(removed: ["key of m4"])
@@ -119,7 +119,7 @@ import Testing
       "those that are given up are not among them: what they have is kept")
   }
 
-  @Test func aManagerThatIsRecoveredWithoutContainersKeepsNoTasks() throws {
+  @Test func aManagerRecoveredWithoutTheWorkerRoleKeepsNoTasks() throws {
     let after = try refounding(containers: false)(before)
     #expect(after.node("m1")?.roles == [.manager] && Set(after.tasks.map(\.id)) == ["t3"])
   }
@@ -135,7 +135,7 @@ import Testing
   }
 
   /// A returning manager reads its state this way, because it needs the newest authority before it contacts its peers.
-  @Test func aLogsStateIncludesTheCommittedEntriesAfterItsSnapshot() async throws {
+  @Test func theStateReadFromARaftLogIncludesItsCommittedEntries() async throws {
     let scratch = ScratchStore()
     let (store, log) = try await scratch.open()
     for name in ["a", "b", "c"] { try await store.update { try $0.put(makeService(name)) } }

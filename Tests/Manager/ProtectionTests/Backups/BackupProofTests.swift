@@ -52,13 +52,13 @@ import Testing
     #expect(check.damage == nil)
   }
 
-  @Test mutating func aReadThatBeganBeforeDamageWasFoundDoesNotClearIt() throws {
+  @Test mutating func backupDamageIsNotClearedByACheckThatStartedBeforeTheDamageWasFound() throws {
     try site.update { [day] in try BackupChecks.noteDamage("a pack", at: "d", now: day(2), in: &$0) }
     try site.update { [day] in try BackupChecks.noteRead(.all, at: "d", start: day(1), in: &$0) }
     #expect(check.damage != nil)
   }
 
-  @Test mutating func snapshotsFromASupersededNodeAreNotRestoredAndDisplaceNoOthers() throws {
+  @Test mutating func snapshotsOfReplacedDataAreNeitherRestoredNorCountedAgainstCurrentOnes() throws {
     site.save("rows", day: 1)
     let old = try #require(site.view.volume("rows"))
     var lost = PlanFixture.node("n1")

@@ -116,7 +116,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func anUnreachableDestinationWithANewerBackupStopsARestore() async throws {
+  @Test func aRestoreIsRefusedIfAnUnreachableDestinationHasANewerBackup() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.backUp(["data"], at: 1)
       try await fixture.store.update { transaction in
@@ -136,7 +136,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aClusterRestoresCutoffTimeAppliesToLaterDataRestores() async throws {
+  @Test func theCutoffTimeOfAClusterRestoreAlsoAppliesToLaterVolumeRestores() async throws {
     try await VolumeFixture.run { fixture in
       for second: Int64 in [1, 5] { try await fixture.backUp(["data"], at: second) }
       var first = RestoreRequest(.lost)
@@ -167,7 +167,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aStackWithADumpIsNotReportedAsRestored() async throws {
+  @Test func aStackRestoreEndsAsFailedIfOneVolumeHasOnlyADump() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("logs", "lines")
       try await fixture.backUp(["data", "logs"], at: 1) {
@@ -193,7 +193,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aSnapshotsTagsCannotMakeARestoreWriteToAHostPath() async throws {
+  @Test func forgedSnapshotTagsCannotMakeARestoreWriteToAHostPath() async throws {
     try await VolumeFixture.run { fixture in
       for (second, name) in ["n1:/etc", "plain"].enumerated() {
         try await fixture.backUp(["data"], at: Int64(second)) {
@@ -231,7 +231,8 @@ extension VolumeFixture {
     }
   }
 
-  @Test(arguments: [false, true]) func aHalfRestoredPathStaysLockedUntilUndone(isCancelled: Bool) async throws {
+  @Test(arguments: [false, true])
+  func aPartlyRestoredPathStaysLockedUntilTheInterruptedRestoreIsUndone(isCancelled: Bool) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addRelativePath()
       try await fixture.backUp(["files"], at: 1)

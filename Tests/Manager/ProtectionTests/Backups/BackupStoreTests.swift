@@ -76,13 +76,13 @@ import Testing
     #expect(transaction.view.backupRecords[saved.id]?.isRunning == false)
   }
 
-  @Test mutating func aSidecarsOptOutExcludesASharedVolumeOnlyIfItIsNamed() {
+  @Test mutating func aSidecarCanExcludeASharedVolumeFromBackupsByNameButNotByWildcard() {
     run("db", ["rows", "logs"])
     run("sidecar", ["rows", "logs", "cache"], backups: ["*": BackupPolicy(.off), "/logs": BackupPolicy(.off)])
     #expect(covered == ["rows"])
   }
 
-  @Test mutating func aBackupPolicyOutlivesItsServiceUntilARedeployOmitsIt() throws {
+  @Test mutating func aBackupPolicyIsKeptWhenItsServiceIsDeletedUntilARedeployOmitsThePolicy() throws {
     run("app", ["media"], backups: ["/media": BackupPolicy(.off)])
     var transaction = StoreTransaction(base: view)
     try BackupRecords.alignBackups(in: &transaction)
@@ -115,7 +115,7 @@ import Testing
     #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(34))).map(\.kind) == ["backup-overdue"])
   }
 
-  @Test mutating func aBackupFreezeAboveHalfOfItsLimitRaisesACondition() {
+  @Test mutating func aConditionIsRaisedIfABackupFreezesAServiceForOverHalfTheTimeLimit() {
     run("db", ["rows"])
     for (seconds, kinds) in [(2, []), (3, ["backup-freeze-long"])] {
       record("rows") { $0.frozenFor = .seconds(seconds) }

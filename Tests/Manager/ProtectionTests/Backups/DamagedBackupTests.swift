@@ -34,7 +34,7 @@ import Testing
   }
 
   @Test(arguments: [["2.0"], []])
-  mutating func aRestoreStopsIfTheLastGoodSnapshotIsNotListed(unreadable: [String]) throws {
+  mutating func aRestoreIsRefusedIfTheLastSuccessfulSnapshotIsMissingFromTheRepository(unreadable: [String]) throws {
     site.save("rows", day: 1)
     site.recordSuccess("rows", day: 2)
     let error = #expect(throws: WarrenError.self) { _ = try restored(unreadable: unreadable) }
@@ -42,7 +42,7 @@ import Testing
     #expect(try restored(unreadable: unreadable) { $0.at = day(1) } == "1.0")
   }
 
-  @Test mutating func anUnrelatedUnreadableSnapshotStopsOnlyTheRestoreOfLostData() throws {
+  @Test mutating func anUnreadableSnapshotBlocksARestoreOnlyIfTheVolumeIsMarkedLost() throws {
     site.save("rows", day: 1)
     site.recordSuccess("rows", day: 1)
     #expect(try restored(unreadable: ["other"]) == "1.0")
@@ -61,7 +61,7 @@ import Testing
     #expect(try restored { $0.isPartial = true } == "2.0")
   }
 
-  @Test mutating func aDamagedSnapshotExpiresOnlyOnceReplacedAndAWeekOld() throws {
+  @Test mutating func aDamagedSnapshotIsKeptForAWeekAndUntilAGoodSnapshotReplacesIt() throws {
     site.save("rows", day: 1)
     site.save("rows", day: 2) { $0.markedDamagedAt = BackupSite.day(3) }
     site.recordSuccess("rows", day: 2)
@@ -85,7 +85,7 @@ import Testing
     try site.update { [record] in try BackupReports.store([record], from: "n1", in: &$0) }
   }
 
-  @Test mutating func damageThatANodeReportsIsRecordedAndMarksLaterBackupsAsFailed() throws {
+  @Test mutating func laterBackupsShowAsFailedAfterANodeReportsRepositoryDamage() throws {
     try site.update { _ in }
     try reportDamage(on: 0)
     #expect(site.view.damageResult(at: site.destination) != nil)

@@ -40,7 +40,7 @@ import Testing
     #expect(web.caveats == ["no backup covers its /www"])
   }
 
-  @Test mutating func aRehearsalCopiesWritableDataAndSkipsUnisolatableServices() throws {
+  @Test mutating func aRehearsalCopiesWritableDataAndSkipsServicesThatCannotBeIsolated() throws {
     site.run("web", ["/srv/www:/www", "/media:/media:ro"])
     let plan = try DrillPlan(rehearsing: "shop", as: "drill-1", in: site.view)
     #expect(Set(plan.volumes.map(\.original?.name)) == ["rows", "/srv/www"])
@@ -64,7 +64,7 @@ import Testing
     #expect(plan.skipped.count == 7)
   }
 
-  @Test mutating func aDrillMountsAnInnerPathFromTheBackupOfTheOuterPath() throws {
+  @Test mutating func aDrillMountsANestedPathFromTheBackupOfItsParentDirectory() throws {
     site.run("web", ["/srv/www:/www"]) { $0.backups = ["*": BackupPolicy(.copy)] }
     site.run("reader", ["/srv/www/images:/images:ro"])
     site.save("/srv/www", day: 2)
@@ -79,7 +79,7 @@ import Testing
     #expect(throws: WarrenError.self) { _ = try plan() }
   }
 
-  @Test mutating func anEmptyBackupOfAVolumeThatHadDataFailsTheDrill() {
+  @Test mutating func aDrillFailsIfTheLatestBackupIsEmptyButAnEarlierOneHadData() {
     site.run("web", ["files:/files"])
     site.save("files", day: 1.5)
     site.save("rows", day: 2) { $0.isEmpty = true }
@@ -105,7 +105,7 @@ import Testing
     #expect(try plan().untested(after: [service]).map(\.object.name) == ["rows"])
   }
 
-  @Test mutating func aDrillCheckVerifiesOnlyItsOwnServicesData() throws {
+  @Test mutating func aDrillCountsDataAsTestedOnlyIfItsOwnServiceWasChecked() throws {
     site.run("web", ["files:/files"])
     site.save("files", day: 1)
     let plan = try plan()

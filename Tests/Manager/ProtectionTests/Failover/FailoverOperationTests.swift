@@ -82,7 +82,7 @@ import WarrenProto
     }
   }
 
-  @Test func aReturningPrimaryKeepsItsDataIfTheStandbyIsLostDuringPromotion() async throws {
+  @Test func thePrimaryKeepsItsDataIfItReturnsAndTheStandbyGoesDownDuringPromotion() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
       try await fixture.setDown("n1")
@@ -105,7 +105,7 @@ import WarrenProto
   }
 
   @Test(arguments: [true, false])
-  func aVolumeWithoutACopyFailsOverEmptyOnlyIfConfirmed(isConfirmed: Bool) async throws {
+  func aFailoverThatWouldLeaveAVolumeEmptyRequiresConfirmation(isConfirmed: Bool) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addStandby()
       try await fixture.store.update { transaction in

@@ -18,7 +18,7 @@ struct LeaderGrantorTests {
     try await store.update { try $0.put(StandbyGroup(id: "g", primary: "n1")) }
   }
 
-  @Test func theLeaderGrantsALeaseOnlyToThePrimaryAndWritesNothing() async throws {
+  @Test func theLeaderGrantsALeaseOnlyToThePrimaryAndDoesNotStoreIt() async throws {
     let clock = ManualClock()
     let grantor = LeaderGrantor(store: store, clock: clock) {}
     clock.advance(by: .seconds(20))

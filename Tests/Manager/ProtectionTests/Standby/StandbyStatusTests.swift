@@ -21,7 +21,7 @@ import Testing
     return ReplicaReport(replica: replica, hasAnswered: true, problem: problem)
   }
 
-  @Test func aFailingStandbyIsOneIncidentWhoseSeverityRisesWithItsAge() {
+  @Test func aFailingStandbyRaisesOneIncidentThatBecomesCriticalAsTheCopyAges() {
     #expect(site.conditions(report(age: 170)).isEmpty)
     let stages = [70, 200, 1000].flatMap { site.conditions(report(age: $0, problem: "secret.txt")) }
     #expect(stages.map(\.kind) == ["standby-failing", "standby-old", "standby-old"])
@@ -37,7 +37,7 @@ import Testing
     #expect(site.conditions().isEmpty)
   }
 
-  @Test func aStandbyFreezeAboveHalfOfItsLimitRaisesACondition() throws {
+  @Test func aConditionIsRaisedIfAStandbySyncFreezesAServiceForOverHalfTheTimeLimit() throws {
     var report = report(age: 5)
     report.frozenFor = .milliseconds(2500)
     #expect(site.conditions(report).isEmpty)
@@ -47,13 +47,13 @@ import Testing
     #expect(condition.nextStep.contains("XFS") && condition.nextStep.hasSuffix("rows --max-freeze 10s"))
   }
 
-  @Test func withoutAnotherNodeTheStandbyIsMissing() throws {
+  @Test func aSingleNodeClusterReportsTheStandbyAsMissing() throws {
     for node in site.view.nodes where node.id != "n1" { site.view.remove(node) }
     try site.align()
     #expect(site.conditions().map(\.summary) == ["volume rows has no standby: the cluster has no second worker"])
   }
 
-  @Test func aCopysAgeIsTheStandbysLastReportPlusTheElapsedTime() throws {
+  @Test func theAgeOfAStandbyCopyIsItsLastReportedAgePlusTheTimeSinceTheReport() throws {
     var group = try #require(site.group)
     let clock = ManualClock()
     let monitor = ReplicaMonitor()

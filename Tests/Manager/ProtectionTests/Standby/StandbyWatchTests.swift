@@ -16,7 +16,7 @@ struct StandbyWatchTests {
     try world.site.enable()
   }
 
-  @Test func aCopyFromBeforeTheWriterWasHealthyIsNotReady() throws {
+  @Test func aStandbyCopyIsNotReadyIfItWasMadeBeforeTheServiceBecameHealthy() throws {
     try world.pass(.seconds(16))
     #expect(world.copies["n2"]?.isUsable == false)
     #expect(world.conditions.map(\.summary) == ["volume rows has no standby yet: db has not been healthy yet"])
@@ -25,7 +25,7 @@ struct StandbyWatchTests {
     #expect(world.conditions.isEmpty)
   }
 
-  @Test func aCopyIsNoLongerReadyOnceANeverHealthyWriterStarts() throws {
+  @Test func aCopyOfAStoppedServiceLosesItsReadyStateWhenTheServiceFirstStarts() throws {
     func stop(_ isStopped: Bool) throws {
       var service = try #require(site.view.service(named: "db"))
       service.spec.mode = .replicated(replicas: isStopped ? 0 : 1)
@@ -41,7 +41,7 @@ struct StandbyWatchTests {
     #expect(world.group?.isReadyAtRest == false)
   }
 
-  @Test func aFailoverWarnsIfItsCopyPredatesAHealthyWriter() throws {
+  @Test func aFailoverWarnsIfTheCopyWasMadeBeforeTheServiceBecameHealthy() throws {
     try world.pass(.seconds(16))
     try site.node("n1") { $0.state = .down }
     let plan = try FailoverPlan(try #require(world.group), in: site.view)
@@ -90,13 +90,13 @@ struct StandbyWatchTests {
   }
 
   @Test(arguments: [("n1", ["n2"]), ("n2", ["n1", "n3"])] as [(NodeID, [NodeID])])
-  func brokenLinksAreNoPrimaryFaultUnlessTheyIsolateIt(_ node: NodeID, _ peers: [NodeID]) throws {
+  func brokenMeshLinksMakeThePrimaryFaultyOnlyIfTheyIsolateIt(_ node: NodeID, _ peers: [NodeID]) throws {
     try cutPaths(of: node, to: peers)
     try world.tick()
     #expect(world.group?.fault == nil)
   }
 
-  @Test func aPrimarysDiskFaultSurvivesALeaderChangeAndEndsWithTheRepair() throws {
+  @Test func aDiskFaultOnThePrimaryIsRememberedAcrossLeaderChangesUntilItIsRepaired() throws {
     world.readOnlyNodes = ["n1"]
     try world.pass(.seconds(4))
     world.newLeader()
@@ -107,7 +107,7 @@ struct StandbyWatchTests {
     #expect(world.group?.fault == nil)
   }
 
-  @Test func aStandbyForTheOnlyManagersDataNeedsAClusterBackup() throws {
+  @Test func aStandbyRequiresAClusterBackupIfThePrimaryIsTheOnlyManager() throws {
     for node in ["n2", "n3"] as [NodeID] { try site.node(node) { $0.roles = [.worker] } }
     #expect(try site.enable().contains("backup of the cluster's state"))
     try world.pass(.seconds(30))

@@ -66,7 +66,7 @@ import Testing
     #expect(updates == ["2 bad", "8 next"])
   }
 
-  @Test mutating func anUpdateFailureUnrelatedToTheImageIsRetriedAsOneIncident() throws {
+  @Test mutating func anUpdateIsRetriedAsTheSameIncidentIfTheImageDidNotCauseItsFailure() throws {
     try deploy(daily)
     try pass("new", "new", "new", fault: "")
     #expect(updates == ["2 new", "3 new"])

@@ -30,7 +30,7 @@ import Testing
     #expect(fixture.service.spec.task.container.image == "web:1")
   }
 
-  @Test func aRebalanceMovesASingleContainerOnlyOnRequestAndWithoutDowntime() throws {
+  @Test func aRebalanceMovesASingleReplicaServiceOnlyOnRequestAndWithoutDowntime() throws {
     var fixture = try RolloutFixture(replicas: 1, nodes: 1) {
       $0.task.container.options.keepsFiles = true
       $0.update.order = .stopFirst

@@ -17,7 +17,7 @@ import Testing
     return try RebootHandover.leavingTasks(of: #require(view.node("m1")), now: fixture.cluster.now, in: view).count
   }
 
-  @Test func beforeARebootTheOnlyReplicaServesUntilItsReplacementDoes() throws {
+  @Test func beforeARebootASingleReplicaKeepsServingUntilItsReplacementIsReady() throws {
     var fixture = try RolloutFixture(replicas: 1, nodes: 2)
     try announceReboot(&fixture)
     #expect(try leavingTasks(fixture) == 1)

@@ -179,7 +179,7 @@ import Testing
   }
 
   /// A waiting service is planned again only for a report that may end its wait.
-  @Test func onlyATaskThatComesUpWakesWaitingServices() throws {
+  @Test func waitingServicesAreCheckedAgainOnlyWhenATaskStartsRunning() throws {
     var agenda = Agenda()
     agenda.begin(with: [], [])
     _ = agenda.take(now: .epoch) { [] }

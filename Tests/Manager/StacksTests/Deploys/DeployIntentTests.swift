@@ -53,7 +53,7 @@ import WarrenProto
     #expect(try fixture.service("web").revision == 2)
   }
 
-  @Test mutating func aDeployThatKeepsTemplatesStillStartsAStoppedService() throws {
+  @Test mutating func aDeployThatKeepsTheOldSpecStillStartsAStoppedService() throws {
     try deploy {
       $0.intent.scope.names = ["web"]
       $0.intent.scope.noStart = true
@@ -86,7 +86,7 @@ import WarrenProto
     #expect(try container().options.pullPolicy == .always)
   }
 
-  @Test mutating func aServiceNeedsOneBuildAndSharesTheImageWithItsSiblings() throws {
+  @Test mutating func anImageMustBeBuiltOnceAndIsThenUsedByAllServicesThatNameIt() throws {
     file.services = ["web", "worker"].map { StackFixture.service($0, image: "localhost/web") }
     var request = request()
     request.intent.services[0].buildRepository = "localhost/web"
@@ -100,7 +100,8 @@ import WarrenProto
     }
   }
 
-  @Test(arguments: ["n1", "n2"]) mutating func aPortOnOneAddressStaysOnTheNodeOfItsFirstDeploy(node: String) throws {
+  @Test(arguments: ["n1", "n2"]) mutating
+  func aServiceWithALoopbackPortStaysOnTheNodeWhereItWasFirstDeployed(node: String) throws {
     try fixture.cluster.addNode("n2")
     try fixture.cluster.update { transaction in
       var second = try #require(transaction.view.node("n2"))
@@ -129,7 +130,7 @@ import WarrenProto
     #expect(decided.specs[0].task.ports.map(\.isMesh) == [false] && decided.remarks.map(\.kind) == [.portTaken])
   }
 
-  @Test mutating func applyKeepsALegacyBindMountAndWarnsOnlyOnReplacement() throws {
+  @Test mutating func applyKeepsALegacyBindMountAndWarnsOnlyIfItOverwritesTheService() throws {
     file.services[0].task.container.mounts = [Mount(kind: .bind, source: "/srv", target: "/srv", readOnly: true)]
     try deploy()
     file.services[0].task.container.mounts[0].createsSource = true
@@ -143,7 +144,7 @@ import WarrenProto
     #expect(other.remarks.map(\.kind) == [.overwritten])
   }
 
-  @Test mutating func aChangeOfLifeCycleIsReportedOnceAndNotToOlderClients() throws {
+  @Test mutating func switchingToTheComposeLifeCycleIsReportedOnceAndNotToOlderClients() throws {
     let swarm = file
     try deploy()
     file.services[0].task.container.options.keepsFiles = true

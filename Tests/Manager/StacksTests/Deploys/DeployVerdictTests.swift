@@ -91,7 +91,7 @@ import WarrenProto
 
   private var outcome: String { verdict().failures.isEmpty ? verdict().waiting.isEmpty ? "ok" : "waits" : "fails" }
 
-  @Test mutating func aTaskWithoutACheckHasToRunForItsMonitorTime() throws {
+  @Test mutating func aTaskWithoutAHealthCheckCountsAsUpOnlyAfterTheMonitorPeriod() throws {
     try add("web")
     try run("web")
     try cluster.advance(.seconds(4))
@@ -106,7 +106,7 @@ import WarrenProto
     for (name, ports) in servers { watch?.servers[ServiceID(name)] = ports }
   }
 
-  @Test mutating func inAnUpdateATaskWithoutACheckHasToListenOnItsPorts() throws {
+  @Test mutating func anUpdatedTaskWithoutAHealthCheckMustListenOnTheSamePortsAsBefore() throws {
     try add("web")
     try run("web")
     watchUpdate(of: ["web": [80, 443]])
@@ -120,7 +120,7 @@ import WarrenProto
     #expect(outcome == "ok")
   }
 
-  @Test mutating func aServerThatExitsWithZeroFailsAnUpdate() throws {
+  @Test mutating func anUpdateFailsIfAServerExitsEvenWithCodeZero() throws {
     try add("web")
     try run("web")
     try report("web") { $0.state = .complete }
@@ -145,7 +145,7 @@ import WarrenProto
     #expect(cluster.services.first?.rollout?.kind == .rollback)
   }
 
-  @Test mutating func aServerWhoseLastCheckFailedIsRecovering() throws {
+  @Test mutating func aHealthyTaskIsReportedAsRecoveringIfItsLastHealthCheckFailed() throws {
     try add("web", checked: true)
     try run("web", .healthy, output: "refused")
     watchUpdate(of: ["web": []])
@@ -279,7 +279,7 @@ import WarrenProto
     #expect(cluster.services[0].rollout?.state == .paused && task("web")?.desiredState == .running)
   }
 
-  @Test mutating func crashesAreToleratedWhileADependencyWithoutACheckMayBeStarting() throws {
+  @Test mutating func aDeployToleratesCrashesWhileADependencyWithoutAHealthCheckMayBeStarting() throws {
     try add("db")
     try addWeb(after: "db")
     try run("db")
@@ -326,7 +326,7 @@ import WarrenProto
     #expect(outcome == "fails")
   }
 
-  @Test mutating func anUnhealthyTaskIsWaitedForUnlessItsCheckCannotRun() throws {
+  @Test mutating func aDeployWaitsForAnUnhealthyTaskUnlessItsHealthCheckCannotRun() throws {
     try add("db", checked: true)
     try run("db", .unhealthy, output: "exited with 1: server returned 404 not found")
     #expect(outcome == "waits")
@@ -335,7 +335,7 @@ import WarrenProto
   }
 
   @Test(arguments: [ServiceSpec.Mode.global, .replicated(replicas: 1)])
-  mutating func aServiceThatFitsNoNodeFailsUnlessNodesAreAwaited(_ mode: ServiceSpec.Mode) throws {
+  mutating func aDeployFailsIfAServiceFitsNoNodeUnlessItWasAskedToWaitForNodes(_ mode: ServiceSpec.Mode) throws {
     try add("web") {
       $0.mode = mode
       $0.task.placement.constraints = ["node.labels.zone==a"]

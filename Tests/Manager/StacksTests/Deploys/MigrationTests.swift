@@ -99,7 +99,7 @@ import Testing
     #expect(try fixture.runningImages(of: "web") == ["web:2"])
   }
 
-  @Test mutating func scalingDownOrDeletingAFailedMigrationDoesNotStartTheNewVersion() throws {
+  @Test mutating func scalingDownOrDeletingAFailedMigrationJobDoesNotStartTheNewVersion() throws {
     try failSecondRelease()
     try fixture.update("migrate") { $0.mode = .replicated(replicas: 0) }
     var job = try fixture.service("migrate")

@@ -96,7 +96,7 @@ import WarrenProto
     #expect(outcome == "waits")
   }
 
-  @Test mutating func aRestartedContainerCountsAsUpAfterFiveSecondsByTheManagersClock() throws {
+  @Test mutating func aRestartedContainerCountsAsUpAfterFiveSecondsDespiteClockSkew() throws {
     try create(replicas: 1)
     try crash(slot: 1)
     #expect(outcome == "waits" && verdict.progress.flatMap(\.wire.setbacks).map(\.lastLines) == [["no password"]])
@@ -112,7 +112,7 @@ import WarrenProto
   }
 
   @Test(arguments: [TaskState.complete, .failed])
-  mutating func aCompletedOrFailedTaskEndsTheWaitForItsService(state: TaskState) throws {
+  mutating func waitingForAServiceEndsWhenItsTaskCompletesOrFailsPermanently(state: TaskState) throws {
     try create(replicas: 1) { $0.task.restart.condition = .none }
     try report(slot: 1) { $0.state = state }
     #expect(outcome == (state == .complete ? "ok" : "fails"))
@@ -129,7 +129,7 @@ import WarrenProto
   }
 
   @Test(arguments: [ServiceSpec.Mode.global, .replicated(replicas: 2)])
-  mutating func anUnschedulableServiceWaitsWithASingleReason(mode: ServiceSpec.Mode) throws {
+  mutating func theVerdictGivesOneReasonWhileAnUnschedulableServiceWaits(mode: ServiceSpec.Mode) throws {
     try create(replicas: 0) {
       $0.mode = mode
       $0.task.placement.constraints = ["node.labels.zone==a"]
@@ -180,7 +180,7 @@ import WarrenProto
   }
 
   @Test(arguments: [TaskState.preparing, .waiting, .failed])
-  mutating func scalingDoesNotWaitForAnUpdateWhileTheOldTaskServes(state: TaskState) throws {
+  mutating func scalingSucceedsDuringAnUnfinishedUpdateIfTheOldTaskStillRuns(state: TaskState) throws {
     try create(replicas: 2)
     try run(slots: 1, 2)
     try beginUpdate()
@@ -200,7 +200,7 @@ import WarrenProto
     #expect(outcome != "ok", "another slot's task does not stand in")
   }
 
-  @Test mutating func scalingCountsAReplicaOnADownNodeByItsLastReport() throws {
+  @Test mutating func scalingCountsAReplicaOnADownNodeIfItWasLastReportedAsRunning() throws {
     try create(replicas: 1) { $0.task.pin = true }
     try run(slots: 1)
     try cluster.loseNode("n1", stored: true)
@@ -228,7 +228,7 @@ import WarrenProto
     #expect(verdict.progress.flatMap(\.wire.setbacks).map(\.lastLines) == [[]])
   }
 
-  @Test mutating func aPromotionWaitsUntilTheNewTaskHasTheTraffic() throws {
+  @Test mutating func aBlueGreenPromotionWaitsUntilTheNewTaskReceivesTraffic() throws {
     try create(replicas: 1) { $0.update.strategy = .blueGreen(keep: .seconds(300)) }
     try run(slots: 1)
     try beginUpdate()
@@ -263,7 +263,7 @@ import WarrenProto
     #expect(verdict.notes == ["1 new task of web failed, which its policy tolerates; see 'warren service ps web'"])
   }
 
-  @Test mutating func theWaitForARetriedTaskNamesItsLastFailure() throws {
+  @Test mutating func theProgressMessageOfARetriedTaskNamesItsLastFailure() throws {
     try create(replicas: 1)
     try crash(slot: 1)
     try report(slot: 1) {

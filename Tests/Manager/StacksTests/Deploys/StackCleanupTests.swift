@@ -48,7 +48,7 @@ import Testing
     #expect(try fixture.delete().id == id, "the same command attaches")
   }
 
-  @Test mutating func aDeployThatRacesADeletionStartsOver() throws {
+  @Test mutating func aDeployConflictsWithAConcurrentDeletionOfItsStack() throws {
     var deploy = StoreTransaction(base: view)
     _ = try Deploy(fixture.request(web)) { .random() }.apply(to: &deploy, .init(sealer: fixture.sealer, now: .epoch))
     try fixture.cluster.update { _ = try $0.startDeletion(ofStack: "shop", withVolumes: false) }
@@ -111,7 +111,7 @@ import Testing
     #expect(view.secretValues.isEmpty, "the pruned value goes with the history")
   }
 
-  @Test mutating func aPruneKeepsASecretWhileARolloutMayReturnToIt() throws {
+  @Test mutating func aPruneKeepsASecretThatARollbackMayStillNeed() throws {
     let broken = StackFixture.File(services: [StackFixture.service("db", image: "app:2-broken")])
     let id = try #require(try fixture.deploy(broken, prunes: true).operation)
     #expect(view.operation(id)?.state == .running && view.secrets.count == 1)

@@ -76,7 +76,7 @@ import Testing
     #expect(#expect(throws: WarrenError.self) { try fixture.deploy(file) }?.code == .notFound)
   }
 
-  @Test mutating func aChangedSecretIsRolledOutToItsUsersInOtherStacks() throws {
+  @Test mutating func changingASecretAlsoUpdatesServicesInOtherStacksThatUseIt() throws {
     try fixture.deploy(StackFixture.database())
     let reader = StackFixture.service("reader", StackFixture.uses(secret: "key"))
     try fixture.deploy(.init(name: "other", services: [reader], externals: [ObjectName(ObjectName.Kind.secret, "key")]))

@@ -63,7 +63,7 @@ import Testing
     #expect(try fixture.service("web").rollout?.state == .staged)
   }
 
-  @Test mutating func theSecondOfTwoRollbacksFromOneDeployIsRefused() throws {
+  @Test mutating func aRollbackIsRefusedIfAnotherRollbackFromTheSameDeployCameFirst() throws {
     try fixture.deploy(StackFixture.database(secret: "two"))
     try fixture.rollBack()
     let error = #expect(throws: WarrenError.self) {
@@ -72,7 +72,7 @@ import Testing
     #expect(error?.code == .conflict)
   }
 
-  @Test mutating func aRollbackReassignsAPortThatAnotherServiceHasTaken() throws {
+  @Test mutating func aRollbackAssignsANewPortIfAnotherServiceHasTakenTheOldOne() throws {
     func service(_ name: String) -> ServiceSpec {
       var port = PublishedPort(hostPort: 0, containerPort: 80)
       port.isAssigned = true

@@ -44,7 +44,7 @@ import WarrenProto
     #expect(try stack.runningTasks(of: "db").map { $0.volumes.first?.dataID } == [task.volumes[0].dataID])
   }
 
-  @Test mutating func aRunFromAChangedFileDoesNotChangeTheDeployedService() throws {
+  @Test mutating func aOneOffRunFromAChangedFileDoesNotChangeTheDeployedService() throws {
     try stack.deploy(StackFixture.database())
     let before = try stack.service("db")
     var file = StackFixture.database(secret: "two")
@@ -58,7 +58,7 @@ import WarrenProto
     #expect(try stack.secret(of: "db") == "two")
   }
 
-  @Test mutating func onlyARunFromAComposeFileUsesTheNewlyPulledDigest() throws {
+  @Test mutating func aOneOffRunUsesTheNewlyPulledImageOnlyIfItComesFromAComposeFile() throws {
     try stack.deploy(file())
     var service = try stack.service("db")
     service.imageDigests[1] = "old"
@@ -70,7 +70,7 @@ import WarrenProto
   }
 
   @Test(arguments: [Mount.Kind.bind, .volume])
-  mutating func aRunNeverStartsAwayFromItsServicesData(kind: Mount.Kind) throws {
+  mutating func aOneOffRunStartsOnlyOnTheNodeWhereItsServiceHasData(kind: Mount.Kind) throws {
     let mount = Mount(kind: kind, source: kind == .bind ? "/srv/db" : "data", target: "/data")
     try stack.deploy(file { $0.task.container.mounts = [mount] })
     try stack.update("db") { $0.mode = .replicated(replicas: 0) }
@@ -83,7 +83,7 @@ import WarrenProto
     #expect(stack.view.task(task.id) == nil)
   }
 
-  @Test mutating func aRunsOwnMountsDoNotBecomeTheServicesData() throws {
+  @Test mutating func theExtraMountsOfAOneOffRunAreNotRecordedAsServiceData() throws {
     try stack.deploy(file { $0.task.container.mounts = [Mount(kind: .volume, target: "/data")] })
     let own = try #require(Array(stack.view.volumes).first)
     var extra = Mount(kind: .bind, source: "/srv/backup", target: "/backup")
@@ -97,7 +97,7 @@ import WarrenProto
     #expect(stack.view.volumes.filter { $0 != own }.map(\.disposal) == [.trash])
   }
 
-  @Test mutating func aRunGetsNoneOfItsServicesTraffic() throws {
+  @Test mutating func aOneOffRunReceivesNoTrafficMeantForItsService() throws {
     try stack.deploy(file { $0.task.ports = [PublishedPort(hostPort: 80, containerPort: 80)] })
     var task = try run()
     task.address = IPv4Address("10.0.0.9")
@@ -107,7 +107,7 @@ import WarrenProto
     #expect(throws: WarrenError.self) { try run { $0.servicePorts = true } }
   }
 
-  @Test mutating func aRunOnALostNodeIsRemovedWithoutItsClientAndNeverReplaced() throws {
+  @Test mutating func aOneOffRunOnALostNodeIsRemovedAutomaticallyAndNeverReplaced() throws {
     try stack.deploy(file())
     let task = try run {
       $0.attach = true

@@ -51,7 +51,7 @@ import Testing
     }
   }
 
-  @Test mutating func eachScheduledTimeRunsOnceAcrossLeaderChanges() throws {
+  @Test mutating func aJobRunsOncePerScheduledTimeDespiteLeaderChanges() throws {
     for _ in 0..<70 {
       cluster.loseLeader()
       try pass(minutes: 1)
@@ -74,14 +74,14 @@ import Testing
     #expect(times == ["00:30"])
   }
 
-  @Test mutating func oneRunMakesUpForAllTimesMissedInAnOutage() throws {
+  @Test mutating func aJobCatchesUpWithASingleRunAfterAClusterOutage() throws {
     cluster.jump(to: try Timestamp(utc: "2027-11-03T07:03"))
     cluster.loseLeader()
     try pass(minutes: 8)
     #expect(times == ["00:10", "07:10"])
   }
 
-  @Test mutating func oneRunMakesUpForAllTimesMissedWhileANodeWasDown() throws {
+  @Test mutating func aJobCatchesUpWithASingleRunAfterItsNodeWasDown() throws {
     try cluster.loseNode("n1", stored: true)
     try pass(minutes: 45)
     try cluster.addNode("n1")
@@ -122,7 +122,7 @@ import Testing
     #expect(started.count > 10 && Set(started).count == started.count)
   }
 
-  @Test mutating func aRunThatOverlapsSeveralScheduledTimesIsFollowedByOneCatchUpRun() throws {
+  @Test mutating func aJobCatchesUpWithASingleRunAfterALongRunOverlapsSeveralScheduledTimes() throws {
     hangs = true
     try pass(minutes: 45)
     hangs = false
@@ -130,7 +130,7 @@ import Testing
     #expect(times == ["00:10", "00:20", "00:50"])
   }
 
-  @Test(arguments: [0, 1200]) mutating func aRunOnALostNodeBlocksTheNextRunUntilItTimesOut(timeout: Int) throws {
+  @Test(arguments: [0, 1200]) mutating func aJobStartsNoNewRunUntilItsRunOnALostNodeTimesOut(timeout: Int) throws {
     try edit { $0.spec.schedule?.timeout = .seconds(timeout) }
     hangs = true
     try pass(minutes: 10)
@@ -165,7 +165,7 @@ import Testing
     #expect(StartGate.blockers(of: ClusterService(id: "web", spec: web), in: cluster.view).isEmpty)
   }
 
-  @Test mutating func updatingAJobFixesItsPendingRunThatFitsNoNode() throws {
+  @Test mutating func correctingTheConstraintsOfAJobLetsItsPendingRunStart() throws {
     let now = cluster.now
     try edit { $0.spec.task.placement.constraints = ["node.id==none"] }
     try pass(minutes: 12)

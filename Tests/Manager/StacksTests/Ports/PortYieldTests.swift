@@ -44,7 +44,7 @@ struct PortYieldTests {
     return nil
   }
 
-  @Test func everyWorkerThatUsesAPortYieldsItToTheRoutingMesh() throws {
+  @Test func workersGiveUpAClusterPortWhenAServicePublishesItOnTheRoutingMesh() throws {
     #expect(try plan(.api, isMesh: true).probes == [PortProbe(node: "m1", host: "m1", port: .api)])
     let mesh = try plan(.mesh, isMesh: true)
     #expect(mesh.probes.map(\.node) == ["m1", "w1"])
@@ -56,7 +56,7 @@ struct PortYieldTests {
     #expect(plan.probes.isEmpty && plan.findings.count == 1)
   }
 
-  @Test mutating func aManagerYieldsAHostPortOnlyWhenNoWorkerFitsTheService() throws {
+  @Test mutating func aManagerGivesUpItsPortToAServiceOnlyIfNoWorkerCanRunTheService() throws {
     #expect(try plan(.api, isMesh: false).findings.isEmpty)
     nodes[2].availability = .drain
     #expect(try plan(.api, isMesh: false).probes.map(\.node) == ["m1"])
@@ -78,7 +78,7 @@ struct PortYieldTests {
     #expect(await refusal(.api, excusesSilence: true)?.contains("upgrade w1") == true)
   }
 
-  @Test func aRefusalToYieldAPortNamesTheUnreachableSecondPort() async {
+  @Test func givingUpAPortIsRefusedWithAnErrorThatNamesTheUnreachableSecondPort() async {
     #expect(await refusal(.api) == nil)
     #expect(await refusal(.api, blocked: ["w1", "m2"])?.contains("from m2, w1; open 24781/tcp on m1") == true)
     #expect(await refusal(.mesh, blocked: ["w1"])?.contains("open 24784/udp on m1") == true)
@@ -90,7 +90,7 @@ struct PortYieldTests {
     #expect(await refusal(.raft, blocked: ["m2"])?.contains("24782/tcp") == true)
   }
 
-  @Test func aSilentNodeBlocksYieldingAPortForADeployButNotForAFailover() async {
+  @Test func aSilentNodePreventsGivingUpAPortForADeployButNotForAFailover() async {
     #expect(await refusal(.api, silent: ["w1"])?.contains("start or remove w1") == true)
     #expect(await refusal(.api, silent: ["w1"], excusesSilence: true) == nil)
     #expect(await refusal(.api, blocked: ["m2"], silent: ["w1"], excusesSilence: true) != nil)

@@ -66,7 +66,7 @@ import Testing
     #expect(error?.message.contains(reason) == true, "\(error?.message ?? "accepted")")
   }
 
-  @Test func aReferencesIdentifierIsItsDigestOrElseItsTag() throws {
+  @Test func anImageReferenceIsIdentifiedByItsDigestOrElseItsTag() throws {
     #expect(try ImageReference("nginx:1").identifier == "1")
     #expect(try ImageReference("nginx:1@\(Self.digest)").identifier == Self.digest)
     #expect(

@@ -48,7 +48,7 @@ import Testing
   }
 
   @Test(arguments: ["at once", "starting", "outdated", "constraint", "global"])
-  func aTaskThatCannotOverlapWithItsReplacementStopsFirst(_ why: String) {
+  func aDrainedTaskStopsFirstIfItCannotRunBesideItsReplacement(_ why: String) {
     var cluster = Self.cluster(
       grace: why == "at once" ? nil : 60, mode: why == "global" ? .global : .replicated(replicas: 1))
     let old = cluster.add(
@@ -100,7 +100,7 @@ import Testing
     #expect(cluster.tasks.contains { $0.status.state == .pending && $0.desiredState == .running })
   }
 
-  @Test func aDownNodesDrainingTaskIsOrphanedWhenReplacedOrOverdue() {
+  @Test func aDrainingTaskOnADownNodeIsOrphanedOnceReplacedOrPastTheDeadline() {
     for isReplaced in [true, false] {
       var cluster = Self.cluster()
       let old = cluster.add(slot: 1, .running)
@@ -127,7 +127,7 @@ import Testing
   }
 
   /// A task's progress normally wakes no planner, but during a drain an old task may be waiting for it.
-  @Test(arguments: [true, false]) func aTaskThatStartsRunningWakesThePlannerOnlyDuringADrain(_ isDraining: Bool) {
+  @Test(arguments: [true, false]) func aNewlyRunningTaskWakesThePlannerOnlyDuringADrain(_ isDraining: Bool) {
     var cluster = Self.cluster()
     if !isDraining { cluster.nodes[0].availability = .active }
     cluster.add(slot: 1, .starting, on: "n2")

@@ -31,7 +31,7 @@ import Testing
     #expect(cluster.summary == ["1:running:pending", "1:shutdown:preparing", "2:running:running"])
   }
 
-  @Test func aTaskWhoseDeviceIsGoneMovesToANodeThatHasOne() {
+  @Test func aTaskWaitingForAMissingDeviceMovesToANodeWithThatDevice() {
     var cluster = PlanFixture(nodes: 2)
     cluster.service.spec.task.container.devices = ["/dev/dri"]
     for index in cluster.nodes.indices { cluster.nodes[index].description.devices = NodeDevices() }
@@ -128,7 +128,7 @@ import Testing
   }
 
   @Test(arguments: [TaskState.pending, .preparing])
-  func aTaskIsKeptIfItsNodeReturnsBeforeItsReplacementRuns(_ successor: TaskState) {
+  func aTaskIsKeptIfItsNodeRecoversBeforeTheReplacementRuns(_ successor: TaskState) {
     var cluster = PlanFixture(nodes: 3)
     let task = cluster.add(slot: 1, .running)
     cluster.nodes[0].state = .down
@@ -187,7 +187,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func aTaskOnADownOrRemovedNodeIsDeletedWithoutAReport(_ removed: Bool) {
+  func aTaskOnADownOrRemovedNodeIsDeletedWithoutWaitingForTheWorker(_ removed: Bool) {
     var cluster = PlanFixture(nodes: 1, mode: .replicated(replicas: 0))
     let task = cluster.add(slot: 1, .running, on: removed ? "n9" : "n1", desired: .remove)
     cluster.nodes[0].state = .down

@@ -88,7 +88,7 @@ import Testing
   }
 
   @Test(arguments: [TaskState.failed, .complete])
-  func aTaskThatGaveUpKeepsItsSlot(_ state: TaskState) {
+  func aFailedOrCompletedTaskKeepsItsSlot(_ state: TaskState) {
     var cluster = Self.fixture(replicas: 1)
     cluster.add(slot: 1, state)
     #expect(cluster.plan() == ServicePlan())
@@ -132,7 +132,7 @@ import Testing
 
   /// Other tasks came and went beside the oldest one. The task that ended last decides which revision the slot
   /// continues with.
-  @Test func historyKeepsTheTaskThatEndedLastEvenIfItIsTheOldest() throws {
+  @Test func taskHistoryKeepsTheMostRecentlyEndedTaskEvenIfItWasCreatedFirst() throws {
     var cluster = PlanFixture()
     let first = cluster.add(slot: 1, .orphaned)
     for _ in 1...ServicePlanner.historyLimit { cluster.add(slot: 1, .shutdown, desired: .shutdown) }

@@ -26,7 +26,7 @@ import Testing
   private let old = ["1@1", "2@1", "3@1"]
   private let new = ["1@2", "2@2", "3@2"]
 
-  @Test func allNewTasksRunBesideAllOldOnesUntilPromoted() throws {
+  @Test func blueGreenRunsAllNewTasksBesideTheOldTasksUntilPromotion() throws {
     var web = try staged()
     #expect(web.serving == old && web.standby == new)
     #expect(web.rollout?.message == "all tasks of revision 2 run beside those that serve")
@@ -53,7 +53,7 @@ import Testing
     #expect(web.serving == new && web.standby == [] && web.wanted.count == 3 && web.rollout?.state == .completed)
   }
 
-  @Test func aRollbackAfterThePromotionReusesTheKeptTasks() throws {
+  @Test func aRollbackAfterThePromotionReusesTheOldTasks() throws {
     var web = try staged()
     let first = Set(web.wanted.filter { $0.revision == 1 }.map(\.id))
     try web.change { try $0.promoteRollout(at: $1) }
@@ -80,7 +80,7 @@ import Testing
     #expect(web.serving == old && web.wanted.map(\.id) == first && web.rollout?.state == .completed)
   }
 
-  @Test func aBadVersionNeverServes() throws {
+  @Test func aFailingBlueGreenRevisionNeverReceivesTraffic() throws {
     var web = try web { $0.update.failureAction = .rollback }
     try web.update()
     try web.finish(bad: ["web:2"]) { #expect($0.serving == old) }
@@ -101,7 +101,7 @@ import Testing
     #expect(web.serving.count == 2 && web.standby.count == 2)
   }
 
-  @Test func aKeptTaskServesWhileItsSuccessorRestarts() throws {
+  @Test func anOldTaskServesAgainWhileItsPromotedReplacementRestarts() throws {
     var web = try staged(replicas: 1)
     try web.change { try $0.promoteRollout(at: $1) }
     try web.settle()
@@ -141,7 +141,7 @@ import Testing
     #expect(web.serving == ["1@3", "2@3", "3@3"] && web.wanted.count == 3)
   }
 
-  @Test func aGlobalServiceHasBothSetsOnEachNode() throws {
+  @Test func aGlobalServiceRunsABlueAndAGreenTaskOnEachNode() throws {
     var web = try RolloutFixture(replicas: 0) {
       $0.mode = .global
       $0.update.strategy = .blueGreen(keep: .zero)

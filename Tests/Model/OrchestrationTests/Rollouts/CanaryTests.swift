@@ -52,7 +52,7 @@ import Testing
     #expect(updated(web) == 1 && web.wanted.count == 6)
   }
 
-  @Test func aBadCanaryIsStoppedAtItsFirstTask() throws {
+  @Test func aFailingCanaryIsRolledBackWithoutReplacingAnyOldTask() throws {
     var web = try web(weights: [50]) { $0.update.failureAction = .rollback }
     let before = Set(web.wanted.map(\.id))
     try web.update()

@@ -29,7 +29,7 @@ import Testing
     #expect(web.wanted.filter { $0.revision == 2 }.map(\.slot) == [1], "one slot at a time")
   }
 
-  @Test func theOldTaskKeepsServingWhenItsReplacementsNodeIsDrained() throws {
+  @Test func theOldTaskKeepsServingWhenTheNodeOfTheNewTaskIsDrained() throws {
     var web = try RolloutFixture(replicas: 1)
     try web.update()
     try web.obey()
@@ -114,7 +114,7 @@ import Testing
   }
 
   /// After a promotion, the new task counts as serving only once its worker reports that.
-  @Test func anUpdateRightAfterAPromotionLeavesNoGap() throws {
+  @Test func anUpdateRightAfterAPromotionDoesNotInterruptTheService() throws {
     var web = try staged(replicas: 1)
     try web.change { try $0.promoteRollout(at: $1) }
     try web.update(image: "web:3")
@@ -123,7 +123,7 @@ import Testing
     #expect(web.serving == ["1@2"])
   }
 
-  @Test func aKeptTaskLeavesADrainingNode() throws {
+  @Test func aDrainStopsAnOldTaskKeptForABlueGreenRollback() throws {
     var web = try staged(replicas: 1)
     try web.change { try $0.promoteRollout(at: $1) }
     try web.settle()
@@ -170,7 +170,7 @@ import Testing
   }
 
   /// The slot does not continue with the revision that was being tried, though both of its tasks end with the node.
-  @Test func aSlotThatLosesItsNodeRestartsWithTheRevisionThatServed() throws {
+  @Test func aSlotRestartsWithItsLastServingRevisionAfterLosingItsNode() throws {
     var web = try RolloutFixture(replicas: 1, nodes: 1)
     try web.update()
     #expect(web.wanted.map(\.revision) == [1, 2])
@@ -186,7 +186,8 @@ import Testing
     #expect(web.wanted.map(\.revision) == [1])
   }
 
-  @Test(arguments: [true, false]) func aSlotAddedToAPausedRolloutStartsWithTheTrustedRevision(isRollback: Bool) throws {
+  @Test(arguments: [true, false])
+  func aSlotAddedDuringAPausedRolloutStartsWithTheKnownGoodRevision(isRollback: Bool) throws {
     var web = try RolloutFixture(replicas: 2)
     try web.update()
     if isRollback {
@@ -202,7 +203,7 @@ import Testing
 
   /// The slot gets its new task even if another slot has started the delay by the time that its old task stops. If the
   /// rollout is paused, it gets the old revision again, because no new task has run in it.
-  @Test(arguments: [true, false]) func aSlotWhoseOldTaskWasStoppedDoesNotWaitForTheDelay(isPaused: Bool) throws {
+  @Test(arguments: [true, false]) func anEmptiedSlotIsRefilledWithoutWaitingForTheUpdateDelay(isPaused: Bool) throws {
     var web = try RolloutFixture(replicas: 3) {
       ($0.update.parallelism, $0.update.order) = (.slots(2), .stopFirst)
       ($0.update.delay, $0.update.monitor) = (.seconds(30), .zero)
@@ -234,7 +235,7 @@ import Testing
 
   /// A slot has two tasks when a paused rollout replaces the running one, and the newer task's node drains with a
   /// deadline.
-  @Test(arguments: [1, 2]) func aSlotWithTwoTasksKeepsOneServingDuringADrain(nodes: Int) throws {
+  @Test(arguments: [1, 2]) func drainingANodeMidUpdateLeavesOneTaskOfTheSlotServing(nodes: Int) throws {
     var web = try RolloutFixture(replicas: 1, nodes: nodes)
     try web.update()
     try web.obey()
@@ -255,7 +256,7 @@ import Testing
   }
 
   /// A plan may be split across transactions, so the store may hold only its first part.
-  @Test func aRolloutDoesNotCompleteInThePlanThatRemovesItsTasks() throws {
+  @Test func aRolloutScaledToZeroCompletesOnlyAfterItsTasksAreRemoved() throws {
     var web = try RolloutFixture(replicas: 2)
     try web.update()
     var service = web.service
@@ -269,7 +270,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.tasks.isEmpty)
   }
 
-  @Test func aSlotThatIsScaledAwayAndBackForgetsItsRevision() throws {
+  @Test func aSlotForgetsItsRevisionWhenTheServiceScalesDownAndUpAgain() throws {
     var web = try RolloutFixture(replicas: 2)
     try web.update()
     try web.finish()
@@ -296,7 +297,7 @@ import Testing
   }
 
   /// The new revision may be the reason why the machine went down.
-  @Test func aNodeThatIsLostWithItsNewTaskStopsTheRollout() throws {
+  @Test func aGlobalRolloutStallsWhenTheNodeBeingUpdatedGoesDown() throws {
     var web = try RolloutFixture { $0.mode = .global }
     try web.update()
     try web.obey()
@@ -335,7 +336,7 @@ import Testing
     #expect(there.count == replicas - 1 && there.allSatisfy { $0.revision == 2 }, "\(web.serving)")
   }
 
-  @Test func aConstraintChangeStopsGlobalTasksOnlyOnceTheNewOnesServe() throws {
+  @Test func aConstraintChangeStopsOldGlobalTasksOnlyAfterTheNewTasksServe() throws {
     var web = try RolloutFixture { $0.mode = .global }
     func update(_ constraint: String) throws {
       try web.change { service, now in

@@ -29,7 +29,7 @@ import Testing
     #expect(fixture.service.imageDigests == [1: first] && fixture.wanted.last?.imageDigest == first)
   }
 
-  @Test func aTaskThatResolvedAnotherDigestIsReplaced() throws {
+  @Test func aTaskIsReplacedIfItsImageDiffersFromThePinnedDigest() throws {
     var fixture = try pinned()
     let (kept, other) = (fixture.wanted[0], fixture.wanted[1])
     try resolve(other, to: second, in: &fixture)
@@ -58,7 +58,7 @@ import Testing
         && fixture.service.imageDigests == [1: first, 2: first, 3: second])
   }
 
-  @Test func aLoadedImageIsPinnedAndMayDifferBetweenNodes() throws {
+  @Test func aLocallyLoadedImageIsPinnedButItsDigestMayDifferBetweenNodes() throws {
     var fixture = try RolloutFixture(replicas: 2)
     let ids = fixture.wanted.map(\.id)
     try resolve(fixture.wanted[0], to: first, isLoaded: true, in: &fixture)
@@ -67,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: [("web", "web:latest@d"), ("host:5000/web", "host:5000/web:latest@d"), ("web:1", "web:1@d")])
-  func aPinnedReferenceKeepsItsTagOrGetsLatest(image: String, pinned: String) {
+  func pinningAnImageKeepsItsTagOrAddsTheLatestTag(image: String, pinned: String) {
     #expect(ContainerSpec(image: image).image(pinnedTo: "d") == pinned)
   }
 

@@ -14,7 +14,7 @@ import Testing
     return fixture
   }
 
-  @Test func theOldTaskRunsUntilItsNodeHasTheImage() throws {
+  @Test func theOldTaskRunsUntilItsNodeHasPulledTheNewImage() throws {
     var fixture = try database()
     let node = fixture.wanted.first?.nodeID
     // An empty node that would otherwise get the successor.

@@ -93,7 +93,7 @@ import Testing
     #expect(web.cluster.view.tally(of: web.service) == (2, 3))
   }
 
-  @Test func aTaskThatIsRestartedAsUnhealthyFails() throws {
+  @Test func aRestartAfterAFailedHealthCheckPausesTheRollout() throws {
     var web = try fixture()
     try web.update()
     try web.obey()

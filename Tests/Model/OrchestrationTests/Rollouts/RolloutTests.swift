@@ -33,7 +33,7 @@ import Testing
   }
 
   /// The cluster learns an image's platforms only when a node rejects a task.
-  @Test(arguments: [false, true]) func anUpdatePausesOnlyIfItsImageFitsNoPlatform(_ isForNone: Bool) throws {
+  @Test(arguments: [false, true]) func anUpdatePausesOnlyIfItsImageSupportsNoneOfTheNodes(_ isForNone: Bool) throws {
     var web = try RolloutFixture(replicas: 3)
     try web.cluster.update { transaction in
       guard var node = transaction.view.node("m1") else { return }
@@ -57,7 +57,7 @@ import Testing
     #expect(web.rollout?.message.contains("no variant") == isForNone)
   }
 
-  @Test func theOldTaskStopsAfterTheNewOnesMonitorPeriod() throws {
+  @Test func theOldTaskStopsAfterTheNewTaskPassesItsMonitorPeriod() throws {
     var web = try RolloutFixture(replicas: 1)
     try web.update()
     try web.obey()
@@ -71,7 +71,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.rollout?.endedAt == web.cluster.now)
   }
 
-  @Test func theDelayPassesBetweenReplacements() throws {
+  @Test func aRolloutWaitsForTheUpdateDelayBetweenReplacements() throws {
     var web = try RolloutFixture(replicas: 2) {
       $0.update.delay = .seconds(30)
       $0.update.monitor = .zero
@@ -256,7 +256,7 @@ import Testing
     #expect(web.serving == ["1@2", "2@2", "3@2", "4@2"])
   }
 
-  @Test func aTaskLostDuringAPausedRolloutIsReplacedWithItsOwnRevision() throws {
+  @Test func aTaskLostDuringAPausedRolloutIsReplacedAtTheSameRevision() throws {
     var web = try RolloutFixture()
     try web.update()
     try web.obey()
@@ -268,7 +268,7 @@ import Testing
     #expect(web.wanted.first { $0.slot == 4 }?.id != lost.id)
   }
 
-  @Test func onADrainingNodeTheOldTaskServesUntilTheNewOneDoes() throws {
+  @Test func anOldTaskOnADrainingNodeRunsUntilItsReplacementRuns() throws {
     var web = try RolloutFixture()
     try web.update()
     let old = try #require(web.wanted.first { $0.slot == 1 && $0.revision == 1 })
@@ -289,7 +289,7 @@ import Testing
     #expect(web.serving == ["1@2", "2@2", "3@2", "4@2", "5@2"])
   }
 
-  @Test func aGlobalServiceRollsNodeByNode() throws {
+  @Test func aGlobalServiceIsUpdatedOneNodeAtATime() throws {
     var web = try RolloutFixture { $0.mode = .global }
     try web.update()
     try web.finish { web in
@@ -305,7 +305,7 @@ import Testing
     #expect(web.rollout?.state == .completed)
   }
 
-  @Test func aTaskLostWithItsMachineDoesNotCountAsAFailure() throws {
+  @Test func aTaskLostWhenItsMachineGoesDownIsNotARolloutFailure() throws {
     var web = try RolloutFixture()
     try web.update()
     try web.obey()

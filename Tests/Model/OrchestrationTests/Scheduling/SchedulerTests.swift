@@ -42,7 +42,7 @@ import Testing
     #expect(Self.schedule(tasks, in: cluster).map(\.nodeID) == ["n2", "n2"])
   }
 
-  @Test func aPrivilegedTaskPrefersTheNodeWithItsDeviceAndRunsWithoutOne() {
+  @Test func aPrivilegedTaskPrefersANodeWithItsDeviceButCanRunElsewhere() {
     var cluster = PlanFixture(nodes: 2)
     for index in cluster.nodes.indices { cluster.nodes[index].description.devices = NodeDevices() }
     func nodes(for device: String) -> [NodeID?] {
@@ -60,14 +60,14 @@ import Testing
     #expect(nodes(for: "/dev/apex_0") == ["n2", "n2"])
   }
 
-  @Test func aTaskBeyondTheLimitOfItsNodeWaitsWithThatReason() {
+  @Test func aTaskStaysPendingWithAReasonWhenTheNodeIsAtItsTaskLimit() {
     let cluster = PlanFixture(nodes: 1)
     let tasks = Self.schedule(Self.pending(ClusterNode.mostTasks + 1, in: cluster), in: cluster)
     let waiting = tasks.filter { $0.status.state == .pending }
     #expect(waiting.map(\.status.message) == ["1 node: already has 1000 tasks, the limit of a node"])
   }
 
-  @Test func aTaskAvoidsANodeForWhichItsImageDoesNotExist() {
+  @Test func aTaskAvoidsANodeThatItsImageDoesNotSupport() {
     var cluster = PlanFixture(nodes: 2)
     cluster.nodes[0].imageSupport[cluster.service.spec.task.container.image] = false
     #expect(Self.schedule(Self.pending(2, in: cluster), in: cluster).map(\.nodeID) == ["n2", "n2"])
@@ -123,7 +123,7 @@ import Testing
     #expect(placed.last?.status.message == "1 node: not enough CPU (need 0.8, 0.4 free)")
   }
 
-  @Test func aNodeOnWhichFiveTasksFailedLatelyIsTheLastChoice() {
+  @Test func aNodeWithFiveRecentTaskFailuresIsChosenLast() {
     var cluster = PlanFixture(nodes: 2)
     for slot in 1...3 { cluster.add(slot: slot, .failed, on: "n1") }
     cluster.add(slot: 4, .failed, on: "n1", desired: .shutdown)
@@ -142,7 +142,7 @@ import Testing
       "five minutes later it is forgotten")
   }
 
-  @Test func restartsAfterACrashCountAgainstTheNode() {
+  @Test func theSchedulerCountsContainerCrashesAsFailuresOnTheirNode() {
     let exits: [(ClusterModel.ExitStatus.Cause, Int32, NodeID)] = [
       (.outOfMemory, 137, "n2"), (.exited, 0, "n1"), (.lostWithMachine, -1, "n1"),
     ]
@@ -159,7 +159,7 @@ import Testing
     }
   }
 
-  @Test func aNodeIsAvoidedByAllServicesOnlyIfSeveralFailOnIt() {
+  @Test func allServicesAvoidANodeOnlyAfterSeveralServicesFailThere() {
     var cluster = PlanFixture(nodes: 2)
     for slot in 1...9 { cluster.add(slot: slot, .failed, on: "n1") }
     cluster.add(slot: 10, .running, on: "n2")
@@ -204,7 +204,7 @@ import Testing
     #expect(again.changed.map(\.nodeID) == ["n1"] && again.tryAgainAt == nil, "somebody may have built one")
   }
 
-  @Test func aGlobalTaskGoesToItsNodeOrNowhere() {
+  @Test func aGlobalTaskStaysPendingIfItDoesNotFitOnItsNode() {
     var cluster = PlanFixture(nodes: 2)
     cluster.nodes[1].description.resources.memoryBytes = 1 << 20
     var task = Self.pending(1, in: cluster) { $0.reservations.memoryBytes = 2 << 20 }[0]
@@ -213,7 +213,7 @@ import Testing
       Self.schedule([task], in: cluster).map(\.status.message) == ["1 node: not enough memory (need 2MiB, 1MiB free)"])
   }
 
-  @Test func aPendingTasksMessageCountsTheNodesForEachReason() {
+  @Test func thePendingMessageCountsTheUnsuitableNodesByReason() {
     var cluster = PlanFixture(nodes: 3)
     cluster.nodes[0].labels = ["zone": "a"]
     cluster.nodes[1].labels = ["zone": "a"]
@@ -254,7 +254,7 @@ import Testing
     #expect(Self.schedule(tasks, in: cluster).map(\.status.message) == [reason])
   }
 
-  @Test func tasksOfAServiceShareItsPortsUnlessTheyUseTheHostsNetwork() {
+  @Test func replicasShareAPublishedPortUnlessTheyUseHostNetworking() {
     var cluster = PlanFixture()
     cluster.service.spec.task.ports = [PublishedPort(hostPort: 80, containerPort: 80)]
     #expect(Self.schedule(Self.pending(2, in: cluster), in: cluster).map(\.nodeID) == ["n1", "n1"])

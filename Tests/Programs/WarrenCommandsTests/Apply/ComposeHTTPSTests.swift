@@ -12,7 +12,7 @@ import Testing
     return spec.https.map(\.description)
   }
 
-  @Test func httpsTakesOneHostNameOrAListAndNormalizesThem() throws {
+  @Test func theHTTPSKeyAcceptsAndNormalizesOneOrSeveralHostNames() throws {
     #expect(try https("App.Example.com.") == ["app.example.com"])
     #expect(try https("['xn--bcher-kva.test:81', '*.a.test']") == ["xn--bcher-kva.test:81", "*.a.test"])
   }
@@ -31,7 +31,7 @@ import Testing
     #expect(throws: (any Error).self) { try https(value) }
   }
 
-  @Test func thePrintedIngressComposeFileYieldsTheProxysSpec() throws {
+  @Test func thePrintedIngressComposeFileParsesBackToTheProxySpec() throws {
     var spec = IngressStack().spec
     spec.task.container.args.append("--log.format=\"$x\": y")
     spec.task.container.env = ["A=b"]

@@ -79,7 +79,7 @@ import WarrenProto
     #expect(members == ["./", "./main", "./mod[1]/", "./src/", "./src/mod[1]/", "./src/mod[1]/own"])
   }
 
-  @Test func `A local path that a mount hides is not sent from a subdirectory either`() async throws {
+  @Test func `A path hidden by a mount is not sent when only a subdirectory is copied`() async throws {
     let copy = try copy(["./src:/code", "/code/mod[1]"])
     #expect(try LocalSnapshot(copy).sync.files.keys.sorted() == ["src", "src/mod[1]"])
     try copy.checkFirstCopy()
@@ -92,7 +92,7 @@ import WarrenProto
     #expect(try LocalSnapshot(copy).sync.files["env"]?.kind == .file)
   }
 
-  @Test func `A local path is hidden only if no mount of any service shows it`() throws {
+  @Test func `A local path counts as hidden only if no service can see it through any mount`() throws {
     let hiding = [".:/code", "/code/src"]
     #expect(try copy(hiding, [".:/app", "/app/src"], ["./main:/main"]).hidden.all == ["/src"])
     #expect(try copy(hiding, [".:/app", "/app/src/a"]).hidden.all == ["/src/a"])
@@ -119,7 +119,7 @@ import WarrenProto
     #expect(try copy([".:/code"]).explain(problem).hasPrefix("\(project)/loop cannot be read; make it readable"))
   }
 
-  @Test func `Files that are not sent fail the deploy only with --use-local`() throws {
+  @Test func `A failure to send local files fails the deploy only with --use-local`() throws {
     let cause = WarrenError(.unavailable, "the node is down")
     let warning = try copy([".:/code"]).warning(for: cause, isDryRun: false)
     #expect(warning == ".: local changes were not sent to volume top; the node is down")

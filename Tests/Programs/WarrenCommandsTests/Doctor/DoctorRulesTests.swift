@@ -28,7 +28,7 @@ import Testing
     #expect(DoctorRules.secondPorts(facts) == .ok("second ports", text))
   }
 
-  @Test func doctorTellsAnUnprivilegedContainerWhatItsHostMustChange() {
+  @Test func doctorInAnUnprivilegedContainerSuggestsFixesOnTheHost() {
     var facts = Self.healthy
     facts.guest = .init(idCount: 65536, nesting: .works(), hasTunDevice: false)
     #expect(DoctorRules.checks(facts).allSatisfy { $0.outcome == .ok })
@@ -173,7 +173,7 @@ import Testing
     #expect(DoctorRules.isAtLeast(1, 6, version) == expected)
   }
 
-  @Test func doctorsReportRendersAsATableAsNamesOrAsJSON() throws {
+  @Test func theDoctorReportPrintsAsATableOrJSONOrOnlyProblemNames() throws {
     let checks = [
       DoctorCheck.ok("root", "runs as root"), .warning("time", "the clock is not synchronised", fix: "install chrony"),
     ]

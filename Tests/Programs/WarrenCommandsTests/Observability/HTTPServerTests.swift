@@ -20,7 +20,7 @@ import Testing
     return (descriptor, SocketAddress(address))
   }
 
-  @Test func anHTTPServerThatStopsWhileAcceptingClosesThoseConnections() async throws {
+  @Test func stoppingAnHTTPServerClosesConnectionsItIsStillAccepting() async throws {
     let server = HTTPServer(connectionLimit: 16, timeout: .seconds(3600), logger: Logger(label: "test")) { _ in
       Response(.ok, type: "text/plain", text: "")
     }

@@ -94,7 +94,7 @@ import Testing
     }
   }
 
-  @Test func aTakenMetricsAddressIsReportedWithTheOptionToChangeIt() async throws {
+  @Test func theErrorForAMetricsAddressInUseNamesTheOption() async throws {
     try await withServer { (port: Int) async throws in
       let second = ObservabilityServer(
         host: "127.0.0.1", port: port, isRequired: true,

@@ -63,7 +63,7 @@ import Testing
     #expect(PrometheusText.name(text) == expected)
   }
 
-  @Test func processMetricsParseANameWithSpacesAndParentheses() throws {
+  @Test func processMetricsHandleAProcessNameWithSpacesAndParentheses() throws {
     let stat = "42 (a b) c) S 1 1 1 0 -1 4194304 1 0 0 0 150 50 0 0 20 0 7 0 1000 9 256 0"
     let own = try #require(
       ProcessMetrics(stat: stat, systemStat: "cpu 1\nbtime 5000\n", ticksPerSecond: 100, pageSize: 4096))

@@ -28,14 +28,14 @@ import WarrenProto
     #expect(meter.rows(by: .task).map { $0.hasCpuPercent ? $0.cpuPercent : nil } == [nil, 50, 25])
   }
 
-  @Test func aServicesUsageShowsAMemoryLimitOnlyIfAllItsTasksHaveOne() {
+  @Test func serviceUsageShowsAMemoryLimitOnlyIfEveryTaskHasALimit() {
     #expect(
       meter.rows(by: .service).map { "\($0.name) \($0.cpuPercent) \($0.memoryBytes)/\($0.memoryLimitBytes)" } == [
         "db 0.0 10/32", "web 75.0 20/0",
       ])
   }
 
-  @Test func aNodesUsageCoversTheWholeMachineUnlessServicesAreChosen() {
+  @Test func nodeUsageCoversTheWholeMachineUnlessFilteredByService() {
     #expect(meter.rows(by: .node).map { "\($0.tasks) \($0.cpuPercent) \($0.memoryLimitBytes)" } == ["3 200.0 1000"])
     #expect(meter.rows(by: .node, of: ["web"]).map { "\($0.tasks) \($0.cpuPercent)" } == ["2 75.0"])
     #expect(meter.rows(by: .node, of: ["other"]).isEmpty)

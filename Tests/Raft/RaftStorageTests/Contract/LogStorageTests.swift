@@ -141,7 +141,8 @@ import Testing
     return data
   }
 
-  @Test(arguments: StorageKind.allCases) func entriesThatDoNotFitTheLogAreRefused(_ kind: StorageKind) throws {
+  @Test(arguments: StorageKind.allCases)
+  func entriesAreRefusedIfTheyLeaveAGapOrOverwriteCommittedEntries(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(hardState: HardState(term: 2, vote: 7, commit: 4), entries: entries(1...6))])
     for wrong in [

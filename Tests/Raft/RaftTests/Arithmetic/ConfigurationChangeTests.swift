@@ -126,7 +126,7 @@ import Testing
     ConfigurationState(voters: [], learners: [1]),
     ConfigurationState(voters: [1, 2], votersOutgoing: [3], learners: [3]),
   ])
-  func aContradictoryStateIsNotRestored(_ state: ConfigurationState) {
+  func aContradictoryConfigurationCannotBeRestored(_ state: ConfigurationState) {
     let empty = ProgressTracker(inflights: Inflights(messageLimit: 4))
     #expect(throws: RaftError.self) { try ConfigurationChanger.restore(state, into: empty, lastIndex: 5) }
   }

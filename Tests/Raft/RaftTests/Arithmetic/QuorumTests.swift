@@ -38,7 +38,7 @@ import Testing
       incoming: members(&random, atLeast: 0), outgoing: random.chance(50) ? members(&random, atLeast: 1) : [])
   }
 
-  @Test func theCommittedIndexIsTheHighestThatAMajorityHas() {
+  @Test func theCommitIndexIsTheHighestIndexAcknowledgedByAMajority() {
     var random = SeededRandom(1)
     for _ in 0..<20_000 {
       let quorum = Self.randomQuorum(&random)

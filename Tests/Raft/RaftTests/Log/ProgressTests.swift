@@ -92,7 +92,7 @@ import Testing
     }
   }
 
-  @Test func theCommitIndexIsSentOnlyIfTheFollowerCanAdvance() {
+  @Test func theCommitIndexIsSentOnlyIfItLetsTheFollowerCommitMore() {
     var progress = Self.progress { $0.becomeReplicate() }
     progress.sent(entries: 2, bytes: 1)
     #expect(progress.canAdvanceCommit(to: 4))

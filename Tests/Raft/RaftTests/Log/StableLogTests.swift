@@ -44,7 +44,7 @@ import Testing
     #expect(log.term(7) == 4, "an older snapshot is not restored")
   }
 
-  @Test func aSliceKeepsToItsLimitButHasAtLeastOneEntry() {
+  @Test func aLogSliceRespectsItsByteLimitButHasAtLeastOneEntry() {
     let log = StableLog(entries: Self.entries([1, 1, 1]))
     let size = Self.entries([1])[0].size
     #expect(log.slice(1..<4).count == 3)

@@ -81,7 +81,7 @@ import Testing
     }
   }
 
-  @Test func aVoteIsOnTheDiskBeforeItIsGiven() throws {
+  @Test func aVoteIsPersistedBeforeTheResponseIsSent() throws {
     var subject = try LoneNode { $0.asyncStorageWrites = true }
     try subject.node.step(Message(.vote, to: 1, from: 2, term: 1))
     let ready = subject.node.ready()
@@ -90,7 +90,7 @@ import Testing
     #expect(ready.messagesAfterAppend.map(\.kind) == [.voteResponse])
   }
 
-  @Test func theCandidatesOwnVoteCountsOnceItIsOnTheDisk() throws {
+  @Test func aCandidateCountsItsOwnVoteOnlyAfterPersistingIt() throws {
     var subject = try LoneNode(voters: [1]) { $0.asyncStorageWrites = true }
     subject.node.campaign()
     let ready = subject.node.ready()
@@ -120,7 +120,7 @@ import Testing
     }
   }
 
-  @Test func electionsBeginBetweenOneAndTwoTimeouts() throws {
+  @Test func anElectionStartsAfterOneToTwoElectionTimeouts() throws {
     var counts: [Int: Int] = [:]
     for seed in 0..<2_000 {
       var options = RaftOptions(id: 1, electionTicks: 10, heartbeatTicks: 1)
@@ -214,7 +214,7 @@ import Testing
     #expect(subject.node.softState.role == .candidate, "a pre-vote is no vote")
   }
 
-  @Test func aPreCandidateAdoptsTheHigherTermOfARejection() throws {
+  @Test func aPreCandidateAdoptsAHigherTermFromARejectedPreVote() throws {
     var subject = try LoneNode(terms: [1]) { $0.preVote = true }
     subject.node.campaign()
     subject.rest()
@@ -255,7 +255,7 @@ import Testing
     #expect(subject.node.softState == SoftState(leader: .none, role: .follower))
   }
 
-  @Test func aLeaderOfAnEarlierTermIsToldOfTheNewOne() throws {
+  @Test func aStaleLeaderIsToldTheCurrentTerm() throws {
     var subject = try LoneNode(terms: [5]) { $0.preVote = true }
     let answers = try subject.hear(Message(.heartbeat, from: 2, term: 3))
     #expect(answers.map(\.kind) == [.appendResponse] && answers[0].term == 5)

@@ -191,7 +191,7 @@ import Testing
     }
   }
 
-  @Test func aCommitIndexBeyondTheLogThrowsLogLost() throws {
+  @Test func aCommitIndexBeyondTheLastEntryThrowsALogLostError() throws {
     var subject = try LoneNode(terms: [1, 1])
     #expect(throws: RaftError.logLost(commit: 9, last: 2)) {
       try subject.hear(Message(.heartbeat, from: 2, term: 1, commit: 9))

@@ -22,7 +22,7 @@ import Testing
     #expect(entries.map(\.kind) == [.configurationChange, .command])
   }
 
-  @Test func anUnreadableChangeIsRefusedAndChangesNothing() throws {
+  @Test func aMalformedMembershipChangeIsRefusedWithoutSideEffects() throws {
     var subject = try LoneNode()
     try subject.lead()
     try subject.hear(Message(.appendResponse, from: 2, term: 1, index: 1))
@@ -35,7 +35,7 @@ import Testing
     #expect(subject.node.log.slice(2..<3)?.first?.kind == .configurationChange, "the refused one left nothing pending")
   }
 
-  @Test func aNewLeaderAppliesItsLogBeforeAcceptingAChange() throws {
+  @Test func aNewLeaderAppliesItsLogBeforeAcceptingAMembershipChange() throws {
     var scenario = try Scenario.led()
     try scenario.run(
       "propose 1 a", "process-ready 1", "deliver-msgs 2 3", "campaign 2", "process-ready 2", "deliver-msgs 3",
@@ -118,7 +118,7 @@ import Testing
 
   /// Member 2 was removed and knows it. Member 1 lost its leadership before it learned that the removal was committed.
   /// Member 2 no longer campaigns and rejects 1's vote request, so only that rejection can tell 1.
-  @Test func aRejectedVoteTellsTheLastMemberThatItsPeerWasRemoved() throws {
+  @Test func theLastMemberLearnsFromAVoteRejectionThatItsPeerWasRemoved() throws {
     for (logTerm, index, leads) in [(1, 2, true), (1, 3, false), (2, 2, false), (0, 0, false)]
       as [(Term, LogIndex, Bool)]
     {

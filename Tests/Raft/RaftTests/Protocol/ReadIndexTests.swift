@@ -44,7 +44,7 @@ import Testing
     #expect(subject.readStates.map(\.context) == [[1], [2], [3], [4], [5]])
   }
 
-  @Test func anAnswerToAnEarlierHeartbeatConfirmsNothingNew() throws {
+  @Test func aResponseToAnEarlierHeartbeatDoesNotConfirmLaterReads() throws {
     var subject = try Self.leader()
     subject.node.readIndex(context: [1])
     try subject.hear(Message(.heartbeatResponse, from: 2, term: 1, readPosition: 1))
@@ -100,7 +100,7 @@ import Testing
     #expect(subject.node.ready().readStates == [ReadState(index: 3, context: [2])])
   }
 
-  @Test func aReadThatWaitsIsAnsweredWhenTheOtherVoterIsRemoved() throws {
+  @Test func aPendingReadIsAnsweredWhenTheOtherVoterIsRemoved() throws {
     var scenario = try Scenario("add-nodes 2 voters=(1,2) index=5", "campaign 1", "stabilize")
     try scenario.run("propose-conf-change 1 r2", "process-ready 1", "deliver-msgs 2", "process-ready 2")
     try scenario.run("read-index 1 r", "deliver-msgs 1", "process-ready 1")

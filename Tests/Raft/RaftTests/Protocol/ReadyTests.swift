@@ -35,7 +35,7 @@ import Testing
     #expect(append.mustSync && append.hardState == nil)
   }
 
-  @Test func nothingIsHandedOutTwice() throws {
+  @Test func entriesAndMessagesAppearInOnlyOneReadyBatch() throws {
     var subject = try LoneNode()
     try subject.lead()
     try subject.node.propose([[7]])
@@ -46,7 +46,7 @@ import Testing
     #expect(empty.entries.isEmpty && empty.messages.isEmpty && !empty.hasAppend)
   }
 
-  @Test func withoutAsynchronousWritesEntriesAreAppliedWithTheWrite() throws {
+  @Test func withSynchronousWritesAnEntryIsReadyToApplyAfterItsBatchIsStored() throws {
     var subject = try LoneNode(voters: [1])
     try subject.lead()
     try subject.node.propose([[7]])

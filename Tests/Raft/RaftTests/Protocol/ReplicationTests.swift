@@ -21,7 +21,7 @@ import Testing
       ([1, 1, 1], 1, 1, [2, 2, 2], [1, 2, 2, 2]), ([1], 1, 2, [2], nil), ([1, 1], 2, 2, [2], nil),
       ([], 0, 0, [1, 2], [1, 2]),
     ] as [([Term], Term, LogIndex, [Term], [Term]?)])
-  func anAppendContinuesTheLogOrIsRefused(
+  func anAppendIsAcceptedOnlyIfItsPreviousEntryMatchesTheLog(
     _ own: [Term], _ term: Term, _ index: LogIndex, _ new: [Term], _ expected: [Term]?
   ) throws {
     var subject = try LoneNode(terms: own)
@@ -66,7 +66,7 @@ import Testing
       [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7], [1, 1, 1, 4, 4, 4, 4],
       [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3], [],
     ] as [[Term]])
-  func theLeaderRepairsAnyLog(_ terms: [Term]) throws {
+  func theLeaderRepairsAnyDivergentFollowerLog(_ terms: [Term]) throws {
     let leaderTerms: [Term] = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6]
     var leader = try LoneNode(voters: [1, 2, 3], terms: leaderTerms, hardState: HardState(term: 8))
     var follower = try LoneNode(id: 2, voters: [1, 2, 3], terms: terms, hardState: HardState(term: 8))
@@ -175,7 +175,7 @@ import Testing
     #expect(scenario.nodes.allSatisfy { $0.log.committed == 16 })
   }
 
-  @Test func committedEntriesAreHandedOutInPieces() throws {
+  @Test func committedEntriesAreReturnedInSizeLimitedBatches() throws {
     var scenario = try Scenario.led("max-committed-size-per-ready=1")
     for word in ["a", "b", "c"] { try scenario.run("propose 1 \(word)") }
     try scenario.run("process-ready 1", "deliver-msgs 2 3", "process-ready 2 3", "deliver-msgs 1", "process-ready 1")
@@ -225,7 +225,7 @@ import Testing
     #expect(answers.map(\.index) == [2])
   }
 
-  @Test func aSnapshotReplacesALogThatDiffers() throws {
+  @Test func aSnapshotReplacesALogThatDoesNotMatchIt() throws {
     var subject = try LoneNode(terms: [1, 1, 1])
     let configuration = ConfigurationState(
       voters: [1, 2], votersOutgoing: [1, 2, 3], learners: [4], learnersNext: [3], autoLeave: true)
@@ -248,7 +248,7 @@ import Testing
 
   /// The log does not hold the initial configuration, so from the log alone a new member would conclude that it is the
   /// only one.
-  @Test func aMemberThatIsNotAFounderMustStartFromASnapshot() throws {
+  @Test func aMemberAddedAfterFoundingMustStartFromASnapshot() throws {
     var subject = try LoneNode(voters: [1], learners: [2, 3]) { $0.founders = [1, 2] }
     subject.node.campaign()
     let first = subject.answers()

@@ -41,5 +41,5 @@ import Testing
     "process does not exist", "container not running: no such file or directory",
     "OCI runtime exec failed: exec failed: cannot exec in a stopped container: unknown",
   ])
-  func anErrorUnrelatedToTheCommandIsNotAnExecRefusal(words: String) { #expect(ExecRefusal(words) == nil) }
+  func anUnrelatedErrorIsNotParsedAsAFailureToStartTheCommand(words: String) { #expect(ExecRefusal(words) == nil) }
 }

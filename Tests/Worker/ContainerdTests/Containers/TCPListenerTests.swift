@@ -17,7 +17,7 @@ import Testing
     "0100007F:0050", "0B00007F:0035", "00000000000000000000000001000000:0050",
     "0000000000000000FFFF00000100007F:0050", "00000000:8000",
   ])
-  func aListenerOnLoopbackOrAnEphemeralPortIsNotCounted(local: String) {
+  func aListenerOnLoopbackOrAnEphemeralPortDoesNotCountAsReachable(local: String) {
     #expect(listener(local)?.isFixedAndReachable == false)
   }
 

@@ -12,5 +12,5 @@ struct TaskProcessTests {
     #expect(process.command == "[a) S 9 (b] <defunct>")
   }
 
-  @Test func aProcessThatIsGoneIsLeftOut() { #expect(TaskProcess(stat: "", uptime: .zero) == nil) }
+  @Test func anEmptyProcStatFileIsParsedAsNoProcess() { #expect(TaskProcess(stat: "", uptime: .zero) == nil) }
 }

@@ -24,7 +24,7 @@ import Testing
     }
   }
 
-  @Test func aCancelledDownloadLeavesTheQueueForItsBlob() async throws {
+  @Test func aCancelledDownloadDoesNotBlockTheNextDownloadOfTheSameBlob() async throws {
     let (turns, blob) = (DownloadTurns(), Digest(of: [1]))
     try await turns.enter(blob)
     // A different blob does not wait.

@@ -64,7 +64,7 @@ import Testing
   }
 
   /// The name is longer than a pipe holds, so that the helper is gone before all of it is written.
-  @Test func aHelperMayAnswerBeforeItHasReadTheName() async throws {
+  @Test func aCredentialHelperMayAnswerWithoutReadingItsInput() async throws {
     let hasty = "#!/bin/sh\necho '{\"Username\":\"bob\",\"Secret\":\"s\"}'\n"
     let files = ["config.json": #"{"credsStore":"hasty"}"#, "bin/docker-credential-hasty": hasty]
     try await RegistryClientTests.temporary(files) { directory async throws in

@@ -54,7 +54,7 @@ import Testing
   }
 
   /// The file is the example from containerd's documentation.
-  @Test func dockerHubIsFoundByItsShortName() throws {
+  @Test func aHostsFileForDockerIOResolvesToTheDockerHubRegistry() throws {
     let text = "server = \"https://docker.io\"\n[host.\"https://registry-1.docker.io\"]\n"
     #expect(
       try HostsFile.endpoints(text, path: "/c/hosts.toml", registry: "docker.io").map(\.authority) == [
@@ -91,7 +91,7 @@ import Testing
     #expect(endpoint.scheme.rawValue == scheme && endpoint.authority == authority)
   }
 
-  @Test func aRegistrysSettingsAreFoundInItsFolderOrTheDefaultOne() async throws {
+  @Test func registrySettingsAreReadFromThePerHostFolderOrTheDefaultFolder() async throws {
     let files = [
       "a/host_5000_/hosts.toml": "server = \"http://one\"", "a/_default/hosts.toml": "server = \"http://default\"",
       "b/plain.example/ca.crt": "",
@@ -132,7 +132,7 @@ import Testing
     ("//c.example/x", "https://c.example/x"),
     ("x", "https://a.example:8443/v2/x"),
   ])
-  func aRedirectsLocationIsResolvedAgainstTheRequestsURL(location: String, expected: String) {
+  func aRedirectLocationIsResolvedAgainstTheRequestURL(location: String, expected: String) {
     #expect(RegistryTransport.resolve(location, against: "https://a.example:8443/v2/blob?ns=q/r") == expected)
     #expect(RegistryTransport.resolve("ftp://x", against: "https://a/v2/b") == nil)
     #expect(RegistryTransport.origin(of: "HTTPS://A.example:443/x") == "https://a.example")

@@ -64,7 +64,7 @@ import Testing
     }
   }
 
-  @Test(arguments: [true, false]) func anExpiredLoginDoesNotHideTheNodesCredentials(usesTokens: Bool) async throws {
+  @Test(arguments: [true, false]) func aRejectedLoginFallsBackToTheLocalDockerConfig(usesTokens: Bool) async throws {
     try await FakeRegistry.with({ request, address in
       if usesTokens { return Self.tokenServer(request, address, needsLogin: true) }
       return request.authorization == Self.basic
@@ -173,7 +173,7 @@ import Testing
   }
 
   /// What a mirror sent before its connection broke is in the sink already: another server must not send it again.
-  @Test func aDownloadResumesAfterAMirrorsConnectionBreaks() async throws {
+  @Test func aBrokenDownloadFromAMirrorResumesWithoutDuplicateBytes() async throws {
     let blob = (0..<300_000).map { UInt8(truncatingIfNeeded: $0 &* 31) }
     let descriptor = Descriptor(mediaType: MediaType.ociLayer, digest: Digest(of: blob), size: Int64(blob.count))
     let serve: @Sendable (FakeRegistry.Request, Int?) -> FakeRegistry.Response = { request, cut in

@@ -132,7 +132,7 @@ import Testing
   }
 
   /// The mirror answers over HTTP. The registry is the same server, asked last and with TLS, which it does not speak.
-  @Test func aMirrorsAnswerIsReportedRatherThanAFailureToConnect() async throws {
+  @Test func aNotFoundErrorFromAMirrorTakesPrecedenceOverAConnectionError() async throws {
     let count = NIOLockedValueBox(0)
     try await FakeRegistry.with({ _, _ in
       count.withLockedValue({

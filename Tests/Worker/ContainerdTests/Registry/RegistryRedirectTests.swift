@@ -22,7 +22,7 @@ import Testing
     }
   }
 
-  @Test func theTargetOfARedirectGetsItsOwnTokenAndNeverTheLogin() async throws {
+  @Test func aRedirectTargetIssuesItsOwnTokenAndNeverReceivesTheRegistryLogin() async throws {
     try await FakeRegistry.with({ request, address in
       if request.path == "/token" { return .json(.ok, #"{"token":"target"}"#) }
       return request.authorization == "Bearer target" ? RegistryClientTests.served : Self.challenge(address)
@@ -39,7 +39,7 @@ import Testing
     }
   }
 
-  @Test func aTokenRequestFollowsRedirectsAndKeepsTheLoginOnItsOrigin() async throws {
+  @Test func aRedirectedTokenRequestSendsTheLoginOnlyToTheOriginalServer() async throws {
     try await FakeRegistry.with({ _, _ in .json(.ok, #"{"token":"t"}"#) }) { issuer in
       try await FakeRegistry.with({ request, address in
         if request.path == "/token" { return Self.redirect(to: "/token2") }

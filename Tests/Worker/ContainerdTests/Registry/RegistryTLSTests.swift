@@ -31,7 +31,7 @@ import Testing
     return "no error"
   }
 
-  @Test func aPrivateAuthorityIsTrustedOnlyIfHostsTOMLNamesIt() async throws {
+  @Test func aPrivateCertificateAuthorityMustBeConfiguredInHostsTOML() async throws {
     try await TestAuthority.with { authority in
       try authority.issue("server")
       let tls = try authority.server("server")

@@ -26,7 +26,7 @@ import Testing
     }
   }
 
-  @Test func onlyTheQueryOfTheNextLinkIsUsed() {
+  @Test func tagListPaginationUsesOnlyTheQueryStringOfTheNextLink() {
     let links = [#"</a?last=0>; rel="previous", <https://other.invalid/b?last=2&ns=x>; rel=next"#]
     #expect(RegistryClient.nextQuery(in: links) == "last=2")
   }

@@ -9,7 +9,7 @@ import Testing
     "{cdiVersion: 0.7.0, kind: example.com/card, devices: [{name: \(name), containerEdits: \(edits)}]}"
   }
 
-  @Test func theLaterCDIDirectoryWinsAndBadFilesAffectNoOthers() async throws {
+  @Test func laterCDIDirectoriesTakePrecedenceAndInvalidFilesAreSkipped() async throws {
     let files = [
       "etc/a.yaml": Self.file("0", "{env: [A=etc]}"), "run/a.yaml": Self.file("0", "{env: [A=run]}"),
       "run/b.yaml": Self.file("twice"), "run/c.yaml": Self.file("twice"), "run/d.json": "{", "run/e.txt": "{",
@@ -24,7 +24,7 @@ import Testing
     }
   }
 
-  @Test func aCDIDeviceIsCompletedFromTheNodesDeviceOrRefused() throws {
+  @Test func aCDIDeviceRequiresAHostDeviceAndCopiesItsNumbers() throws {
     func spec(from source: String) throws -> RuntimeSpec {
       var facts = SpecBuilderTests.facts
       facts.cdiEdits = [.init(deviceNodes: [.init(path: "/dev/card", hostPath: source, permissions: "r")])]

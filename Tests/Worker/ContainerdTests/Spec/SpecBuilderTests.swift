@@ -43,7 +43,7 @@ import Testing
   }
 
   @Test("In a user namespace, ping is allowed to the groups that it has")
-  func pingIsAllowedToTheGroupsThatAUserNamespaceHas() throws {
+  func thePingGroupRangeIsLimitedToTheGroupsOfTheUserNamespace() throws {
     let guest = IDMap("         0     100000      65536\n")
     #expect(!guest.isComplete && IDMap("         0          0 4294967295\n").isComplete && IDMap("").isComplete)
     var facts = Self.facts
@@ -136,12 +136,12 @@ import Testing
     #expect(throws: WarrenError.self) { try Self.users.resolve("web:nogroup") }
   }
 
-  @Test func devicesInTheImageAreNotRead() {
+  @Test func readingADeviceFileFromAnImageReturnsNothing() {
     let files = LayeredFiles([Containerd_Types_Mount.with { ($0.type, $0.source) = ("bind", "/") }])
     #expect(files.text("/dev/null") == nil, "reading /dev/zero in the place of /etc/passwd would not end")
   }
 
-  @Test func aSpecThatTheNodeCannotMeetIsRefused() throws {
+  @Test func invalidOrUnavailableContainerSettingsAreRefused() throws {
     var facts = Self.facts
     facts.initProgram = nil
     #expect(throws: WarrenError.self) { try Self.spec(facts: facts) { $0.spec.initProcess = true } }
@@ -156,7 +156,7 @@ import Testing
     #expect(try Self.spec { $0.network = .host }.linux.sysctl == nil, "the node's ports are the node's")
   }
 
-  @Test func aUsersMountReplacesWarrensMountsAtItsPath() throws {
+  @Test func aUserMountReplacesTheBuiltInMountsAtTheSamePath() throws {
     func targets(_ change: (inout ContainerRecipe) -> Void) throws -> [String] {
       try Self.spec(change).mounts.map(\.destination)
     }

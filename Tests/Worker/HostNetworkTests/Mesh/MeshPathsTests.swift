@@ -27,7 +27,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(mesh.run(seconds: 2) { $0.status(1, 2)?.relay == "n0" && $0.status(1, 2)?.mtu == 1360 } != nil)
   }
 
-  @Test(arguments: seeds) func aLANWorksWithoutItsUplink(seed: UInt64) throws {
+  @Test(arguments: seeds) func peersOnOneLANConnectDirectlyWhileTheUplinkIsDown(seed: UInt64) throws {
     var mesh = try MeshSimulation(
       [.open, .site(1, keepsPorts: false), .site(1, keepsPorts: false)], relays: 1, seed: seed)
     mesh.uplinksDown = [1]
@@ -37,7 +37,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(mesh.run(seconds: 3) { $0.status(2, 1)?.path == .direct } != nil)
   }
 
-  @Test(arguments: seeds) func aBlockedPathMovesToARelayThenToTheNextAndBack(seed: UInt64) throws {
+  @Test(arguments: seeds) func blockedPeersFailOverBetweenRelaysAndReconnectDirectlyWhenUnblocked(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open, .open, .open], relays: 2, seed: seed)
     mesh.run(seconds: 10)
     mesh.blocked = [[2, 3]]
@@ -50,7 +50,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(both(mesh, 2, 3, .direct))
   }
 
-  @Test(arguments: seeds) func aDeadNodeSoonCountsAsSilentAndItsPacketsDoNotLoop(seed: UInt64) throws {
+  @Test(arguments: seeds) func aDeadNodeIsDetectedWithinSecondsAndCausesNoRoutingLoop(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open, .open, .open], relays: 3, seed: seed)
     mesh.run(seconds: 10)
     mesh.nodes[3].isOn = false
@@ -97,7 +97,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     mesh.run(seconds: 30)
   }
 
-  @Test(arguments: seeds, [[1], [0, 1]]) func droppedProbesAreReportedAndKeepThePath(seed: UInt64, nodes: [Int]) throws
+  @Test(arguments: seeds, [[1], [0, 1]]) func aPeerThatDropsProbesIsReportedButUsable(seed: UInt64, nodes: [Int]) throws
   {
     var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
     mesh.run(seconds: 10)
@@ -127,7 +127,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     }
   }
 
-  @Test(arguments: seeds) func everyPairConnectsAfterRandomFaults(seed: UInt64) throws {
+  @Test(arguments: seeds) func allMeshPeersReconnectAfterRandomFaults(seed: UInt64) throws {
     var random = SimulationRandom(seed: seed)
     let keepsPorts = [random.chance(50), random.chance(50)]
     let places: [MeshSimulation.Place] = (0..<4).map { _ in random.int(in: 0...2) }.map {

@@ -23,7 +23,7 @@ struct MeshPortTests {
     return paths
   }
 
-  @Test func aDirectPeerIsFollowedToItsNewPort() throws {
+  @Test func aPeerEndpointIsUpdatedWhenThePeerChangesItsMeshPort() throws {
     var paths = try connected(at: "192.168.0.2:51820")
     #expect(paths.dialedHosts(of: "n2") == ["192.168.0.2"])
     let actions = paths.replan(try plan(peerPort: 24784))

@@ -75,7 +75,7 @@ import Testing
     }
   }
 
-  @Test func execReportsStartFailuresAndKillsACommandWhoseReaderLeft() async throws {
+  @Test func execReportsStartFailuresAndKillsTheCommandWhenTheClientDisconnects() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("web", "sleep 1000")
       let nothing = AsyncStream<ExecInput> { $0.finish() }
@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func aCommandsChildrenAreKilledWhenItsReaderLeaves() async throws {
+  @Test func execKillsChildProcessesWhenTheClientDisconnects() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("web", "sleep 1000")
       let nothing = AsyncStream<ExecInput> { $0.finish() }

@@ -12,7 +12,7 @@ import Testing
     FileManager.default.fileExists(atPath: "\($0)/cgroup.controllers")
   }
 
-  @Test func commandsAndKillsWaitForTheThaw() async throws {
+  @Test func execAndDeleteWaitUntilAFrozenContainerIsThawed() async throws {
     try await TemporaryContainerd.with { box in
       for id in ["a", "b"] { try await box.start(id, "sleep 1000") }
       let containers = box.containers

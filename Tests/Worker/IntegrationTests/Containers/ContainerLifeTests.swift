@@ -40,7 +40,7 @@ import Testing
     }
   }
 
-  @Test func hundredsOfWaitsDelayNoOtherCall() async throws {
+  @Test func hundredsOfPendingWaitCallsDoNotBlockOtherContainerdCalls() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("sleeper", "sleep 1000")
       let waits = (0..<300).map { _ in Task { try await box.containers.wait("sleeper").code } }

@@ -59,7 +59,7 @@ import Testing
     }
   }
 
-  @Test func aCachedImageIsRereadWhenItsNameMovesToAnotherImage() async throws {
+  @Test func theImageCacheIsRefreshedWhenATagPointsToANewImage() async throws {
     let old = try ImageStoreFixture.image()
     let new = TestImage(name: old.name, layers: [old.layers[1], old.layers[0]], command: ["true"])
     try await ImageStoreFixture.with { store, _ async throws in

@@ -7,7 +7,7 @@ import TestKit
 import Testing
 
 @Suite struct ImageUpkeepTests {
-  @Test func aMovedTagIsFollowedOnlyOnRefresh() async throws {
+  @Test func anUpdatedTagIsPulledAgainOnlyOnRefresh() async throws {
     let (old, new) = (try ImageStoreFixture.image("old"), try ImageStoreFixture.image("new"))
     try await TemporaryRegistry.with { registry in
       let tag = "\(registry.address)/app:1"

@@ -38,7 +38,7 @@ import Testing
     ((try? FileManager.default.contentsOfDirectory(atPath: node.filesDirectory)) ?? []).sorted()
   }
 
-  @Test func aContainerGetsItsNetworkAtOnceAndTrafficOnlyWhileServing() async throws {
+  @Test func aContainerHasANetworkFromCreationButReceivesTrafficOnlyWhileServing() async throws {
     try await NetworkReconcilerFixture.with(41) { node in
       let web = node.container("web", host: 2)
       let client = node.container("client", host: 3)
@@ -67,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func theNextDaemonAdoptsRunningContainersNetworksAndSweepsTheRest(losesJournal: Bool) async throws {
+  func aRestartedDaemonKeepsOnlyTheNetworksOfRunningContainers(losesJournal: Bool) async throws {
     try await NetworkReconcilerFixture.with(42) { node in
       let containers = ["web", "client", "gone"].enumerated().map { node.container($1, host: $0 + 2) }
       let state = node.state(containers)
@@ -90,7 +90,7 @@ import Testing
     }
   }
 
-  @Test func withoutAJournalOrRulesAContainerWaitsForAManager() async throws {
+  @Test func networkSetupWaitsForAManagerWhenTheNodeHasNoSavedState() async throws {
     try await NetworkReconcilerFixture.with(43) { node in
       let web = node.container("web", host: 2)
       try await node.life(journal: Assignment()) { reconciler in
@@ -103,7 +103,7 @@ import Testing
     }
   }
 
-  @Test func aReleaseCleansUpAfterAFailedCreation() async throws {
+  @Test func releasingAContainerRemovesItsNetworkAfterAFailedCreation() async throws {
     try await NetworkReconcilerFixture.with(44) { node in
       let web = node.container("web", host: 2)
       try await node.life(journal: node.state([web])) { reconciler in

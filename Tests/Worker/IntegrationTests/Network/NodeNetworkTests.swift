@@ -37,7 +37,7 @@ import Testing
     }
   }
 
-  @Test func onlyAPortsFirstTaskIsPublishedEarly() async throws {
+  @Test func aTaskIsPublishedEarlyOnlyIfNoOtherTaskUsesItsPorts() async throws {
     try await withNetwork(7) { network in
       let port = { PublishedPort(hostIP: $0, hostPort: $1, containerPort: 80) }
       #expect(try await network.firewall.publishFirst("a", address: "10.254.7.2", ports: [port("", 18507)]))
@@ -52,7 +52,7 @@ import Testing
     }
   }
 
-  @Test func aTaskThatCannotBePublishedLeavesTheOthersAlone() async throws {
+  @Test func aFailureToPublishOneTaskDoesNotAffectOtherTasks() async throws {
     try await withNetwork(8) { network in
       let port = { [PublishedPort(hostPort: $0, containerPort: 80)] }
       try await network.firewall.publish("a", address: "10.254.8.2", ports: port(18509))
@@ -167,7 +167,7 @@ import Testing
     }
   }
 
-  @Test func aSweepRemovesTheNetworksThatACrashLeftAndKeepsTheRest() async throws {
+  @Test func aSweepRemovesLeftoverNetworksAndKeepsThoseInUse() async throws {
     try await withNetwork(3) { network in
       _ = try await network.attach("keep")
       _ = try await network.attach("whole")
@@ -185,7 +185,7 @@ import Testing
     }
   }
 
-  @Test func theNamespacesOfABridgeWithALongerNameAreIgnored() async throws {
+  @Test func listingNetworksIgnoresAnotherBridgeWithTheSameNamePrefix() async throws {
     let configuration = NetworkConfiguration(
       bridge: "wname", subnet: try IPv4Subnet("10.254.20.0/24"), stateDirectory: "/nowhere")
     let network = NodeNetwork(

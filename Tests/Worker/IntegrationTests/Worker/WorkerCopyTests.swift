@@ -16,7 +16,7 @@ import Testing
     return size.withLockedValue { $0 }
   }
 
-  @Test func aHealthCheckThatFailsAroundAFreezeIsRepeated() async throws {
+  @Test func aFailedHealthCheckIsRetriedIfTheContainerWasFrozenMeanwhile() async throws {
     try await WorkerNode.with(77) { node in
       let spec = TaskSpec(container: ContainerSpec(image: "x"))
       let task = ClusterTask(id: "t", serviceID: "s", serviceName: "db", slot: 1, revision: 1, spec: spec)

@@ -61,7 +61,7 @@ import Testing
     }
   }
 
-  @Test func aTaskThatPublishesOnAForeignAddressWaitsAndSaysWhy() async throws {
+  @Test func aTaskWaitsWithAnExplanationIfTheNodeLacksItsPublishedAddress() async throws {
     try await WorkerNode.with(9) { node in
       try await node.life { _ in
         await node.manager.assign(
@@ -164,7 +164,7 @@ import Testing
     }
   }
 
-  @Test func aTaskWaitsForATakenPortAndNamesItsHolder() async throws {
+  @Test func aTaskWaitsForABusyPortAndReportsWhichProcessUsesIt() async throws {
     try await WorkerNode.with(5) { node in
       try await node.life { _ in
         let socket = try #require(Listener(port: 18475))
@@ -240,7 +240,7 @@ import Testing
   }
 
   /// A client that keeps its port and never pauses is one flow, which the kernel would keep on its first task.
-  @Test func aUDPClientLeavesATaskThatIsNoLongerReady() async throws {
+  @Test func aUDPFlowMovesToAnotherTaskWhenItsTaskBecomesUnready() async throws {
     try await WorkerNode.with(26) { node in
       let reconcilers = try node.reconcilers()
       let network = try node.network()
@@ -283,7 +283,7 @@ import Testing
   }
 
   /// A file server that is gone may delay its own task, but must not hold a creation slot that other tasks need.
-  @Test func mountsAreCheckedBeforeATaskWaitsForItsTurnToBeCreated() async throws {
+  @Test func mountsAreCheckedBeforeATaskQueuesForContainerCreation() async throws {
     try await WorkerNode.with(24) { node in
       try await node.life { _ in
         let reconcilers = try node.reconcilers(parallelCreations: 0)

@@ -36,7 +36,7 @@ import Testing
     JournaledState(try Journal(path: path), clock: ManualClock(), logger: TemporaryContainerd.silence)
   }
 
-  @Test func anOlderJournalKeepsItsRowsAndStoresBackupPlansSealed() async throws {
+  @Test func anOlderJournalKeepsItsRowsAndEncryptsNewBackupPlans() async throws {
     let destination = BackupDestination(id: "d", name: "d", repository: "/b")
     let access = BackupAccess(repository: "/b", password: "node password")
     var assignment = Assignment()
@@ -61,7 +61,7 @@ import Testing
     #expect(!record.isRunning && record.error.contains("interrupted") && record.snapshotID == "good")
   }
 
-  @Test func backupResultsAreReportedUntilAcknowledgedAndAgainInANewSession() async throws {
+  @Test func backupResultsAreResentAfterAFailureAndInEachNewSession() async throws {
     let ledger = BackupLedger(try Journal(path: path), logger: TemporaryContainerd.silence)
     let clock = ManualClock()
     let received = NIOLockedValueBox<[BackupRecord]>([])

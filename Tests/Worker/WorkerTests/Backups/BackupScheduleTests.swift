@@ -27,7 +27,7 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
 
   @Test func aClockThatIsSetBackDoesNotStopBackups() { #expect(isDue(5, last: 90000) && !isDue(2.9, last: 3)) }
 
-  @Test func aBackupGroupIsDueAsAWholeUnlessAVolumeIsBeingMoved() {
+  @Test func groupedVolumesAreBackedUpTogetherButNotDuringAMove() {
     var destination = BackupDestination(id: "d", name: "d", repository: "/b")
     destination.meta.createdAt = at(0)
     var plan = BackupPlan(destination: destination, access: .init(repository: "/b", password: "p"), cluster: "c")
@@ -66,7 +66,7 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
     #expect(try kept("1", of: [0.1, 1.1, 1.5]) == [1.5])
   }
 
-  @Test func snapshotsWithWrongTimesDoNotExpireOthers() throws {
+  @Test func wronglyDatedSnapshotsDoNotCauseOtherSnapshotsToExpire() throws {
     #expect(try kept("2d", of: [1, 2, 5000, 5001], now: 4) == [1, 2, 5000, 5001])
     #expect(try kept("2d", of: [1, 2, -9000]) == [1, 2, -9000])
   }

@@ -44,7 +44,7 @@ import Testing
     #expect(messages.error(status: 1, of: restic).code == .failedPrecondition)
   }
 
-  @Test func anUnrestoredFileWithAColonInItsNameIsReportedInFull() {
+  @Test func aFileNameWithAColonIsParsedWholeFromRestoreErrors() {
     let messages = read(
       "ignoring error for /data/a: b: ciphertext verification failed",
       "ignoring error for /data/a: b: lchown /t/data/a: b: no such file or directory",

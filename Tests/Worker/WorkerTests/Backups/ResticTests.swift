@@ -80,7 +80,7 @@ import Testing
   }
 
   /// Runs the real restic.
-  @Test func aNodesPasswordOpensTheVolumeBackupsButNotTheClusterState() async throws {
+  @Test func theNodePasswordOpensVolumeBackupsButNotClusterStateBackups() async throws {
     let owner = BackupAccess(repository: "\(NSTemporaryDirectory())/warren-restic-\(UUID())", password: "owner's")
     defer { try? FileManager.default.removeItem(atPath: owner.repository) }
     var node = owner

@@ -5,7 +5,7 @@ import Testing
 @testable import Worker
 
 @Suite struct ChallengeResponderTests {
-  @Test func anACMEChallengeIsAnsweredOnlyForAValidTokenAndWithAnAccount() async {
+  @Test func answeringAnACMEChallengeRequiresAValidTokenAndAnAccount() async {
     let responder = ChallengeResponder(namespace: { $0 }, logger: Logger(label: "test"))
     let prefix = "/.well-known/acme-challenge/"
     var state = Assignment()

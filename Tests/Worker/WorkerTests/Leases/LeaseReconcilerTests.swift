@@ -26,7 +26,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func aWorkerRestartKeepsAFencesDeadlineAndRemovesUnneededFences() async throws {
+  @Test func aWorkerRestartKeepsFenceDeadlinesAndRemovesUnneededFences() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       try await site.life { _ in try await site.start(.auto) }
@@ -43,7 +43,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func aWriterWhoseStandbyPlanIsGoneWaitsForTheLeadersConfirmation() async throws {
+  @Test func aWriterWaitsForManagerConfirmationAfterItsStandbyIsRemoved() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       site.answer.withLockedValue { $0 = nil }
@@ -78,7 +78,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func aPathInsideAStandbyGroupsDataNeedsTheGroupsLease() {
+  @Test func mountingASubdirectoryOfReplicatedDataRequiresTheLease() {
     var plan = LeaseFixture.plan(.auto)
     plan.volumes[0].path = "/srv/db"
     var state = Assignment()
@@ -93,7 +93,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func theStandbyConfirmsOnlyARevocationThatIsInItsJournal() async throws {
+  @Test func aStandbyConfirmsALeaseRevocationOnlyAfterJournalingIt() async throws {
     try await AgentFixture.with { node in
       let journal = try Journal(path: node.journalPath)
       let grantor = StandbyGrantor(node: "n2", journal: journal, clock: node.clock)

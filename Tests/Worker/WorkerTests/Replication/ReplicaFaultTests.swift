@@ -35,7 +35,7 @@ import Testing
     try await pair.expectPromotion(toEqual: "earlier")
   }
 
-  @Test func aStandbyWithoutRoomForItsSpareTreeExplainsWhatItNeeds() async throws {
+  @Test func aStandbyWithoutRoomForASecondCopyReportsTheSpaceItNeeds() async throws {
     try await pair.shell("head -c 6M /dev/zero >b/filler")
     await pair.expectFailure(.resourceExhausted, "twice the size") { try await pair.copy() }
     try await pair.expectPromotion(toEqual: "earlier")
@@ -49,7 +49,7 @@ import Testing
   }
 
   @Test(arguments: ["epoch", "generation", "primary", "promotion"])
-  func aStandbyRefusesAPrimaryWithAnOldPlan(_ change: String) async throws {
+  func aStandbyRefusesDataFromAPrimaryWithOutdatedGroupSettings(_ change: String) async throws {
     let old = pair.plan
     switch change {
     case "epoch": pair.plan.group.epoch += 1
@@ -65,7 +65,7 @@ import Testing
     try await pair.expectPromotion(toEqual: "earlier")
   }
 
-  @Test func aRestoredClusterMovesANewerReplicaToTheTrash() async throws {
+  @Test func aStandbyCopyFromALaterEpochGoesToTheTrashAfterAClusterRestore() async throws {
     pair.plan.group.epoch = 0
     try await pair.assign(to: pair.a, pair.b)
     try await pair.shell("echo older >source/f")
@@ -74,7 +74,7 @@ import Testing
     #expect(await pair.replica?.epoch == 0)
   }
 
-  @Test func aReplicaWithoutAPlanGoesToTheTrash() async throws {
+  @Test func anUnassignedStandbyCopyGoesToTheTrash() async throws {
     let running = Task { [replication = pair.b.replication] in await replication.run() }
     defer { running.cancel() }
     await pair.b.replication.take(.complete([]))
@@ -92,7 +92,7 @@ import Testing
     try await pair.expectPromotion()
   }
 
-  @Test(arguments: ["v", "renewed"]) func aRecreatedDirectoryMovesItsLastCopyToTheTrash(dataID: String) async throws {
+  @Test(arguments: ["v", "renewed"]) func recreatingTheSourceTrashesTheOldStandbyCopy(dataID: String) async throws {
     try await pair.shell("rm -r source; mkdir source")
     pair.plan.volumes[0].dataID = dataID
     try await pair.assign(to: pair.a, pair.b)
@@ -128,7 +128,7 @@ import Testing
     #expect(try await pair.shell("cat b/*.trash/data/f") == "kept\n")
   }
 
-  @Test func aCopyAfterAPromotionLeavesNothingInTheTrash() async throws {
+  @Test func replicatingAfterAPromotionLeavesNothingInTheTrash() async throws {
     try await pair.promote()
     try await pair.copy()
     await pair.b.replication.leave()
@@ -160,7 +160,7 @@ import Testing
     try await pair.expectPromotion(toEqual: "earlier")
   }
 
-  @Test func aCopyInUseIsBypassedAndAPinnedCopyIsKept() async throws {
+  @Test func aBusyCopyIsNotReusedAndAPinnedCopyIsNotRemoved() async throws {
     let store = CopyStore(directories: pair.a.directories)
     let original = try await store.locate("v", name: "rows", hostPath: "\(pair.base)/source")
     let during = try await store.withCopy(of: ["v": original]) {

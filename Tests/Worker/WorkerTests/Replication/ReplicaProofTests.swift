@@ -71,7 +71,7 @@ import Testing
     try await expectEqualData(in: "b/new/data")
   }
 
-  @Test func aCorruptSpareTreeNeverBecomesTheStandbysOnlyCopy() async throws {
+  @Test func aCorruptSpareCopyOnTheStandbyIsDetectedAndRepaired() async throws {
     try await pair.shell("echo later >source/g; chmod 644 source/g")
     try await pair.copy()
     try await pair.shell(Self.flip("\(Self.spare)/d/f"))
@@ -90,7 +90,7 @@ import Testing
     try await pair.copy()
   }
 
-  @Test func bothReplicaTreesTrackALargeFileThatChangesAndIsResized() async throws {
+  @Test func bothCopiesOnTheStandbyFollowEditsAndResizesOfALargeFile() async throws {
     try await changeLargeFileTwice()
     let changes = ["printf cd | dd of=big bs=1 seek=9000000 conv=notrunc", "truncate -s 8500000 big", "cat d/f >>big"]
     for change in changes {
@@ -100,7 +100,7 @@ import Testing
     }
   }
 
-  @Test func damageToASpareFileOutsideItsChangedBlocksIsDetected() async throws {
+  @Test func corruptionInUnchangedBlocksOfTheSpareCopyIsDetected() async throws {
     try await changeLargeFileTwice()
     try await pair.shell(Self.flip("\(Self.spare)/big"))
     await pair.expectFailure(.failedPrecondition, "differs between the standby's two trees") { try await pair.copy() }
@@ -108,13 +108,13 @@ import Testing
     try await expectEqualData(in: Self.spare)
   }
 
-  @Test func aUsersFileNamedLikeARestoresTemporaryFileIsReplicated() async throws {
+  @Test func replicationSkipsRestoreDirectoriesButNotUserFilesWithSimilarNames() async throws {
     try await pair.shell("echo mine >source/.warren-restore-1; mkdir source/.warren-restore-\(VolumeID.random())")
     try await pair.copy()
     #expect(try await pair.shell("cat \(Self.incoming)/.warren-restore-*") == "mine\n")
   }
 
-  @Test func aVolumeWhoseDirectoryIsRecreatedLeavesItsLastCopyInTheTrash() async throws {
+  @Test func recreatingAVolumeDirectoryMovesTheOldStandbyCopyToTheTrash() async throws {
     try await pair.shell("mkdir a/own; cp -a source/d a/own/data")
     pair.plan.volumes[0].path = ""
     pair.plan.volumes[0].dataID = "own"
@@ -127,7 +127,7 @@ import Testing
 
   /// At this bandwidth, sending the file of 600 KiB again would take 150 s.
   @Test(arguments: ["b/g.replica/incoming/v", "b/v", "b/v.trash"])
-  func aReplicaOfANewEpochReusesTheDataThatItsNodeHas(_ place: String) async throws {
+  func replicationInANewEpochReusesDataAlreadyOnTheStandby(_ place: String) async throws {
     try await pair.shell(
       "rm source/sparse; mv b/g.replica/incoming/v had; rm -r b/g.replica; mkdir -p b/g.replica/incoming")
     try await pair.shell("mv had \(place)")
@@ -141,7 +141,7 @@ import Testing
     try await expectEqualData(in: "b/g.replica/incoming/moved/data")
   }
 
-  @Test func theFormerStandbysNodeKeepsItsReplica() async throws {
+  @Test func aFormerStandbyKeepsItsCopyAndCanPromoteIt() async throws {
     pair.plan.group.standbyNode = "c"
     pair.plan.group.formerStandby = "b"
     pair.plan.group.generation += 1
@@ -153,7 +153,7 @@ import Testing
     try await expectEqualData(in: "b/new/data")
   }
 
-  @Test func extraCopiesAreRemovedForSpaceAndTheReplicaStaysWhole() async throws {
+  @Test func freeingDiskSpaceRemovesSpareCopiesButKeepsTheStandbyCopy() async throws {
     try await pair.sync(isFinal: false)
     for node in [pair.a, pair.b] { await node.replication.giveWay(toBytes: 0) }
     try await pair.shell("test -d a/v.copy; test -d \(Self.spare)")

@@ -96,7 +96,7 @@ import Testing
     try await pair.expectPromotion()
   }
 
-  @Test func replicationSendsOnlyChangesAndAnEmptyPassCountsAsFresh() async throws {
+  @Test func replicationSendsOnlyChangesAndConfirmsAnUnchangedCopyAsCurrent() async throws {
     let pair = try await ReplicationPair()
     try await pair.shell("head -c 1M /dev/urandom >source/large; sleep 2")
     try await pair.settle()
@@ -109,7 +109,7 @@ import Testing
     #expect(try await pair.copy().changedBytes == 4)
   }
 
-  @Test func aMovesReplicaHasNoSecondCopyAndCannotBePromotedEarly() async throws {
+  @Test func aVolumeMoveMakesOnlyOneCopyAndPromotesItOnlyAfterTheFinalSync() async throws {
     let pair = try await ReplicationPair(isMove: true)
     try await pair.shell("echo 1 >source/f")
     try await pair.sync(isFinal: false)
@@ -137,7 +137,7 @@ import Testing
     #expect(try await pair.shell("cd b/new/data; cat source; stat -c %u source") == "2\n5\n")
   }
 
-  @Test func aPromotedVolumeKeepsItsFileSyncBase() async throws {
+  @Test func aPromotedVolumeKeepsTheBaselineForSyncingLocalFiles() async throws {
     let pair = try await ReplicationPair()
     pair.plan.volumes[0].path = ""
     try await pair.shell("mkdir -p a/v/data")
@@ -155,7 +155,7 @@ import Testing
     #expect(await pair.replica?.dataIDs == ["v"])
   }
 
-  @Test func aStandbyAnswersOnlyANodeWithItsGroupsKey() async throws {
+  @Test func aStandbyRefusesRequestsWithTheWrongKeyOrGroup() async throws {
     let pair = try await ReplicationPair()
     #expect(try await pair.a.peers.request([1], to: "b", in: pair.plan) == [UInt8(ascii: "g"), 1])
     var wrongKey = pair.plan

@@ -36,7 +36,7 @@ import Testing
     #expect(sums.periods["web"]?.memoryPeak.value == 100)
   }
 
-  @Test mutating func theUsageOfReplicasAddsUpAndAPeakKeepsItsTime() throws {
+  @Test mutating func cpuUsageIsSummedOverReplicasAndThePeakTimeIsRecorded() throws {
     sample(row("a", cpu: 0), row("b", cpu: 0))
     sample(row("a", cpu: 30), row("b", cpu: 15))
     let peakTime = now
@@ -45,7 +45,7 @@ import Testing
     #expect(period.cpuPeak == UsagePeriod.Peak(150, at: peakTime) && abs(period.cpuPercent - 15) < 0.001)
   }
 
-  @Test func theUsageOfAMovedServiceIsOneSeriesWithTheSameMean() {
+  @Test func movingAServiceBetweenNodesDoesNotDistortItsMeanCPUUsage() {
     let halves = [0, 150].map { offset in
       var period = UsagePeriod(from: now + .seconds(offset), to: now + .seconds(offset + 150), seconds: 150)
       period.cpuPercent = 40
@@ -92,7 +92,7 @@ import Testing
     #expect(forecast(hours: 3) { 52 - $0 } == 0)
   }
 
-  @Test func oneDownloadOrARotatedLogForecastsNoFullDisk() {
+  @Test func aSingleDownloadOrLogRotationDoesNotTriggerAFullDiskForecast() {
     #expect(forecast { $0 < 9 ? 100 : 30 } == 0)
     #expect(forecast { 30 - $0.truncatingRemainder(dividingBy: 11.5) } == 0)
   }
