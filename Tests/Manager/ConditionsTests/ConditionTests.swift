@@ -145,8 +145,10 @@ import Testing
     #expect(site.kinds.isEmpty)
   }
 
-  @Test(arguments: [true, false]) mutating
-  func aFailingUpdateRaisesOnlyARolloutConditionWhileTheOldTaskRuns(fits: Bool) throws {
+  @Test(arguments: [true, false])
+  mutating
+    func aFailingUpdateRaisesOnlyARolloutConditionWhileTheOldTaskRuns(fits: Bool) throws
+  {
     let now = site.cluster.now
     var template = TaskSpec(container: ContainerSpec(image: "web"))
     template.placement.constraints = [fits ? "node.id==n1" : "node.id==typo"]

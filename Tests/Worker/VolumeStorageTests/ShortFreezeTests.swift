@@ -58,8 +58,7 @@ import Testing
     #expect(try await copy(before: change) == 1)
   }
 
-  @Test(arguments: changes) func aCopyFreezesAgainIfASkippedFileChangedBeforeTheFreeze(_ change: String) async throws
-  {
+  @Test(arguments: changes) func aCopyFreezesAgainIfASkippedFileChangedBeforeTheFreeze(_ change: String) async throws {
     #expect(try await copy(before: change) == 2)
   }
 
