@@ -94,7 +94,7 @@ watch_memory() {
 }
 
 # The bytes of the pages that the daemon has dirtied; see proc_pid_io(5).
-written() { on "$1" awk '/^write_bytes/ { print $2 }' "/proc/$(daemons "$1")/io"; }
+written() { on "$1" sed -n 's/^write_bytes: //p' "/proc/$(daemons "$1")/io"; }
 
 measure_history() {
   local cpu bytes

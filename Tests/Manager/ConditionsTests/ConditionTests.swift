@@ -146,9 +146,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  mutating
-    func aFailingUpdateRaisesOnlyARolloutConditionWhileTheOldTaskRuns(fits: Bool) throws
-  {
+  mutating func aFailingUpdateRaisesOnlyARolloutConditionWhileTheOldTaskRuns(fits: Bool) throws {
     let now = site.cluster.now
     var template = TaskSpec(container: ContainerSpec(image: "web"))
     template.placement.constraints = [fits ? "node.id==n1" : "node.id==typo"]

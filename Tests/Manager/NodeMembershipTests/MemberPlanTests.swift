@@ -27,7 +27,7 @@ import Testing
     #expect(MemberPlan(wanted: [1, 2], overview: overview(voters: [1])).next == step(.addLearner, 2))
   }
 
-  @Test func aLearnerThatHasPassedItsTrialBecomesAVoter() {
+  @Test func aLearnerThatHasStayedHealthyBecomesAVoter() {
     let learner = overview(voters: [1], learners: [2])
     #expect(MemberPlan(wanted: [1, 2], overview: learner).next == nil)
     #expect(MemberPlan(wanted: [1, 2], proven: [2], overview: learner).next == step(.addVoter, 2))

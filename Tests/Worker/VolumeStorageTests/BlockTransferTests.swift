@@ -73,7 +73,7 @@ import Testing
     #expect(sender.sentBytes.withLock { $0 } < 40_000)
   }
 
-  @Test func aFailureOfZstdIsNamed() async throws {
+  @Test func aCorruptStreamFailsWithAnErrorThatNamesZstd() async throws {
     let tree = try await preparedTree()
     // zstd's magic number, and then no valid frame.
     sender.send([0x28, 0xb5, 0x2f, 0xfd] + [UInt8](repeating: 0xff, count: 2 << 20))

@@ -37,7 +37,7 @@ package struct IngressProjection {
 }
 
 extension StoreChange {
-  /// Whether the change can alter the ingress's projection. This filters out most task changes, which are by far the
+  /// Whether the change can alter the ingress records of nodes. This filters out most task changes, which are by far the
   /// most frequent changes.
   package func affectsIngress(in view: StoreView) -> Bool {
     guard case .task(let old, let new) = self, let task = new ?? old else { return true }

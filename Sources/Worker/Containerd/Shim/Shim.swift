@@ -13,7 +13,7 @@ struct Shim: Sendable, Equatable {
   /// The version of the shim's API: 2 up to containerd 1.7, 3 from 2.0 on.
   let version: Int
 
-  /// `bootstrap.json`, which the shim writes into its working directory from containerd 2.0 on.
+  /// `bootstrap.json`, which containerd writes into the shim's directory from containerd 2.0 on.
   private struct Bootstrap: Decodable {
     var version: Int
     var address: String

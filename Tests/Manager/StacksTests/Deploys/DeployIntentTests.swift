@@ -101,9 +101,7 @@ import WarrenProto
   }
 
   @Test(arguments: ["n1", "n2"])
-  mutating
-    func aServiceWithALoopbackPortStaysOnTheNodeWhereItWasFirstDeployed(node: String) throws
-  {
+  mutating func aServiceWithALoopbackPortStaysOnTheNodeWhereItWasFirstDeployed(node: String) throws {
     try fixture.cluster.addNode("n2")
     try fixture.cluster.update { transaction in
       var second = try #require(transaction.view.node("n2"))

@@ -21,7 +21,7 @@ import Testing
     #expect(try options(readOnly: false) == ["rbind", "rprivate", "rw"])
   }
 
-  @Test func aKernelWithoutRecursiveReadOnlyMountsRefusesOnlyExplicitRequests() throws {
+  @Test func onAnOldKernelAReadOnlyMountFailsOnlyIfRecursionWasRequested() throws {
     #expect(try options(isSupported: false) == ["rbind", "rprivate", "ro"])
     let error = #expect(throws: WarrenError.self) { try options(recursive: "readonly", isSupported: false) }
     #expect(error?.message.contains("needs Linux 5.12") == true)
