@@ -37,8 +37,8 @@ package struct IngressProjection {
 }
 
 extension StoreChange {
-  /// Whether the change can alter the ingress records of nodes. This filters out most task changes, which are by far the
-  /// most frequent changes.
+  /// Whether the change can alter the ingress records that nodes are sent. This filters out most task changes, which
+  /// are by far the most frequent.
   package func affectsIngress(in view: StoreView) -> Bool {
     guard case .task(let old, let new) = self, let task = new ?? old else { return true }
     if task.isIngressProxy { return true }
