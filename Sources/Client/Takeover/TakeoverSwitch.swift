@@ -89,7 +89,8 @@ struct TakeoverSwitch {
       for image in project.images {
         let key = [image.source, image.name, image.build?.repository ?? ""]
         if loaded[key] == nil {
-          loaded[key] = try await flag.run { try await copies.load(image) }
+          let isNameTaken = loaded.values.contains { $0.isSameImage(as: image.name) }
+          loaded[key] = try await flag.run { try await copies.load(image, isNameTaken: isNameTaken) }
           Terminal.safeNote("✓ Image taken: \(loaded[key] ?? "")")
         }
         if let build = image.build {
