@@ -76,27 +76,29 @@ struct UndoDecision {
     let command = record.undoCommand
     let canResume = record.stage == .deploying && restarted.isEmpty
     let resume = canResume ? ", or go on with 'warren takeover \(record.name)'" : ""
-    let doubt = dataOutsideCopies ?? (isUnchanged ? nil : doubtAboutCopies)
-    let changed = doubtAboutWriters == nil ? nil : try await firstChangedInPlace()
-    if let place = changed, let reason = doubtAboutImages {
-      let doubts = [doubt ?? reason, reason].distinct(by: \.self).joined(separator: "; ")
+    // Name every doubt, because the user's answer overrides all of them.
+    var doubts = dataOutsideCopies + (isUnchanged ? [] : doubtsAboutCopies)
+    let changed = doubtsAboutWriters.isEmpty ? nil : try await firstChangedInPlace()
+    if let place = changed, !doubtsAboutImages.isEmpty {
+      let reasons = (doubts + doubtsAboutImages).distinct(by: \.self).joined(separator: "; ")
       throw WarrenError(
         .failedPrecondition,
-        "\(doubts); \(place) has changed since the switch, and Docker has no older copy of it; nothing was changed; "
+        "\(reasons); \(place) has changed since the switch, and Docker has no older copy of it; nothing was changed; "
           + "to go on with today's data, give Docker's containers today's images and settings with "
           + "'\(DockerClient.composeCommand) pull' and '\(DockerClient.composeCommand) create' in each project's "
           + "directory, and run '\(command) --keep warren'; to go on with the old data, "
           + "stop the services, restore \(place) from a backup and run '\(command) --keep docker'\(resume)")
     }
     let inPlace = changed.map { "\($0) has changed since the switch, and Docker's containers will use it as it is now" }
-    guard let reason = doubt ?? (changed == nil || isAutomatic ? nil : doubtAboutWriters) else {
+    if changed != nil, !isAutomatic { doubts += doubtsAboutWriters }
+    if doubts.isEmpty {
       if let inPlace { Terminal.warnings(["Warren's containers had other settings than Docker's; \(inPlace)"]) }
       return restarted.isEmpty ? syncs : []
     }
-    let doubts = [reason, inPlace].compactMap(\.self).joined(separator: "; ")
+    let reasons = (doubts + [inPlace].compactMap(\.self)).distinct(by: \.self).joined(separator: "; ")
     throw WarrenError(
       .failedPrecondition,
-      "\(doubts); nothing was changed; choose the volumes to go back with: '\(command) --keep warren' "
+      "\(reasons); nothing was changed; choose the volumes to go back with: '\(command) --keep warren' "
         + "or '\(command) --keep docker'\(resume)")
   }
 
@@ -123,42 +125,47 @@ struct UndoDecision {
     return nil
   }
 
-  /// Describes data that Warren's services write and that Docker's containers would not get; nil if there is none.
-  private var dataOutsideCopies: String? {
+  /// Describes the data that Warren's services write and that Docker's containers would not get.
+  private var dataOutsideCopies: [String] {
+    var doubts: [String] = []
+    var mentioned: [String] = []
     for service in services where record.stage == .finished {
-      let before = record.dataMounts[service.spec.name] ?? []
-      guard let mount = service.dataMounts.first(where: { !before.contains($0) }) else { continue }
-      return "\(service.spec.name) now writes to \(mount), and Docker's container would not get that data"
+      let added = service.dataMounts.filter { record.dataMounts[service.spec.name]?.contains($0) != true }
+      if added.isEmpty { continue }
+      let mounts = added.joined(separator: " and ")
+      doubts.append("\(service.spec.name) now writes to \(mounts), and Docker's container would not get that data")
+      mentioned += added
     }
     let names = Set(services.map(\.spec.name))
-    let extra = volumes.first {
-      $0.hasData_p && $0.options.isEmpty && !record.volumes.contains($0.name) && !names.isDisjoint(with: $0.services)
+    for volume in volumes where volume.hasData_p && volume.options.isEmpty && !record.volumes.contains(volume.name) {
+      if names.isDisjoint(with: volume.services) || mentioned.contains(where: { $0.hasPrefix("\(volume.name) at ") }) {
+        continue
+      }
+      doubts.append("volume \(volume.name) did not come from Docker, so its data would stay in Warren")
     }
-    return extra.map { "volume \($0.name) did not come from Docker, so its data would stay in Warren" }
+    return doubts
   }
 
-  /// The reason why copying Warren's data back over Docker's volumes might be unsafe; nil if it is safe.
-  private var doubtAboutCopies: String? {
-    if !restarted.isEmpty {
-      return "Docker's \(restarted.joined(separator: ", ")) has run since the switch, so both sides may have new data"
-    }
-    return doubtAboutWriters
+  /// The reasons why copying Warren's data back over Docker's volumes might be unsafe.
+  private var doubtsAboutCopies: [String] {
+    if restarted.isEmpty { return doubtsAboutWriters }
+    let names = restarted.joined(separator: ", ")
+    return ["Docker's \(names) has run since the switch, so both sides may have new data"] + doubtsAboutWriters
   }
 
-  /// Why Docker's containers might be unable to read the data that Warren's containers wrote; nil if they can.
-  private var doubtAboutWriters: String? {
+  /// The reasons why Docker's containers might be unable to read the data that Warren's containers wrote.
+  private var doubtsAboutWriters: [String] {
     // The user has already chosen Warren's data if copying it back has begun.
-    if record.isPartlyCopiedBack { return nil }
-    if record.hasDifferences { return "Warren's containers had other settings than Docker's, and have written data" }
-    return doubtAboutImages
+    if record.isPartlyCopiedBack { return [] }
+    guard record.hasDifferences else { return doubtsAboutImages }
+    return ["Warren's containers had other settings than Docker's, and have written data"] + doubtsAboutImages
   }
 
-  private var doubtAboutImages: String? {
-    if let updated = services.first(where: hasRunAnotherImage) {
-      return "\(updated.spec.name) has run another image since the switch, whose data Docker's container may not read"
-    }
-    let deleted = Set(record.dataMounts.keys).subtracting(services.map(\.spec.name)).min()
-    return deleted.map { "\($0) has been deleted, so it is not known which image has written its data" }
+  private var doubtsAboutImages: [String] {
+    let updated = services.filter(hasRunAnotherImage).map(\.spec.name)
+    let deleted = Set(record.dataMounts.keys).subtracting(services.map(\.spec.name)).sorted()
+    return updated.map { "\($0) has run another image since the switch, whose data Docker's container may not read" }
+      + deleted.map { "\($0) has been deleted, so it is not known which image has written its data" }
   }
 
   /// Whether the service has run another image. A rolled-back update counts, since it may have changed the data.
