@@ -10,7 +10,6 @@ package struct RolloutOutcome {
     isUndone = awaited.kind == .update && current.kind == .rollback && current.from == awaited.to
     // Compare with `<=`, not `==`: the leader moves a rollout's start time back if it lies in the future.
     let isSame = current.to == awaited.to && current.startedAt <= awaited.startedAt
-    let paused = "\(name) is paused; \(current.message); resume with 'warren service resume \(name)'"
     if !isUndone, !isSame {
       failure = "another change of \(name) took over, to revision \(current.to); see 'warren service history \(name)'"
     } else if isUndone, current.isOver {
@@ -19,8 +18,13 @@ package struct RolloutOutcome {
         "the update of \(name) was rolled back; \(current.message); it is at revision \(current.to) again\(rest)"
     } else if current.state == .paused {
       let back = wayBack ?? "warren service rollback \(name)"
+      let paused = "\(name) is paused; \(current.message)"
+      let resume = "resume with 'warren service resume \(name)'"
+      // The undo comes first, because a resumed rollout fails again as long as the cause remains.
       failure =
-        current.isRebalance ? "rebalancing \(paused)" : "the \(current.kind) of \(paused) or undo with '\(back)'"
+        current.isRebalance
+        ? "rebalancing \(paused); \(resume)"
+        : "the \(current.kind) of \(paused); undo with '\(back)'; or, once the cause is gone, \(resume)"
     }
   }
 }

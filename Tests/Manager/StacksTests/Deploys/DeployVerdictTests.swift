@@ -226,7 +226,8 @@ import WarrenProto
     try report("db") { $0.state = .shutdown }
     try crash("db", times: 5)
     let failure = try #require(verdict().failures.first)
-    #expect(failure.message.hasPrefix("the update of db is paused") && failure.message.hasSuffix("undo with 'undo'"))
+    let advice = "undo with 'undo'; or, once the cause is gone, resume with 'warren service resume db'"
+    #expect(failure.message.hasPrefix("the update of db is paused") && failure.message.hasSuffix(advice))
     #expect(failure.name == "db.1" && failure.lastLines == ["no password"])
     watch = nil
     #expect(outcome == "waits", "an older client judges the rollout itself")
