@@ -52,7 +52,7 @@ docker_start() {
   fi
   daemon docker dockerd --config-file "$MACHINE/docker.json" --data-root "$MACHINE/disk/docker" \
     --containerd /run/containerd/containerd.sock
-  eventually 60 on_host docker info
+  eventually 60 on_host docker version
 }
 docker_load() {
   if [ "${DOCKER_STORE:-}" = classic ]; then with_docker_manifest "$1"; else cat "$1"; fi | on_host docker load
