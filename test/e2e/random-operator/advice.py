@@ -5,8 +5,8 @@ import shlex
 
 # A command is in quotes, or runs to the end of its clause.
 COMMAND = re.compile(r"'(warren [^']+)'|(?:^|: |&& )(warren .+?)(?= &&|$)")
-# The owner does not want to try a failed update again as it is or to give up the data that Docker serves.
-UNWANTED = re.compile(r"resume with '[^']+' or|'warren [^']+ --ignore-docker'")
+# Where Warren offers both sides' data, the owner does not give up the data that Docker serves.
+UNWANTED = re.compile(r"'warren [^']+ --ignore-docker'")
 LOOKING = {"df", "doctor", "events", "history", "info", "inspect", "list", "logs", "peers", "ps", "snapshots", "status"}
 
 

@@ -8,11 +8,14 @@ from dataclasses import dataclass
 from advice import advised_commands
 from applications import Service, request
 from expectations import Release, State
+from judge import Violation
 from project_steps import VOLUMES, Project
 from servers import RECOVERY_TIME, Servers, Snapshot
 
 # Longer than a node may be silent before it counts as lost.
 OUTAGE_SECONDS = 16
+# A node reports a low disk at once, and what fills it after its next check and a measurement.
+MEASURING_SECONDS = 30
 
 
 @dataclass
@@ -110,19 +113,13 @@ class ServerSteps:
             self.site.judge()
         self.disturb()
         with self.site.snapshot(self.services) as data:
-            output = self.site.must("takeover", "--all").output
+            self.site.must("takeover", "--all")
         self.is_on_docker = False
         self.site.entrances = self.site.names
         self.switch = Switch({service.name: service.release for service in self.services}, data)
         for project in self.projects:
             project.note_files_sent()
             project.note_deploy()
-        for project in self.projects:
-            # An earlier takeover has left another image under the tag. Docker's image then has a local name that
-            # follows no registry, so the owner starts the project anew from its tags.
-            if any(f"the cluster has another {service.image}," in output for service in project.services):
-                project.down()
-                project.repair()
 
     def undo(self, preferred_side: str) -> None:
         """Where Warren asks, the owner keeps the preferred side, unless Docker's images could not read its data."""
@@ -131,9 +128,11 @@ class ServerSteps:
         first_row = self.site.next_row
         self.disturb()
         result = self.site.run("takeover", "--undo", "shop")
+        is_deleted = "no longer has volume" in result.error
+        if not is_deleted:
+            self.require_warnings(result.output, releases)
         if "--keep" in result.error:
             is_readable = all(service.can_start(releases[service.name]) for service in self.services)
-            is_deleted = "no longer has volume" in result.error
             side = preferred_side if is_readable and not is_deleted else "docker"
             if "today's images" in result.error and not (is_readable and side == "docker"):
                 side = "warren"
@@ -158,6 +157,17 @@ class ServerSteps:
             if "volume" not in service.stores and "volume" in service.file.mounts:
                 # Warren has said that Docker's container does not get a volume that was added after the switch.
                 service.data.pop("volume", None)
+
+    def require_warnings(self, output: str, releases: dict[str, Release]) -> None:
+        """The owner can only choose well if the undo names the data that Docker would not get, or could not read."""
+        for service in self.services:
+            name = f"{service.project}_{service.name}"
+            release = releases[service.name]
+            if not service.can_start(release) and not re.search(f"{name} has (run another image|been deleted)", output):
+                raise Violation(f"rule 2: the undo does not say that Docker's {service.name} may not read its data")
+            has_new_volume = service.state is not State.DOWN and "volume" in service.stores - service.stores_of(release)
+            if has_new_volume and f"{name}-rows" not in output:
+                raise Violation(f"rule 2: the undo does not say that the volume of {service.name} stays in Warren")
 
     def recreate_in_docker(self, advice: str) -> dict[str, Release]:
         """Returns what Docker's containers are then."""
@@ -230,8 +240,7 @@ class ServerSteps:
     def make_room(self) -> None:
         self.disturb()
         while self.site.full_hosts():
-            # The node measures what fills its disk a few seconds after it has reported the disk.
-            self.site.await_none(self.lacks_disk_advice, 60)
+            self.site.await_none(self.lacks_disk_advice, MEASURING_SECONDS)
             for command in self.site.follow(self.disk_advice()):
                 if command[:2] == ["service", "start"]:
                     self.site.services[command[2].split("_")[1]].state = State.RUNNING

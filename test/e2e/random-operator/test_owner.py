@@ -70,6 +70,6 @@ class AdviceTests(unittest.TestCase):
         message = "to get it back: warren volume adopt a && warren volume adopt b; or run: warren service update c"
         self.assertEqual(self.commands(message), ["volume adopt a", "volume adopt b"])
 
-    def test_a_failed_update_is_undone_and_not_resumed(self) -> None:
-        message = "it is paused; resume with 'warren service resume a_b' or undo with 'warren stack rollback a'"
-        self.assertEqual(self.commands(message), ["stack rollback a"])
+    def test_the_data_that_docker_serves_is_not_given_up(self) -> None:
+        message = "to keep it, run 'warren compose up -d --ignore-docker'; for Docker's, run 'warren volume delete a'"
+        self.assertEqual(self.commands(message), ["volume delete a"])
