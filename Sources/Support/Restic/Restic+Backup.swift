@@ -6,12 +6,21 @@ import Synchronization
 extension Restic {
   package typealias Progress = @Sendable (_ doneBytes: Int64, _ totalBytes: Int64) -> Void
 
-  /// A snapshot that the repository lists.
-  package struct Saved: Sendable {
-    package var id: String
-    package var sizeBytes: Int64
-    /// If this snapshot is empty, the time of the last snapshot of the same data that was not empty.
-    package var lastDataAt: Timestamp?
+  /// How restic finds the files that it need not read again.
+  package enum Parent: Sendable {
+    /// restic searches all snapshots for the latest one of the same name and path.
+    case latest
+    case snapshot(id: String)
+    /// restic reads every file, even if its metadata is unchanged.
+    case ignored
+
+    var options: [String] {
+      switch self {
+      case .latest: []
+      case .snapshot(let id): ["--parent=\(id)"]
+      case .ignored: ["--force"]
+      }
+    }
   }
 
   /// Some files could not be read. The others were saved in a snapshot that restores skip.
@@ -37,16 +46,15 @@ extension Restic {
   /// How long a backup may go without progress. There is no overall limit, because a first backup may take days.
   private static let stallTimeout = Duration.seconds(20 * 60)
 
-  /// Saves a directory or a file.
-  /// - Parameter rereadsAll: whether to read every file, even if its metadata is unchanged.
+  /// Uploads a directory or a file.
   /// - Throws: `Incomplete` if some files could not be read, besides the usual errors.
-  package func backUp(
-    _ path: String, as snapshot: BackupSnapshot, rereadsAll: Bool = false, progress: @escaping Progress = { _, _ in }
-  ) async throws -> Saved {
+  package func upload(
+    _ path: String, as snapshot: BackupSnapshot, parent: Parent, progress: @escaping Progress = { _, _ in }
+  ) async throws -> Upload {
     let url = URL(filePath: path)
     var arguments = backupArguments(url.lastPathComponent, as: snapshot)
-    if rereadsAll { arguments.insert("--force", at: 1) }
-    return try await backUp(arguments, in: url.deletingLastPathComponent().path, as: snapshot, progress: progress)
+    arguments.insert(contentsOf: parent.options, at: 1)
+    return try await upload(arguments, in: url.deletingLastPathComponent().path, as: snapshot, progress: progress)
   }
 
   /// Saves a stream as a file. If the source or this process fails, a truncated snapshot may remain.
@@ -56,13 +64,13 @@ extension Restic {
     // Without --force, restic would look for a parent snapshot, and fail if any snapshot is unreadable.
     let arguments =
       backupArguments(name, as: snapshot).dropLast(2) + ["--force", "--stdin", "--stdin-filename=\(name)"]
-    return try await backUp(Array(arguments), in: "/", input: source, as: snapshot) { _, _ in }
+    return try await confirm(upload(Array(arguments), in: "/", input: source, as: snapshot) { _, _ in })
   }
 
-  private func backUp(
+  private func upload(
     _ arguments: [String], in directory: String, input: ArchiveSource? = nil, as snapshot: BackupSnapshot,
     progress: @escaping Progress
-  ) async throws -> Saved {
+  ) async throws -> Upload {
     let reading = Collected(Reading())
     let exit = try await withCancellation(when: { try await stall(of: reading) }) {
       try await runUnlocked(arguments, in: directory, input: input, timeout: Self.longTimeout * 15) {
@@ -74,21 +82,20 @@ extension Restic {
     guard exit.status == 0 || exit.status == 3 else {
       throw exit.messages.error(status: exit.status, of: self)
     }
-    let listing = try await listing()
-    guard let short = summary?.snapshotId, let id = listing.readable.first(where: { $0.hasPrefix(short) }) else {
-      throw WarrenError(.dataLoss, "restic ended, but \(repository) has no new snapshot; run 'warren backup check'")
-    }
-    guard try await snapshots(among: [id], using: Array(placeholderPacks(listing.marks).keys)).isEmpty else {
-      throw damaged(RepositoryDamage("the new snapshot \(id.prefix(8)) needs data that the repository has lost"))
-    }
-    let report = exit.messages.backupErrors
+    guard let summary, let id = summary.snapshotId, !id.isEmpty else { throw missingSnapshot }
+    let upload = Upload(idPrefix: id, snapshot: snapshot, sizeBytes: summary.totalBytesProcessed ?? 0)
+    if exit.status != 0 { try await requireComplete(upload, despite: exit.messages.backupErrors, savedIn: directory) }
+    return upload
+  }
+
+  /// Tags the snapshot as incomplete and throws `Incomplete`, unless restic's errors about files were harmless.
+  /// - Parameter directory: restic's working directory during the backup.
+  private func requireComplete(_ upload: Upload, despite report: BackupErrors, savedIn directory: String) async throws {
+    let id = try await confirm(upload).id
     let unread = (report.unread + (try await absent(report.doubtful, from: id, savedIn: directory))).prefix(3)
     // Vanished files are expected only in a live backup, where the application may delete them while restic reads.
-    let isExplained = report.hasVanishedFiles ? snapshot.kind == .live : !report.doubtful.isEmpty
-    if exit.status == 0 || unread.isEmpty && isExplained {
-      let lastDataAt = listing.snapshots.lastData(before: snapshot)
-      return Saved(id: id, sizeBytes: summary?.totalBytesProcessed ?? 0, lastDataAt: lastDataAt)
-    }
+    let isExplained = report.hasVanishedFiles ? upload.snapshot.kind == .live : !report.doubtful.isEmpty
+    if unread.isEmpty, isExplained { return }
     var message = "some files could not be read (\(unread.joined(separator: ", "))); check the node's disk"
     do { try await run(["tag", "--add", BackupSnapshot.incompleteTag, id], timeout: Self.shortTimeout) } catch {
       message += "; snapshot \(id.prefix(8)) could not be marked as incomplete, so remove it with 'restic forget'"
@@ -119,7 +126,7 @@ extension Restic {
   package func backUp(_ bytes: [UInt8], named name: String, as snapshot: BackupSnapshot) async throws -> Saved {
     let files = PrivateDirectory(for: "restic")
     defer { files.remove() }
-    return try await backUp(try files.write(bytes, as: name), as: snapshot, rereadsAll: true)
+    return try await confirm(upload(files.write(bytes, as: name), as: snapshot, parent: .ignored))
   }
 
   /// - Parameter name: an entry of the working directory. Backing up `.` instead would lose the directory's owner and

@@ -10,6 +10,20 @@ extension Restic {
     try await run(["cat", "config"] + (writing ? [] : ["--no-lock"]), timeout: Self.shortTimeout)
   }
 
+  /// Checks that the repository is writable, as `probe` does, and prepares a series of uploads.
+  package mutating func openForUploads() async throws {
+    struct Key: Decodable {
+      var id: String
+      var current: Bool
+    }
+    // Each key that restic tries costs up to half a second of CPU, in every run, and the owner's key may come first.
+    let keys: [Key] = try decode(try await output(of: ["key", "list", "--json"], timeout: Self.shortTimeout))
+    keyHint = keys.first(where: \.current)?.id
+    // The first search for placeholders runs restic for each index file, so do it before each upload adds one. After an
+    // error, `confirm` searches again.
+    _ = try? await placeholderPacks(DamageMarks())
+  }
+
   /// Removes the data that no snapshot needs. A prune blocks backups, and restic refuses to prune while a snapshot is
   /// damaged.
   package func prune(after listing: Listing) async throws {

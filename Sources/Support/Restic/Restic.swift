@@ -33,6 +33,8 @@ package struct Restic: Sendable {
   package var destinationID: BackupDestination.ID?
   /// The local repository that `restic copy` writes to, which has the same password as this one.
   var copyTarget: String?
+  /// The id of the key that the password opens, if it is known. restic tries that key first.
+  var keyHint: String?
   /// Nil disables restic's cache.
   package var cacheDirectory: String?
   private var readsCache = true
@@ -164,6 +166,7 @@ package struct Restic: Sendable {
       url = url.replacing("://", with: "://\(Self.escaped(user)):\(restPassword)@", maxReplacements: 1)
     }
     var own = ["TZ": "UTC", "RESTIC_PROGRESS_FPS": "1", "RESTIC_REPOSITORY": url, "RESTIC_PASSWORD": access.password]
+    own["RESTIC_KEY_HINT"] = keyHint
     if let copyTarget {
       own["RESTIC_REPOSITORY"] = copyTarget
       own["RESTIC_FROM_REPOSITORY"] = url

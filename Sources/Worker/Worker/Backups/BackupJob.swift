@@ -6,13 +6,15 @@ import Restic
 import VolumeStorage
 
 /// One run of a backup plan. Each of the plan's items ends with a result in the ledger.
+///
+/// Each run of restic derives its key, which costs more than the backup of a small volume. So restic runs once for each
+/// item, and a fixed number of times for the whole job.
 struct BackupJob: Sendable {
   private typealias Item = BackupPlan.Item
 
   private struct Upload {
     let item: Item
-    let saved: Restic.Saved
-    let time: Timestamp
+    let claim: Restic.Upload
     let frozenFor: Duration
     let warning: String
   }
@@ -21,14 +23,16 @@ struct BackupJob: Sendable {
   private static let dumpTimeout = Duration.seconds(12 * 3600)
 
   let plan: BackupPlan
-  let restic: Restic
+  var restic: Restic
   let copies: any DataCopying
   let ledger: BackupLedger
   let now: @Sendable () -> Timestamp
   let progress: @Sendable (BackupProgress) -> Void
+  /// The last good snapshot of each volume, by the volume's id.
+  var parents: [VolumeID: BackupSnapshot] = [:]
   private let uploads = NIOLockedValueBox<[Upload]>([])
 
-  func run() async {
+  mutating func run() async {
     let start = now()
     for item in plan.items {
       await ledger.update(plan.blankRecord(of: item)) {
@@ -39,7 +43,10 @@ struct BackupJob: Sendable {
     }
     report("opening the repository", of: plan.items)
     // Check the repository first, so that no container is frozen for a backup that cannot be stored.
-    do { try await restic.probe() } catch { return await fail(plan.items, error) }
+    do {
+      try await restic.openForUploads()
+      parents = try await findParents()
+    } catch { return await fail(plan.items, error) }
     for planned in plan.groups {
       let group = await withoutRepository(planned)
       do { try await save(group) } catch { await fail(group, error) }
@@ -47,24 +54,55 @@ struct BackupJob: Sendable {
     await confirm(uploads.withLockedValue { $0 })
   }
 
-  /// Records the uploads as successful, after checking that every pack in the repository's index exists.
+  /// Finds the items' last good snapshots that the repository still has, and that are not damaged.
+  private func findParents() async throws -> [VolumeID: BackupSnapshot] {
+    let records = await ledger.records
+    let last = Set(plan.items.compactMap { records[plan.blankRecord(of: $0).id]?.snapshotID }.filter { !$0.isEmpty })
+    if plan.rereadsAll || last.isEmpty { return [:] }
+    let listing = try await restic.listing()
+    // Without a given parent, restic reads all snapshots itself, and reports an unreadable one as damage.
+    guard listing.unreadable.isEmpty else { return [:] }
+    var parents: [VolumeID: BackupSnapshot] = [:]
+    for snapshot in listing.snapshots where last.contains(snapshot.id) && !snapshot.isDamaged {
+      if let volume = snapshot.volumeID { parents[volume] = snapshot }
+    }
+    return parents
+  }
+
+  /// The item's parent snapshot. A snapshot of another kind has other files, so it cannot be the parent.
+  private func parent(of item: Item, kind: BackupSnapshot.Kind) -> BackupSnapshot? {
+    parents[item.volume.id].flatMap { $0.kind == kind ? $0 : nil }
+  }
+
+  /// Records the uploads as successful, after checking that the repository lists them, and that every pack in its index
+  /// exists.
   private func confirm(_ uploads: [Upload]) async {
     if uploads.isEmpty { return }
     report("checking the repository", of: uploads.map(\.item))
-    do { try await restic.requireIndexedPacks() } catch { return await fail(uploads.map(\.item), error) }
-    for upload in uploads {
-      let sharesDisk = try? await copies.withLiveData(of: upload.item.data) { restic.sharesDisk(with: $0) }
-      let record = await ledger.update(plan.blankRecord(of: upload.item)) {
-        $0.succeed(at: upload.time)
-        $0.snapshotID = upload.saved.id
-        $0.sizeBytes = upload.saved.sizeBytes
-        $0.frozenFor = upload.frozenFor
-        $0.sharesDisk = sharesDisk == true
-        $0.warning = upload.warning
-        $0.lastDataAt = upload.saved.lastDataAt
+    do {
+      let results = try await restic.confirm(all: uploads.map(\.claim))
+      try await restic.requireIndexedPacks()
+      for (upload, result) in zip(uploads, results) {
+        switch result {
+        case .success(let saved): await succeed(upload, as: saved)
+        case .failure(let error): await fail([upload.item], error)
+        }
       }
-      progress(BackupProgress(upload.item.volume.backupName, result: record))
+    } catch { await fail(uploads.map(\.item), error) }
+  }
+
+  private func succeed(_ upload: Upload, as saved: Restic.Saved) async {
+    let sharesDisk = try? await copies.withLiveData(of: upload.item.data) { restic.sharesDisk(with: $0) }
+    let record = await ledger.update(plan.blankRecord(of: upload.item)) {
+      $0.succeed(at: upload.claim.snapshot.time)
+      $0.snapshotID = saved.id
+      $0.sizeBytes = saved.sizeBytes
+      $0.frozenFor = upload.frozenFor
+      $0.sharesDisk = sharesDisk == true
+      $0.warning = upload.warning
+      $0.lastDataAt = saved.lastDataAt
     }
+    progress(BackupProgress(upload.item.volume.backupName, result: record))
   }
 
   /// Fails each item whose path contains the backup repository, because every backup would then include the earlier
@@ -102,7 +140,7 @@ struct BackupJob: Sendable {
 
   private func copy(_ group: [Item]) async throws {
     report("copying", of: group)
-    let since = try await lastUpload(of: group)
+    let since = lastUpload(of: group)
     let limit = plan.destination.maxFreeze
     try await copies.withCopy(of: group.map(\.data), maxFreeze: limit, comparingSince: since) { copy in
       var shared = snapshot(.copy, copy.takenAt)
@@ -119,20 +157,17 @@ struct BackupJob: Sendable {
   /// Returns a cutoff time: only files copied after it must be compared with the data, because restic reads only the
   /// files that have changed since its parent snapshot.
   /// - Returns: the time of the oldest parent snapshot in the group; nil if restic may read all files.
-  private func lastUpload(of group: [Item]) async throws -> Timestamp? {
-    let records = await ledger.records
-    let last = group.compactMap { records[plan.blankRecord(of: $0).id]?.snapshotID }.filter { !$0.isEmpty }
-    guard !plan.rereadsAll, last.count == group.count else { return nil }
-    let parents = try await restic.listing().snapshots.filter { last.contains($0.id) && !$0.isDamaged }
-    return parents.count == group.count ? parents.map(\.time).min() : nil
+  private func lastUpload(of group: [Item]) -> Timestamp? {
+    let times = group.compactMap { parent(of: $0, kind: .copy)?.time }
+    return times.count == group.count ? times.min() : nil
   }
 
   /// Warns if the node's restic would fill the holes of sparse files, and the disk has no room for that.
-  private func holesWarning(about saved: Restic.Saved, of snapshot: BackupSnapshot, at path: String) async -> String {
-    guard let allocated = snapshot.allocatedBytes, let free = DiskSpace(of: path)?.freeBytes,
-      saved.sizeBytes / 2 > allocated, saved.sizeBytes > free, (try? await restic.restoresHoles()) == false
+  private func holesWarning(about claim: Restic.Upload, at path: String) async -> String {
+    guard let allocated = claim.snapshot.allocatedBytes, let free = DiskSpace(of: path)?.freeBytes,
+      claim.sizeBytes / 2 > allocated, claim.sizeBytes > free, (try? await restic.restoresHoles()) == false
     else { return "" }
-    return "to restore its sparse files, this node's restic needs \(ByteCount.text(saved.sizeBytes)), which the disk "
+    return "to restore its sparse files, this node's restic needs \(ByteCount.text(claim.sizeBytes)), which the disk "
       + "does not have; install restic 0.15 or later"
   }
 
@@ -171,15 +206,17 @@ struct BackupJob: Sendable {
     snapshot.isEmpty = (try? await DiskUsage.isEmpty(path)) == true
     snapshot.allocatedBytes = try? await DiskUsage.bytes(of: path)
     report("uploading", of: [item])
+    let known = parent(of: item, kind: snapshot.kind).map { Restic.Parent.snapshot(id: $0.id) }
     do {
-      let saved = try await restic.backUp(path, as: snapshot, rereadsAll: plan.rereadsAll) { done, total in
+      let claim = try await restic.upload(path, as: snapshot, parent: plan.rereadsAll ? .ignored : known ?? .latest) {
+        done, total in
         var step = BackupProgress(name, step: "uploading")
         step.doneBytes = done
         step.totalBytes = total
         progress(step)
       }
-      let warning = await holesWarning(about: saved, of: snapshot, at: path)
-      let upload = Upload(item: item, saved: saved, time: shared.time, frozenFor: frozenFor, warning: warning)
+      let warning = await holesWarning(about: claim, at: path)
+      let upload = Upload(item: item, claim: claim, frozenFor: frozenFor, warning: warning)
       uploads.withLockedValue { $0.append(upload) }
     } catch {
       await fail([item], error)

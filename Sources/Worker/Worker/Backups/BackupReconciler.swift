@@ -97,7 +97,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
     restic.cacheDirectory = cacheDirectory
     restic.lockTimeout = .seconds(progress == nil ? 300 : 60)
     restic.bandwidth = plan.destination.bandwidth
-    let job = BackupJob(plan: plan, restic: restic, copies: copies, ledger: ledger, now: now) { progress?.yield($0) }
+    var job = BackupJob(plan: plan, restic: restic, copies: copies, ledger: ledger, now: now) { progress?.yield($0) }
     running[plan.id] = Task {
       await job.run()
       progress?.finish()

@@ -103,5 +103,11 @@ import Testing
     snapshot.allocatedBytes = 4096
     snapshot.id = try await Restic(node, .volumes).backUp([1, 2], named: snapshot.top, as: snapshot).id
     #expect(try await Restic(owner, .volumes).listing().snapshots == [snapshot])
+
+    let uploads = ["absent", String(snapshot.id.prefix(8))].map {
+      Restic.Upload(idPrefix: $0, snapshot: snapshot, sizeBytes: 2)
+    }
+    let results = try await Restic(node, .volumes).confirm(all: uploads)
+    #expect(results.map { try? $0.get().id } == [nil, snapshot.id], "only the upload that is not listed fails")
   }
 }
