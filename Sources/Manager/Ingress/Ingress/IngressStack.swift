@@ -7,17 +7,20 @@ package struct IngressStack {
   package static let labels = [ServiceSpec.stackLabel: IngressProxy.stack]
   package static let network = "\(IngressProxy.stack)_default"
 
+  /// The time in which a request's body must arrive. Traefik's default would end an upload after 60 s.
+  private static let readTimeout = "1h"
+
   private static let arguments = [
     "--global.checkNewVersion=false",
     "--log.noColor=true",
     "--ping.manualRouting=true",
     "--entrypoints.web.address=:80",
     "--entrypoints.web.allowACMEByPass=true",
+    "\(readTimeoutOption(of: "web"))=\(readTimeout)",
     "--entrypoints.websecure.address=:443",
     "--entrypoints.websecure.asDefault=true",
     "--entrypoints.websecure.http.tls=true",
-    // Traefik's default would end an upload after 60 s.
-    "--entrypoints.websecure.transport.respondingTimeouts.readTimeout=1h",
+    "\(readTimeoutOption(of: "websecure"))=\(readTimeout)",
     // Disable connection reuse: behind a virtual IP, a reused connection would stick to a stopping or dead task.
     "--serversTransport.maxIdleConnsPerHost=-1",
     "--serversTransport.forwardingTimeouts.dialTimeout=2s",
@@ -90,6 +93,17 @@ package struct IngressStack {
     }
     for index in proxy.ports.indices where proxy.ports[index].hostIP.isEmpty { proxy.ports[index].servesIPv6 = true }
     return proxy
+  }
+
+  /// Returns the arguments with a read timeout for port 80, which releases before 0.6.0 did not set. A timeout that the
+  /// user has set is kept.
+  package static func withReadTimeout(_ arguments: [String]) -> [String] {
+    let option = readTimeoutOption(of: "web")
+    return values(of: option, in: arguments).isEmpty ? setting(option, to: [readTimeout], in: arguments) : arguments
+  }
+
+  private static func readTimeoutOption(of entryPoint: String) -> String {
+    "--entrypoints.\(entryPoint).transport.respondingTimeouts.readTimeout"
   }
 
   /// Returns an option's comma-separated values. Like Traefik, this ignores the case of the option's name.

@@ -59,6 +59,7 @@ package struct IngressChange: Sendable {
     if lacksLoopback || settings.trustedProxies != view.ingressSettings?.trustedProxies ?? [] {
       spec.task.container.args = IngressStack.arguments(spec.task.container.args, trusting: settings.trustedProxies)
     }
+    spec.task.container.args = IngressStack.withReadTimeout(spec.task.container.args)
     if view.supports(.verification) { spec.task = IngressStack.withIPv6(spec.task) }
     try spec.validate()
     if old?.spec.task.placement != spec.task.placement { try Self.checkNodes(for: spec.task, in: view) }

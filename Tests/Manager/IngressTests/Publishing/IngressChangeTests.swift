@@ -41,6 +41,23 @@ import WarrenProto
     #expect(fixture.view.ingressProxy?.spec.task.trustsLoopback == false)
   }
 
+  @Test func enablingTheIngressGivesPort80AReadTimeoutUnlessTheUserHasSetOne() throws {
+    let option = "--entrypoints.web.transport.respondingTimeouts.readTimeout"
+    var fixture = try StackFixture()
+    func timeouts() -> [String]? { fixture.view.ingressProxy?.spec.task.container.args.filter { $0.hasPrefix(option) } }
+    try fixture.enableIngress()
+    #expect(timeouts() == ["\(option)=1h"])
+    // Store the arguments as release 0.5.0 did.
+    try fixture.update(IngressProxy.service) { $0.task.container.args.removeAll { $0.hasPrefix(option) } }
+    try fixture.enableIngress()
+    #expect(timeouts() == ["\(option)=1h"])
+    try fixture.update(IngressProxy.service) {
+      $0.task.container.args.replace(["\(option)=1h"], with: ["\(option)=5m"])
+    }
+    try fixture.enableIngress()
+    #expect(timeouts() == ["\(option)=5m"])
+  }
+
   @Test func invalidIngressSettingsAreRefusedAndNothingIsStored() throws {
     let changes: [(inout Warren_V1_EnableIngressRequest) -> Void] = [
       { $0.email = "" }, { $0.email = "../a@example.com" }, { $0.email = "a@b@example.com" },
