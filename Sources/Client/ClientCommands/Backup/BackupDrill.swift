@@ -10,7 +10,7 @@ struct BackupDrill: AsyncParsableCommand {
     commandName: "drill", abstract: "Prove a backup: restore it, and start an isolated copy of the stack on it.",
     discussion: example(
       "warren backup drill", "warren backup drill --stack shop", "warren backup update nightly --drill '0 5 * * 0'",
-      note: "The copy has no ports, no route out and no access to the real data. It is removed afterwards."))
+      note: "The copy has no ports and no route out, and cannot change the real data. It is removed afterwards."))
 
   @Option(help: ArgumentHelp("Only this stack (default: each that has a backup).", valueName: "name"))
   var stack: String?
