@@ -25,6 +25,19 @@ import Testing
     #expect(try Documents().stack(file).services[0].spec.backups == expected)
   }
 
+  @Test func volumesFromSharesOptingOutButNotABackupCommand() throws {
+    let file = """
+      services:
+        app: {image: app, volumes: ['cache:/cache', 'db:/db']}
+        sidecar: {image: app, volumes_from: [app]}
+      volumes:
+        cache: {x-warren: {backup: false}}
+        db: {x-warren: {backup: {command: dump}}}
+      """
+    let sidecar = try Documents().stack(file).services.first { $0.spec.name.hasSuffix("sidecar") }
+    #expect(sidecar?.spec.backups == ["/cache": BackupPolicy(.off)])
+  }
+
   @Test(arguments: [
     "bakup: false", "backup: maybe", "backup: {life: true}", "backup: {command: ' '}", "backup: {command: []}",
     "backup: {live: true, command: dump}",

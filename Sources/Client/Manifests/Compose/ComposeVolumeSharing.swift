@@ -82,6 +82,8 @@ struct ComposeVolumeSharing {
             + "each replica or node; mount one named volume in both services, as in data:\(mount.target)")
       }
       service.volumes.append(volume.shared(by: item.source))
+      // Otherwise this service's mount would ask for a backup by default.
+      if volume.backup?.method == .off { service.spec.backups[mount.target] = volume.backup }
     }
     service.options.dockerAPIPaths += sockets.filter { !taken.contains($0) }
     if !item.namesContainer, !service.dependencies.contains(where: { $0.name == source.key }) {

@@ -24,6 +24,8 @@ struct BackupCoverage {
     var writes: Bool
     var ofMount: BackupPolicy?
     var ofService: BackupPolicy?
+
+    var policy: BackupPolicy? { ofMount ?? ofService }
   }
 
   /// The data, sorted by name. Volumes that have never had data are left out.
@@ -73,22 +75,21 @@ struct BackupCoverage {
     return uses
   }
 
-  /// The use whose policy applies. A mount's policy takes precedence over a service's policy, and then the safest
-  /// method wins, so that a sidecar cannot disable a database's backup.
-  private static func deciding(_ uses: [Use]) -> Use? {
+  /// The use whose policy applies. A use that asks for a backup, even by default, comes first, so that a sidecar cannot
+  /// disable a database's backup. Then a mount's policy takes precedence over a service's policy, and then the safest
+  /// method wins.
+  private static func deciding(_ uses: [Use], of volume: ClusterVolume) -> Use? {
+    let asking = uses.filter { $0.policy == nil ? volume.kind != .absolutePath : $0.policy?.method != .off }
     let order: [BackupPolicy.Method?] = [.command, .copy, nil, .live, .off]
     let rank = { (use: Use) in
-      (
-        use.ofMount == nil ? 1 : 0, order.firstIndex(of: (use.ofMount ?? use.ofService)?.method) ?? 0,
-        use.writes ? 0 : 1
-      )
+      (use.ofMount == nil ? 1 : 0, order.firstIndex(of: use.policy?.method) ?? 0, use.writes ? 0 : 1)
     }
-    return uses.min { rank($0) < rank($1) }
+    return (asking.isEmpty ? uses : asking).min { rank($0) < rank($1) }
   }
 
   private static func entry(of volume: ClusterVolume, _ uses: [Use]) -> Entry {
-    let use = deciding(uses)
-    let inherited = use == nil ? volume.inheritedBackup : use?.ofMount ?? use?.ofService
+    let use = deciding(uses, of: volume)
+    let inherited = use == nil ? volume.inheritedBackup : use?.policy
     let policy = volume.backup ?? inherited
     let owners = [volume.labels[ServiceSpec.stackLabel], volume.origin?.project].compactMap(\.self)
     let stacks = (owners + volume.lastUsers.reversed().map(\.stack)).filter { !$0.isEmpty }

@@ -76,9 +76,29 @@ import Testing
     #expect(transaction.view.backupRecords[saved.id]?.isRunning == false)
   }
 
-  @Test mutating func aSidecarCanExcludeASharedVolumeFromBackupsByNameButNotByWildcard() {
-    run("db", ["rows", "logs"])
-    run("sidecar", ["rows", "logs", "cache"], backups: ["*": BackupPolicy(.off), "/logs": BackupPolicy(.off)])
+  @Test mutating func aSharedVolumeIsExcludedFromBackupsOnlyIfEveryServiceOptsOut() {
+    let off = BackupPolicy(.off)
+    run("db", ["rows", "logs", "scratch"], backups: ["/scratch": off])
+    run("sidecar", ["rows", "logs", "scratch", "cache"], backups: ["*": off, "/logs": off])
+    #expect(covered == ["logs", "rows"])
+  }
+
+  @Test mutating func aServicesBackupCommandOutranksOptingOutOnAnotherServicesMount() {
+    run("db", ["rows"], backups: ["*": BackupPolicy(shellCommand: "dump")])
+    run("sidecar", ["rows"], backups: ["/rows": BackupPolicy(.off)])
+    #expect(BackupCoverage(view).covered(by: destination).map(\.item.service) == ["db"])
+  }
+
+  @Test(arguments: [BackupPolicy.Method.off, .live])
+  mutating func aServiceWithoutABackupPolicyDoesNotOverrideAnothersForAnAbsolutePath(method: BackupPolicy.Method) {
+    view.set(ClusterVolume(id: "films", path: "/srv/films", on: "n1"))
+    run("player", ["films"], backups: [method == .off ? "/films" : "*": BackupPolicy(method)])
+    run("downloader", ["films"])
+    #expect(BackupCoverage(view).entries.map(\.inherited) == [BackupPolicy(method)])
+  }
+
+  @Test mutating func aMountsBackupPolicyOutranksItsOwnServicesPolicy() {
+    run("app", ["rows", "cache"], backups: ["*": BackupPolicy(.copy), "/cache": BackupPolicy(.off)])
     #expect(covered == ["rows"])
   }
 
