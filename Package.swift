@@ -157,7 +157,8 @@ let package = Package(
     library("Support/FileCopy", ["ClusterModel", .systemPackage]),
     library(
       "Support/ImageArchives", ["ChildProcess", "ClusterModel", "OCI", .asyncAlgorithms, .crypto, .nioCore], small),
-    library("Support/LogFiles", ["CLinux", "ClusterModel"], small),
+    .target(name: "CLogWriter", path: "Sources/Support/CLogWriter"),
+    library("Support/LogFiles", ["CLinux", "CLogWriter", "ClusterModel"], small),
     library("Support/Listeners", ["ClusterModel", .nioCore, .nioPosix]),
     library("Support/HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("Support/ProgramSupport", ["ClusterModel"]),
@@ -284,6 +285,7 @@ let package = Package(
         "CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging,
         .nioCore,
       ], small),
+    .target(name: "CLogDriver", dependencies: ["CLogWriter"], path: "Sources/Worker/CLogDriver"),
     library("Worker/Sockets", ["CLinux", "ClusterModel"]),
     library("Worker/ClusterDNS", ["CLinux", "ClusterModel", "Sockets"]),
     library(
@@ -410,7 +412,7 @@ let package = Package(
       small),
     .executableTarget(
       name: "warren",
-      dependencies: ["ClusterDNS", "Containerd", "HostNetwork", "NodeDaemon", "WarrenCommands"] + pinnedOnly,
+      dependencies: ["CLogDriver", "ClusterDNS", "HostNetwork", "NodeDaemon", "WarrenCommands"] + pinnedOnly,
       path: "Sources/Programs/warren", swiftSettings: settings,
       linkerSettings: [.unsafeFlags(releaseLinking, .when(platforms: [.linux], configuration: .release))]),
 

@@ -6,7 +6,7 @@ extension ContainerdRuntime {
   /// Returns the fields for the task's entries in journald, or none if its output stays in its log files.
   func journalFields(of task: ClusterTask) -> [String] {
     guard task.spec.container.options.logDriver ?? configuration.logDriver == .journald else { return [] }
-    if access(JournalSender.socketPath, F_OK) != 0 {
+    if access(LogDriver.journalSocketPath, F_OK) != 0 {
       configuration.warnings.add(TaskStatus.noJournalWarning, to: task.id)
     }
     return task.journalFields
