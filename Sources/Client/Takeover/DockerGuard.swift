@@ -23,7 +23,7 @@ package enum DockerGuard {
     }
     let installations = DockerInstallation.all()
     guard !request.ignoresDocker, !installations.isEmpty,
-      try await !client.allServices(options.callOptions).contains(where: { $0.stack == name })
+      try await client.allServices(stack: name, options.callOptions).isEmpty
     else { return }
     var projects: [DockerProject] = []
     for docker in installations {

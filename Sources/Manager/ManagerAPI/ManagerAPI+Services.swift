@@ -141,9 +141,10 @@ extension ManagerAPI {
     -> Warren_V1_ListServicesResponse
   {
     let view = try await currentView()
+    let services = request.stack.isEmpty ? Array(view.services) : view.services(ofStack: request.stack)
     // Page by id, because a name may pass to another service during the listing.
     let (page, next) = try Pager(request.page).page(
-      view.services, by: \.id.rawValue, wire: { Self.answer($0, in: view, isListed: true) })
+      services, by: \.id.rawValue, wire: { Self.answer($0, in: view, isListed: true) })
     return .with {
       $0.services = page
       for service in page { $0.tallies[service.id] = service.tally }

@@ -16,11 +16,19 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_ApplyServicesResponse {
     let deploy = try Deploy(request, newID: ServiceID.random)
     if request.dryRun { return try await preview(deploy) }
-    // Clients before 0.4.0 send no intent, and fail on unknown kinds of findings.
-    let outcome = try await commit(
-      "ApplyServices", requestID: request.requestID, reportsInFull: request.hasIntent, rehearsal: request.rehearsalID
-    ) {
-      try deploy.decided(in: $0)
+    let outcome: Committed
+    do {
+      // Clients before 0.4.0 send no intent, and fail on unknown kinds of findings.
+      outcome = try await commit(
+        "ApplyServices", requestID: request.requestID, reportsInFull: request.hasIntent, rehearsal: request.rehearsalID,
+        allowsCopies: !request.unlessFilesNeeded
+      ) {
+        try deploy.decided(in: $0)
+      }
+    } catch is FilesNeeded {
+      var answer = try await preview(deploy)
+      answer.needsFiles = true
+      return answer
     }
     let view = store.view
     var answer = outcome.report
@@ -122,6 +130,9 @@ extension ManagerAPI {
     }
   }
 
+  /// Ends a deploy's transaction because a relative path has become a copy, whose files the client has to send first.
+  private struct FilesNeeded: Error {}
+
   private struct Committed {
     var services: [ClusterService]
     var operation: OperationID?
@@ -131,8 +142,9 @@ extension ManagerAPI {
   /// Commits a deploy once. The request record holds the services' ids, then a semicolon and the operation's id.
   /// - Parameter reportsInFull: whether to return the same full report as a dry run, even for a repeated request, so
   ///   that the client needs no dry run. Otherwise the report has only the findings, and only the first time.
+  /// - Throws: `FilesNeeded` if a relative path becomes a copy, and `allowsCopies` is false.
   private func commit(
-    _ method: String, requestID: String, reportsInFull: Bool = false, rehearsal: String = "",
+    _ method: String, requestID: String, reportsInFull: Bool = false, rehearsal: String = "", allowsCopies: Bool = true,
     _ makeDeploy: (StoreView) throws -> Deploy
   ) async throws -> Committed {
     // Ignore errors here. The transaction below throws them, but only after checking whether the request is a repeat.
@@ -152,6 +164,9 @@ extension ManagerAPI {
       let deploy = try makeDeploy(transaction.view)
       let outcome = try deploy.apply(to: &transaction, context)
       try AuthorizedCall.current?.deployer?.requireShipped(outcome.paths)
+      if !allowsCopies, outcome.paths.contains(where: { transaction.view.volume($0.record)?.isPath != true }) {
+        throw FilesNeeded()
+      }
       if !rehearsal.isEmpty {
         try StackUpdates.watchDeploy(ofStack: deploy.stack ?? "", rehearsedBy: rehearsal, in: &transaction)
       }

@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterStore
 package import GRPCCore
+import ManagerCore
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
@@ -15,8 +16,14 @@ extension ManagerAPI {
     }
     if let own, !request.service.isEmpty { throw Self.notOwn("tasks of a service", own) }
     let view = try await currentView()
-    let service = request.service.isEmpty ? nil : try view.findService(request.service).id
-    var tasks = service.map(view.tasksAndRuns) ?? Array(view.tasks)
+    var tasks =
+      if !request.service.isEmpty {
+        view.tasksAndRuns(ofService: try view.findService(request.service).id)
+      } else if !request.stack.isEmpty {
+        view.services(ofStack: request.stack).map(\.id).flatMap(view.tasksAndRuns)
+      } else {
+        Array(view.tasks)
+      }
     if let own { tasks.removeAll { $0.nodeID != own } }
     if !request.nodeID.isEmpty {
       let node = try view.findNode(request.nodeID)

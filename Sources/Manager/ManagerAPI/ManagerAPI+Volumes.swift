@@ -55,8 +55,10 @@ extension ManagerAPI {
     }
     let asked = request.askNodes || request.sizes ? Array(view.nodes) : []
     let inventory = await VolumeInventory.volumes(on: asked, withSizes: request.sizes, copier)
+    let records = view.volumes.filter {
+      (request.paths || !$0.isPath) && (request.project.isEmpty || $0.concerns(project: request.project))
+    }
     let users = VolumeUsage.volumeKeepers(in: view)
-    let records = view.volumes.filter { request.paths || !$0.isPath }
     let standbys = standbys
     let known = records.map { Self.answer($0, users, inventory).withLastBackup(in: view).withStandby(among: standbys) }
     let unknown = inventory.unknown(in: store.view).map { answer($0, isUnknown: true) }
@@ -204,6 +206,16 @@ extension Warren_V1_Volume {
     var answer = self
     if let time = view.lastBackup(of: VolumeID(id)) { answer.lastBackupAt = time.wire }
     return answer
+  }
+}
+
+extension ClusterVolume {
+  /// Whether the project has made or used this record. A record from 0.2.0 or from `volume import` may show that only
+  /// by its name.
+  fileprivate func concerns(project: String) -> Bool {
+    let prefix = "\(project)_"
+    return origin?.project == project || labels[ServiceSpec.stackLabel] == project || name.hasPrefix(prefix)
+      || owner?.serviceName.hasPrefix(prefix) == true || lastUsers.contains { $0.stack == project }
   }
 }
 

@@ -18,11 +18,16 @@ extension WarrenClient {
     return all
   }
 
-  /// All services, sorted by name.
-  package func allServices(_ options: CallOptions) async throws -> [Warren_V1_Service] {
-    try await allItems(of: \.services, next: \.nextPageToken) { page in
-      try await call { try await $0.listServices(.with { $0.page = page }, options: options) }
-    }.sorted { $0.spec.name < $1.spec.name }
+  /// All services, or those of one stack, sorted by name.
+  package func allServices(stack: String? = nil, _ options: CallOptions) async throws -> [Warren_V1_Service] {
+    var request = Warren_V1_ListServicesRequest()
+    request.stack = stack ?? ""
+    let services = try await allItems(of: \.services, next: \.nextPageToken) { page in
+      request.page = page
+      return try await call { try await $0.listServices(request, options: options) }
+    }
+    // Filter here too, since an older manager lists every stack.
+    return services.filter { stack == nil || $0.stack == stack }.sorted { $0.spec.name < $1.spec.name }
   }
 
   /// All tasks of a service (id or name; empty for every service), sorted by service and slot, newest first.
@@ -33,6 +38,25 @@ extension WarrenClient {
     request.service = service
     request.nodeID = node
     request.currentOnly = currentOnly
+    return try await allTasks(request, options)
+  }
+
+  /// All tasks of these services, in the same order. Other tasks are not fetched if the services share a stack.
+  package func allTasks(
+    of services: [Warren_V1_Service], currentOnly: Bool, _ options: CallOptions
+  ) async throws -> [Warren_V1_Task] {
+    if services.isEmpty { return [] }
+    var request = Warren_V1_ListTasksRequest()
+    if services.count == 1 { request.service = services[0].id } else { request.stack = services.commonStack ?? "" }
+    request.currentOnly = currentOnly
+    let ids = Set(services.map(\.id))
+    return try await allTasks(request, options).filter { ids.contains($0.serviceID) }
+  }
+
+  private func allTasks(_ request: Warren_V1_ListTasksRequest, _ options: CallOptions) async throws
+    -> [Warren_V1_Task]
+  {
+    var request = request
     return try await allItems(of: \.tasks, next: \.nextPageToken) { page in
       request.page = page
       return try await call { try await $0.listTasks(request, options: options) }

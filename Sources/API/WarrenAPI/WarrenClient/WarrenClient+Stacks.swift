@@ -34,7 +34,7 @@ extension WarrenClient {
 
   /// - Throws: `notFound` if the stack has no services.
   package func services(ofStack name: String, _ options: CallOptions) async throws -> [Warren_V1_Service] {
-    let services = try await allServices(options).filter { $0.stack == name }
+    let services = try await allServices(stack: name, options)
     if services.isEmpty { throw WarrenError(.notFound, "there is no stack \(name); see: warren stack list") }
     return services
   }
@@ -44,4 +44,9 @@ extension Warren_V1_Service {
   package var stack: String? { spec.labels[ServiceSpec.stackLabel] }
   /// Whether `compose run` or `compose up --no-start` created the service, and the service has never been started.
   package var wasNeverStarted: Bool { waitsToStart && control.stopped }
+}
+
+extension [Warren_V1_Service] {
+  /// The stack that all of these services belong to, if there is one.
+  package var commonStack: String? { allSatisfy { $0.stack == first?.stack } ? first?.stack : nil }
 }

@@ -9,14 +9,17 @@ extension WarrenClient {
   }
 
   /// All volumes, sorted by name.
-  /// - Parameter paths: whether to include the records of paths on nodes.
+  /// - Parameters:
+  ///   - paths: whether to include the records of paths on nodes.
+  ///   - project: lets the manager leave out the records that this project has neither made nor used.
   package func allVolumes(
-    askNodes: Bool = false, sizes: Bool = false, paths: Bool = false, _ options: CallOptions
+    askNodes: Bool = false, sizes: Bool = false, paths: Bool = false, project: String? = nil, _ options: CallOptions
   ) async throws -> Warren_V1_ListVolumesResponse {
     let request = Warren_V1_ListVolumesRequest.with {
       $0.askNodes = askNodes
       $0.sizes = sizes
       $0.paths = paths
+      $0.project = project ?? ""
     }
     return try await allPages(of: request, options)
   }
@@ -48,8 +51,10 @@ extension WarrenClient {
   }
 
   /// All volumes, or none if the manager is too old to have volumes.
-  package func volumesIfAny(paths: Bool = false, _ options: CallOptions) async throws -> [Warren_V1_Volume] {
-    do { return try await allVolumes(paths: paths, options).volumes } catch let error as WarrenError
+  package func volumesIfAny(
+    paths: Bool = false, project: String? = nil, _ options: CallOptions
+  ) async throws -> [Warren_V1_Volume] {
+    do { return try await allVolumes(paths: paths, project: project, options).volumes } catch let error as WarrenError
       where [.unimplemented, .failedPrecondition].contains(error.code)
     {
       return []

@@ -975,6 +975,9 @@ package nonisolated struct Warren_V1_ListServicesRequest: Sendable {
   /// Clears the value of `page`. Subsequent reads from it will return its default value.
   package mutating func clearPage() {self._page = nil}
 
+  /// only this stack's; a manager before 0.6.0 lists all
+  package var stack: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2304,7 +2307,7 @@ nonisolated extension Warren_V1_GetServiceResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_ListServicesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListServicesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0\u{1}stack\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2313,6 +2316,7 @@ nonisolated extension Warren_V1_ListServicesRequest: SwiftProtobuf.Message, Swif
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._page) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.stack) }()
       default: break
       }
     }
@@ -2326,11 +2330,15 @@ nonisolated extension Warren_V1_ListServicesRequest: SwiftProtobuf.Message, Swif
     try { if let v = self._page {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ListServicesRequest, rhs: Warren_V1_ListServicesRequest) -> Bool {
     if lhs._page != rhs._page {return false}
+    if lhs.stack != rhs.stack {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -452,6 +452,13 @@ package nonisolated struct Warren_V1_ApplyServicesRequest: @unchecked Sendable {
     set {_uniqueStorage()._rehearsalID = newValue}
   }
 
+  /// The client has sent no files. If a relative mount becomes a copy, nothing is stored, and the answer is that of a
+  /// dry run, with needs_files. A leader before 0.6.0 ignores this.
+  package var unlessFilesNeeded: Bool {
+    get {_storage._unlessFilesNeeded}
+    set {_uniqueStorage()._unlessFilesNeeded = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -694,50 +701,71 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
   /// with rehearsal_id: the operation that watches the deploy
   package var updateID: String = String()
 
+  /// see unless_files_needed
+  package var needsFiles: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
 
-package nonisolated struct Warren_V1_CheckDeployRequest: Sendable {
+package nonisolated struct Warren_V1_CheckDeployRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var serviceIds: [String] = []
+  package var serviceIds: [String] {
+    get {_storage._serviceIds}
+    set {_uniqueStorage()._serviceIds = newValue}
+  }
 
   /// The checked_at of the first answer. A container that failed before it gets another attempt.
   package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_since = newValue}
+    get {_storage._since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._since = newValue}
   }
   /// Returns true if `since` has been explicitly set.
-  package var hasSince: Bool {self._since != nil}
+  package var hasSince: Bool {_storage._since != nil}
   /// Clears the value of `since`. Subsequent reads from it will return its default value.
-  package mutating func clearSince() {self._since = nil}
+  package mutating func clearSince() {_uniqueStorage()._since = nil}
 
   /// a task that fits no node is not a failure
-  package var waitForNodes: Bool = false
+  package var waitForNodes: Bool {
+    get {_storage._waitForNodes}
+    set {_uniqueStorage()._waitForNodes = newValue}
+  }
 
   /// A container only has to have started, unless another service waits for it. Needs feature level 8.
-  package var untilStarted: Bool = false
+  package var untilStarted: Bool {
+    get {_storage._untilStarted}
+    set {_uniqueStorage()._untilStarted = newValue}
+  }
 
   /// Has rollouts and scaling down judged too, and progress reported. Needs feature level 11.
   package var watch: Warren_V1_DeployWatch {
-    get {_watch ?? Warren_V1_DeployWatch()}
-    set {_watch = newValue}
+    get {_storage._watch ?? Warren_V1_DeployWatch()}
+    set {_uniqueStorage()._watch = newValue}
   }
   /// Returns true if `watch` has been explicitly set.
-  package var hasWatch: Bool {self._watch != nil}
+  package var hasWatch: Bool {_storage._watch != nil}
   /// Clears the value of `watch`. Subsequent reads from it will return its default value.
-  package mutating func clearWatch() {self._watch = nil}
+  package mutating func clearWatch() {_uniqueStorage()._watch = nil}
+
+  /// The last answer. The leader waits up to a second for news before it answers; one before 0.6.0 answers at once.
+  package var previous: Warren_V1_CheckDeployResponse {
+    get {_storage._previous ?? Warren_V1_CheckDeployResponse()}
+    set {_uniqueStorage()._previous = newValue}
+  }
+  /// Returns true if `previous` has been explicitly set.
+  package var hasPrevious: Bool {_storage._previous != nil}
+  /// Clears the value of `previous`. Subsequent reads from it will return its default value.
+  package mutating func clearPrevious() {_uniqueStorage()._previous = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
-  fileprivate var _watch: Warren_V1_DeployWatch? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_DeployWatch: Sendable {
@@ -760,6 +788,9 @@ package nonisolated struct Warren_V1_DeployWatch: Sendable {
 
   /// With `lenient`: only whether each replica is up. A leader below feature level 12 ignores it.
   package var onlyReplicas: Bool = false
+
+  /// The monitor time of the last new tasks is not waited for; a rollout still observes it. A leader before 0.6.0 waits.
+  package var skipMonitor: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1599,7 +1630,7 @@ nonisolated extension Warren_V1_DataCheckpoint: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0\u{1}stack\0\u{3}inactive_services\0\u{3}local_node_id\0\u{3}explicit_volume_names\0\u{1}intent\0\u{3}rehearsal_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0\u{1}stack\0\u{3}inactive_services\0\u{3}local_node_id\0\u{3}explicit_volume_names\0\u{1}intent\0\u{3}rehearsal_id\0\u{3}unless_files_needed\0")
 
   fileprivate class _StorageClass {
     var _changes: [Warren_V1_ServiceChange] = []
@@ -1616,6 +1647,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
     var _explicitVolumeNames: [String] = []
     var _intent: Warren_V1_DeployIntent? = nil
     var _rehearsalID: String = String()
+    var _unlessFilesNeeded: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1640,6 +1672,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
       _explicitVolumeNames = source._explicitVolumeNames
       _intent = source._intent
       _rehearsalID = source._rehearsalID
+      _unlessFilesNeeded = source._unlessFilesNeeded
     }
   }
 
@@ -1672,6 +1705,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
         case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._explicitVolumeNames) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._intent) }()
         case 14: try { try decoder.decodeSingularStringField(value: &_storage._rehearsalID) }()
+        case 15: try { try decoder.decodeSingularBoolField(value: &_storage._unlessFilesNeeded) }()
         default: break
         }
       }
@@ -1726,6 +1760,9 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
       if !_storage._rehearsalID.isEmpty {
         try visitor.visitSingularStringField(value: _storage._rehearsalID, fieldNumber: 14)
       }
+      if _storage._unlessFilesNeeded != false {
+        try visitor.visitSingularBoolField(value: _storage._unlessFilesNeeded, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1749,6 +1786,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
         if _storage._explicitVolumeNames != rhs_storage._explicitVolumeNames {return false}
         if _storage._intent != rhs_storage._intent {return false}
         if _storage._rehearsalID != rhs_storage._rehearsalID {return false}
+        if _storage._unlessFilesNeeded != rhs_storage._unlessFilesNeeded {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2096,7 +2134,7 @@ nonisolated extension Warren_V1_ResolvedPath: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0\u{3}resolved_paths\0\u{1}effects\0\u{3}update_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0\u{3}resolved_paths\0\u{1}effects\0\u{3}update_id\0\u{3}needs_files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2114,6 +2152,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.resolvedPaths) }()
       case 9: try { try decoder.decodeRepeatedEnumField(value: &self.effects) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.updateID) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.needsFiles) }()
       default: break
       }
     }
@@ -2150,6 +2189,9 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if !self.updateID.isEmpty {
       try visitor.visitSingularStringField(value: self.updateID, fieldNumber: 10)
     }
+    if self.needsFiles != false {
+      try visitor.visitSingularBoolField(value: self.needsFiles, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2164,6 +2206,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if lhs.previousDeploy != rhs.previousDeploy {return false}
     if lhs.effects != rhs.effects {return false}
     if lhs.updateID != rhs.updateID {return false}
+    if lhs.needsFiles != rhs.needsFiles {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2171,53 +2214,104 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CheckDeployRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_ids\0\u{1}since\0\u{3}wait_for_nodes\0\u{3}until_started\0\u{1}watch\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_ids\0\u{1}since\0\u{3}wait_for_nodes\0\u{3}until_started\0\u{1}watch\0\u{1}previous\0")
+
+  fileprivate class _StorageClass {
+    var _serviceIds: [String] = []
+    var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _waitForNodes: Bool = false
+    var _untilStarted: Bool = false
+    var _watch: Warren_V1_DeployWatch? = nil
+    var _previous: Warren_V1_CheckDeployResponse? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _serviceIds = source._serviceIds
+      _since = source._since
+      _waitForNodes = source._waitForNodes
+      _untilStarted = source._untilStarted
+      _watch = source._watch
+      _previous = source._previous
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedStringField(value: &self.serviceIds) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._since) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.waitForNodes) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.untilStarted) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._watch) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeRepeatedStringField(value: &_storage._serviceIds) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._since) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._waitForNodes) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._untilStarted) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._watch) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._previous) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.serviceIds.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.serviceIds, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._serviceIds.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._serviceIds, fieldNumber: 1)
+      }
+      try { if let v = _storage._since {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._waitForNodes != false {
+        try visitor.visitSingularBoolField(value: _storage._waitForNodes, fieldNumber: 3)
+      }
+      if _storage._untilStarted != false {
+        try visitor.visitSingularBoolField(value: _storage._untilStarted, fieldNumber: 4)
+      }
+      try { if let v = _storage._watch {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._previous {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
     }
-    try { if let v = self._since {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if self.waitForNodes != false {
-      try visitor.visitSingularBoolField(value: self.waitForNodes, fieldNumber: 3)
-    }
-    if self.untilStarted != false {
-      try visitor.visitSingularBoolField(value: self.untilStarted, fieldNumber: 4)
-    }
-    try { if let v = self._watch {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_CheckDeployRequest, rhs: Warren_V1_CheckDeployRequest) -> Bool {
-    if lhs.serviceIds != rhs.serviceIds {return false}
-    if lhs._since != rhs._since {return false}
-    if lhs.waitForNodes != rhs.waitForNodes {return false}
-    if lhs.untilStarted != rhs.untilStarted {return false}
-    if lhs._watch != rhs._watch {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._serviceIds != rhs_storage._serviceIds {return false}
+        if _storage._since != rhs_storage._since {return false}
+        if _storage._waitForNodes != rhs_storage._waitForNodes {return false}
+        if _storage._untilStarted != rhs_storage._untilStarted {return false}
+        if _storage._watch != rhs_storage._watch {return false}
+        if _storage._previous != rhs_storage._previous {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2225,7 +2319,7 @@ nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployWatch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rollouts\0\u{1}jobs\0\u{3}way_back\0\u{1}lenient\0\u{3}only_replicas\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rollouts\0\u{1}jobs\0\u{3}way_back\0\u{1}lenient\0\u{3}only_replicas\0\u{3}skip_monitor\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2238,6 +2332,7 @@ nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobu
       case 3: try { try decoder.decodeSingularStringField(value: &self.wayBack) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.lenient) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.onlyReplicas) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.skipMonitor) }()
       default: break
       }
     }
@@ -2259,6 +2354,9 @@ nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobu
     if self.onlyReplicas != false {
       try visitor.visitSingularBoolField(value: self.onlyReplicas, fieldNumber: 5)
     }
+    if self.skipMonitor != false {
+      try visitor.visitSingularBoolField(value: self.skipMonitor, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2268,6 +2366,7 @@ nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobu
     if lhs.wayBack != rhs.wayBack {return false}
     if lhs.lenient != rhs.lenient {return false}
     if lhs.onlyReplicas != rhs.onlyReplicas {return false}
+    if lhs.skipMonitor != rhs.skipMonitor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -974,6 +974,9 @@ package nonisolated struct Warren_V1_ListTasksRequest: Sendable {
 
   package var currentOnly: Bool = false
 
+  /// without `service`: only this stack's; a manager before 0.6.0 lists all
+  package var stack: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2716,7 +2719,7 @@ nonisolated extension Warren_V1_TaskStatusUpdate: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_ListTasksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListTasksRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{3}node_id\0\u{1}page\0\u{3}current_only\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{3}node_id\0\u{1}page\0\u{3}current_only\0\u{1}stack\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2728,6 +2731,7 @@ nonisolated extension Warren_V1_ListTasksRequest: SwiftProtobuf.Message, SwiftPr
       case 2: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._page) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.currentOnly) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.stack) }()
       default: break
       }
     }
@@ -2750,6 +2754,9 @@ nonisolated extension Warren_V1_ListTasksRequest: SwiftProtobuf.Message, SwiftPr
     if self.currentOnly != false {
       try visitor.visitSingularBoolField(value: self.currentOnly, fieldNumber: 4)
     }
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2758,6 +2765,7 @@ nonisolated extension Warren_V1_ListTasksRequest: SwiftProtobuf.Message, SwiftPr
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs._page != rhs._page {return false}
     if lhs.currentOnly != rhs.currentOnly {return false}
+    if lhs.stack != rhs.stack {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

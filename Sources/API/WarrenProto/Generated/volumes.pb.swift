@@ -1974,6 +1974,9 @@ package nonisolated struct Warren_V1_ListVolumesRequest: Sendable {
   /// only what is in the nodes' trash
   package var deleted: Bool = false
 
+  /// Only the records that this Compose project has made or used. A manager before 0.6.0 lists all.
+  package var project: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4682,7 +4685,7 @@ nonisolated extension Warren_V1_FileSyncReport: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ListVolumesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListVolumesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0\u{3}ask_nodes\0\u{1}sizes\0\u{1}paths\0\u{1}deleted\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0\u{3}ask_nodes\0\u{1}sizes\0\u{1}paths\0\u{1}deleted\0\u{1}project\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4695,6 +4698,7 @@ nonisolated extension Warren_V1_ListVolumesRequest: SwiftProtobuf.Message, Swift
       case 3: try { try decoder.decodeSingularBoolField(value: &self.sizes) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.paths) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.deleted) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.project) }()
       default: break
       }
     }
@@ -4720,6 +4724,9 @@ nonisolated extension Warren_V1_ListVolumesRequest: SwiftProtobuf.Message, Swift
     if self.deleted != false {
       try visitor.visitSingularBoolField(value: self.deleted, fieldNumber: 5)
     }
+    if !self.project.isEmpty {
+      try visitor.visitSingularStringField(value: self.project, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4729,6 +4736,7 @@ nonisolated extension Warren_V1_ListVolumesRequest: SwiftProtobuf.Message, Swift
     if lhs.sizes != rhs.sizes {return false}
     if lhs.paths != rhs.paths {return false}
     if lhs.deleted != rhs.deleted {return false}
+    if lhs.project != rhs.project {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

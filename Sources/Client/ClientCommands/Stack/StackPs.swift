@@ -19,9 +19,7 @@ struct StackPs: AsyncParsableCommand {
     let name = try name ?? lookup.name()
     try await watching.show(options.settings, kinds: [.task, .node]) { client in
       let services = try await client.services(ofStack: name, options.callOptions)
-      let ids = Set(services.map(\.id))
-      let tasks = try await client.allTasks(service: "", currentOnly: !all, options.callOptions)
-        .filter { ids.contains($0.serviceID) }
+      let tasks = try await client.allTasks(of: services, currentOnly: !all, options.callOptions)
       let rows = TaskRow.rows(tasks, nodes: try await client.allNodes(options.callOptions))
       let text = try format.render(tasks, rows: rows)
       guard format.isText else { return text }

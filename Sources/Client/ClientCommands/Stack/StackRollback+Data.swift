@@ -32,7 +32,7 @@ extension StackRollback {
     try operation.requireSuccess()
     let undo = DataCheckpoint.command(forStack: name, deploy: from)
     Terminal.note("note: to undo this rollback: \(undo)")
-    let services = try await client.allServices(options.callOptions).filter { $0.stack == name && !$0.deleting }
+    let services = try await client.allServices(stack: name, options.callOptions).filter { !$0.deleting }
     try await VerdictWait(for: services, client, options.settings).wait()
     let text = "✓ Stack rolled back with its data: \(name)\n  Deploy: \(from) → \(target)\n"
     try format.print(operation.wire, id: name, text: text)

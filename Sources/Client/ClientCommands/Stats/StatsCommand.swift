@@ -83,7 +83,7 @@ struct StatsCommand: AsyncParsableCommand {
       let service = try await client.service(name, options.callOptions)
       return ([service.spec.name], by ?? .task)
     } catch let error as WarrenError where error.code == .notFound {
-      let members = try await client.allServices(options.callOptions).filter { $0.stack == name }
+      let members = try await client.allServices(stack: name, options.callOptions)
       if members.isEmpty {
         throw WarrenError(.notFound, "there is no service or stack \(name); see: warren service list")
       }

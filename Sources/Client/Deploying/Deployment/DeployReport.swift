@@ -14,6 +14,8 @@ package struct DeployReport {
   package var wayBack: String?
   /// Whether the wait ends as soon as the containers have started. Rollouts are still waited for.
   package var untilStarted = false
+  /// Whether the wait leaves out the monitor time of the last new tasks. The managers still watch them for that long.
+  package var skipsMonitor = false
   /// Whether finished rollouts are reported on standard error when `isText` is false.
   package var notesRollouts = false
 
@@ -67,6 +69,7 @@ package struct DeployReport {
     }
     var wait = VerdictWait(for: services, rolling: all.filter(\.isRolling), client, options)
     wait.request.untilStarted = untilStarted
+    wait.request.watch.skipMonitor = skipsMonitor
     wait.request.watch.wayBack = wayBack ?? ""
     wait.request.watch.lenient = services.allSatisfy { $0.stack == nil }
     try await wait.wait {
@@ -94,8 +97,9 @@ package struct DeployReport {
   /// Whether all rollouts have completed. The prune runs only after that, which may take days if a rollout is staged or
   /// has idle tasks.
   private func haveEndedRollouts(_ results: [ApplyResult]) async throws -> Bool {
-    let ids = Set(results.map(\.service.id))
-    return try await client.allServices(options.callOptions).allSatisfy {
+    let services = results.map(\.service)
+    let ids = Set(services.map(\.id))
+    return try await client.allServices(stack: services.commonStack, options.callOptions).allSatisfy {
       !ids.contains($0.id) || !$0.hasRollout || $0.rollout.state == .completed
     }
   }

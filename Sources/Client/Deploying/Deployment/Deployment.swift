@@ -5,7 +5,7 @@ import Manifests
 package import WarrenAPI
 package import WarrenProto
 
-/// Sends a `DeployRequest` as one write. If the request mounts local paths, a dry run first finds the volumes for their
+/// Sends a `DeployRequest` as one write. If local paths become copies, a dry run first finds the volumes for their
 /// files, and the files are sent before the write.
 package struct Deployment {
   private let client: WarrenClient
@@ -45,11 +45,12 @@ package struct Deployment {
     let paths = try await readAndNotePaths(of: request.documents)
     if request.rehearses { return try await rehearseAndCommit(submit(request, paths, isDryRun: true)) }
     // A leader before 0.5.0 reports the changes and warnings only in its answer to a dry run.
-    guard paths.mounted.isEmpty, nodes.managersSupport(.resilience) else {
+    let mayNeedNoFiles = paths.mounted.isEmpty || paths.mayAllBeDirectories && nodes.managersSupport(.operability)
+    guard mayNeedNoFiles, nodes.managersSupport(.resilience) else {
       return try await commit(submit(request, paths, isDryRun: true))
     }
-    let committed = try await submit(request, paths, isDryRun: false)
-    return try finish(committed, with: committed.preview)
+    let plan = try await submit(request, paths, isDryRun: false)
+    return plan.preview.needsFiles ? try await commit(plan) : try finish(plan, with: plan.preview)
   }
 
   package func plan(_ request: DeployRequest) async throws -> ApplyPlan {
@@ -71,8 +72,10 @@ package struct Deployment {
     if paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= .resilience }) {
       try FeatureLevel.resilience.require(ofManagersAmong: nodes)
     }
+    var first = wire
+    first.unlessFilesNeeded = !isDryRun && !paths.mounted.isEmpty
     let plan = try ApplyPlan(
-      wire, paths: paths.mounted, preview: await client.apply(wire, isDryRun: isDryRun, options.callOptions))
+      wire, paths: paths.mounted, preview: await client.apply(first, isDryRun: isDryRun, options.callOptions))
     for spec in paths.set.services.map(\.spec)
     where !wire.intent.hasScope || wire.intent.scope.names.contains(spec.name) {
       Terminal.warnings(spec.warnings(among: nodes))
@@ -92,12 +95,14 @@ package struct Deployment {
     if local == nil { set.noteAbsolutePathsOfProject() }
     var records = LocalPaths.Records()
     if !set.relativePaths.isEmpty {
-      let volumes = try await client.allVolumes(paths: true, options.callOptions).volumes
+      // Only a path that leaves the project's directory can overlap the data of another project.
+      let project = set.relativePaths.allSatisfy { $0.isInside(project: set.stack) } ? set.stack : nil
+      let volumes = try await client.allVolumes(paths: true, project: project, options.callOptions).volumes
       records.origins = volumes.filter(\.hasOrigin).map { ClusterVolume.Origin(wire: $0.origin) }
       records.relative = try volumes.filter(\.hasOrigin).map(ClusterVolume.init(wire:))
       // A record from 0.2.0 or from `volume import` has no origin, so only its name identifies its path.
       records.names = Set(volumes.map(\.name) + records.origins.map(\.name))
-      for spec in try await client.allServices(options.callOptions).map(\.spec) {
+      for spec in try await client.allServices(stack: set.stack, options.callOptions).map(\.spec) {
         records.configTargets[spec.name.lowercased()] = spec.task.container.configs.map(\.target)
       }
     }

@@ -38,6 +38,9 @@ package struct ApplyResult: Sendable {
       return isOver ? "✓ Service rolled back: \(name)" : "Rollback of \(name) has begun"
     }
     if isRolling, !isOver { return "Update of \(name) has begun" }
+    if isRolling, service.rollout.state == .running {
+      return "Update of \(name) has started its containers; see whether they stay up with 'warren service ps \(name)'"
+    }
     return service.rollout.state == .staged
       ? "✓ Update staged: \(name)\n\(service.whatNext.dropLast())" : "✓ Service updated: \(name)"
   }

@@ -16,11 +16,12 @@ extension WarrenClient {
   package func reportStartedTasks(
     of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions
   ) async throws {
-    guard let first = services.first else { return }
-    let all = try await allTasks(service: services.count == 1 ? first.id : "", currentOnly: true, options)
+    if services.isEmpty { return }
+    let all = try await allTasks(of: services, currentOnly: true, options)
     let tasks = Dictionary(grouping: all.filter { !$0.hasRun }, by: \.serviceID)
     let reported = Set(findings.filter { $0.kind == .dataLeftBehind }.map(\.object.name))
-    let anonymous = try await volumesIfAny(options).filter { $0.hasOwner && $0.disposal == .unspecified }
+    let anonymous = try await volumesIfAny(project: services.commonStack, options)
+      .filter { $0.hasOwner && $0.disposal == .unspecified }
     let volumes = Dictionary(grouping: anonymous.filter { !reported.contains($0.name) }, by: \.owner.serviceName)
     for service in services {
       let report = AnonymousVolumeReport(service.spec, tasks: tasks[service.id] ?? [])

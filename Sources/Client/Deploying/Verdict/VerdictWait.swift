@@ -102,32 +102,25 @@ package struct VerdictWait {
     }
   }
 
-  /// Polls for the verdict with growing pauses. When a task of the awaited service changes, the current pause ends
-  /// early. The next pause is then just long enough for a newly started container to count as running.
+  /// Asks for the verdict until it is final. The leader holds each answer back until it has news. The growing pauses
+  /// are for a leader before 0.6.0, which answers at once, and for the time without a leader.
   private func poll(_ observe: (Seen) -> Void) async throws {
     var request = request
     var display = VerdictDisplay(isForOneService: subject.service != nil)
     var pause = Duration.zero
-    var timer: Task<Void, any Error>?
-    defer { timer?.cancel() }
-    let (wakes, waker) = AsyncStream.makeStream(of: Wake.self, bufferingPolicy: .bufferingNewest(1))
-    async let _ = reportChanges(to: waker)
-    waker.yield(.timer)
-    for await wake in wakes {
-      timer?.cancel()
+    while true {
+      let askedAt = ContinuousClock.now
+      pause = min(pause + Self.firstPause, Self.longestPause)
       if let verdict = try await ask(request) {
         if !request.hasSince { request.since = verdict.checkedAt }
         if showsProgress { display.show(verdict) }
         observe(Seen(verdict: verdict, printedLogLines: display.printedLogLines))
         if verdict.waiting.isEmpty || !verdict.failures.isEmpty && !verdict.keepWaiting { return }
+        if verdict.progress != request.previous.progress { pause = Self.firstPause }
+        request.previous = verdict
       }
-      pause = wake == .change ? Self.firstPause : min(pause + Self.firstPause, Self.longestPause)
-      timer = Task { [pause] in
-        try await Task.sleep(for: pause)
-        waker.yield(.timer)
-      }
+      try await Task.sleep(until: askedAt + pause)
     }
-    throw CancellationError()
   }
 
   /// Returns nil while the leader cannot be reached.
@@ -138,22 +131,6 @@ package struct VerdictWait {
       // When waiting for a rollout, fail with exit code 5 if no manager answers at all. Scripts rely on that code.
       if case .rollout(let service) = subject { _ = try await client.service(service.id, .defaults) }
       return nil
-    }
-  }
-
-  private enum Wake {
-    case timer
-    case change
-  }
-
-  /// Wakes the poll when a task changes. A failed watch only slows the poll, so its error is ignored.
-  private func reportChanges(to waker: AsyncStream<Wake>.Continuation) async {
-    guard let service = subject.service else { return }
-    try? await client.followTasks(ofService: service.id) { change in
-      // Do not poll for a task that is still starting, since that change cannot produce a final verdict.
-      let isStarting = [.pending, .assigned, .preparing, .starting].contains(change.task.status.state)
-      if change.kind == .removed || !isStarting { waker.yield(.change) }
-      return true
     }
   }
 }

@@ -32,7 +32,7 @@ struct ComposeDown: AsyncParsableCommand {
     let declared = needsDeclarations ? try files?.declared() : nil
     try await options.withClient { client in
       let all = try await project.deployed(withOrphans: true, client)
-      let chosen = Set(try await project.deployed(services, client).map(\.id))
+      let chosen = Set(try project.choose(services, among: all).map(\.id))
       let leaving = all.filter { service in
         let isChosen = chosen.contains(service.id) || services.isEmpty && service.wasNeverStarted
         var isOrphan: Bool { project.outline != nil && project.entry(project.key(service.spec.name)) == nil }
@@ -44,7 +44,10 @@ struct ComposeDown: AsyncParsableCommand {
       let specs = declared?.services.map(\.spec) ?? []
       choice.add(specs.filter { services.isEmpty || services.map(project.serviceName).contains($0.name) })
       choice.externals = Set(declared?.externals.filter { $0.kind == .volume }.map(\.name) ?? [])
-      let own = volumes ? try await client.volumesIfAny(options.callOptions).filter(choice.belongsToStack) : []
+      let ownVolumes = { [choice] in
+        try await client.volumesIfAny(project: project.name, options.callOptions).filter(choice.belongsToStack)
+      }
+      let own = volumes ? try await ownVolumes() : []
       // The managers can delete the volumes by themselves only if none of the stack's volumes has to stay.
       let takesAllVolumes = volumes && isWhole && own.allSatisfy(choice.contains)
       if let grace = stopping.grace { try await project.control(.stop, leaving, grace: grace, client) }
@@ -62,8 +65,7 @@ struct ComposeDown: AsyncParsableCommand {
         try await removeImages(of: chosen ?? [], and: leaving, options, client)
       }
       guard volumes, !takesAllVolumes else { return }
-      let rest = try await client.volumesIfAny(options.callOptions).filter(choice.belongsToStack)
-      try await client.finish(rest, options.callOptions) { choice.contains($0) && $0.services.isEmpty }
+      try await client.finish(ownVolumes(), options.callOptions) { choice.contains($0) && $0.services.isEmpty }
     }
   }
 

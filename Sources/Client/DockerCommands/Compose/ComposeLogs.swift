@@ -34,7 +34,7 @@ struct ComposeLogs: AsyncParsableCommand {
     let project = try Project(common, naming: services)
     try await project.options.withClient { client in
       let deployed = try await project.deployed(services, client)
-      let tasks = try await client.allTasks(service: "", currentOnly: false, project.options.callOptions)
+      let tasks = try await client.allTasks(of: deployed, currentOnly: false, project.options.callOptions)
       let hidden = Set(tasks.filter { $0.hasRun ? $0.isOneOff : $0.desiredState != .running }.map(\.id))
       let end = until.map { Timestamp(wire: $0) }
       var logs = ProjectLogs(project: project, services: deployed, hasPrefix: !noLogPrefix, hasTimestamps: timestamps)

@@ -17,6 +17,8 @@ struct ComposeUp: AsyncParsableCommand {
   @Argument(help: "Services, as the Compose file names them (default: all).") var services: [String] = []
   @Flag(name: .shortAndLong, help: "Return when the containers have started.") var detach = false
   @OptionGroup var waiting: HealthWaitOptions
+  @Flag(help: "Do not wait to see that the new containers stay up; the managers still watch them.")
+  var noMonitor = false
   @Flag(help: "Replace the containers even if nothing has changed.") var forceRecreate = false
   @Flag(help: "Also replace the containers of the dependencies.") var alwaysRecreateDeps = false
   @Flag(help: "Replace no container, even if its configuration has changed.") var noRecreate = false
@@ -41,6 +43,9 @@ struct ComposeUp: AsyncParsableCommand {
     }
     if rehearse, fromDocker || dryRun || noStart {
       throw ValidationError("--rehearse takes none of --from-docker, --dry-run and --no-start")
+    }
+    if noMonitor, rehearse || fromDocker {
+      throw ValidationError("--rehearse and --from-docker must see the containers stay up; leave --no-monitor out")
     }
     let changesImages = preparing.build || preparing.pull == .always
     let followsLogs = isAttached && !dryRun
@@ -96,7 +101,7 @@ struct ComposeUp: AsyncParsableCommand {
       let attached = isAttached ? try await AttachedUp(project, attaching, client) : nil
       let committed = try await deploy.commit(scope)
       if let attached { throw ExitCode(try await attached.run(committed.services, named: services)) }
-      if !noStart { try await deploy.wait(for: committed, untilHealthy: waiting.wait) }
+      if !noStart { try await deploy.wait(for: committed, untilHealthy: waiting.wait, skipsMonitor: noMonitor) }
     }
   }
 }

@@ -53,8 +53,14 @@ struct Project: Sendable {
   func deployed(_ named: [String] = [], withOrphans: Bool = false, _ client: WarrenClient) async throws
     -> [Warren_V1_Service]
   {
-    let all = try await client.allServices(options.callOptions).filter { $0.stack == name }
-      .sorted(on: \.spec.name)
+    let all = try await client.allServices(stack: name, options.callOptions)
+    return try choose(named, withOrphans: withOrphans, among: all)
+  }
+
+  /// Returns the services that `deployed` would, for a caller that has all of the project's services already.
+  func choose(_ named: [String], withOrphans: Bool = false, among all: [Warren_V1_Service]) throws
+    -> [Warren_V1_Service]
+  {
     if named.isEmpty, withOrphans || outline == nil { return all }
     if outline == nil { try Self.require(named, among: all.map { key($0.spec.name) }) }
     let chosen = outline == nil ? Set(named) : try keys(named)
@@ -65,8 +71,7 @@ struct Project: Sendable {
   func containers(of services: [Warren_V1_Service], withOneOffs: Bool = false, _ client: WarrenClient) async throws
     -> [ProjectContainer]
   {
-    let only = services.count == 1 ? services[0].id : ""
-    let tasks = try await client.allTasks(service: only, currentOnly: false, options.callOptions)
+    let tasks = try await client.allTasks(of: services, currentOnly: false, options.callOptions)
     return containers(of: services, among: try tasks.map { try ClusterTask(wire: $0) }, withOneOffs: withOneOffs)
   }
 

@@ -89,9 +89,12 @@ struct ProjectDeploy {
     return response
   }
 
-  func wait(for response: Warren_V1_ApplyServicesResponse, untilHealthy: Bool) async throws {
+  func wait(
+    for response: Warren_V1_ApplyServicesResponse, untilHealthy: Bool, skipsMonitor: Bool = false
+  ) async throws {
     var report = DeployReport(client: client, options: project.waitOptions, waits: true, isText: false)
     report.untilStarted = !untilHealthy
+    report.skipsMonitor = skipsMonitor
     report.notesRollouts = true
     if response.previousDeploy != 0 { report.wayBack = "warren stack rollback \(project.name)" }
     try await report.finish(response.results, findings: .init(wire: response.findings), operation: response.operationID)

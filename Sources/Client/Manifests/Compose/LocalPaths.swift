@@ -10,6 +10,8 @@ package struct LocalPaths {
   package private(set) var set: DocumentSet
   /// The relative paths that were not turned into configs, and remain bind mounts of this machine's paths.
   package private(set) var mounted: [RelativePath] = []
+  /// Whether the leader is likely to mount directories of this machine, so that no files have to be sent.
+  package let mayAllBeDirectories: Bool
   private var secretNames: Set<String>
   private var secretBytes: Int
   private let home: Home?
@@ -44,6 +46,9 @@ package struct LocalPaths {
     secretNames = Set(set.secrets.map(\.name))
     secretBytes = set.secrets.reduce(0) { $0 + $1.data.count }
     let paths = set.relativePaths
+    let projects = Set(paths.map(\.origin.project))
+    let hasCopies = records.relative.contains { !$0.isPath && projects.contains($0.origin?.project ?? "") }
+    mayAllBeDirectories = home != nil && !hasCopies
     let written = Set(paths.filter { !$0.mount.readOnly }.map(\.mount.source))
     let aboveWritten = Set(written.flatMap(\.enclosingPaths))
     for var path in paths {

@@ -19,6 +19,11 @@ package struct RelativePath {
     homePath.map { .init(project: project?.name ?? "", path: $0) } ?? origin(of: mount.source)
   }
 
+  /// Whether the path belongs to this project, and is in the project's directory.
+  package func isInside(project name: String?) -> Bool {
+    origin.project == name && !origin.path.hasPrefix("..") && !origin.path.hasPrefix("~")
+  }
+
   package var isFile: Bool {
     var status = stat()
     return stat(mount.source, &status) == 0 && status.st_mode & S_IFMT != S_IFDIR

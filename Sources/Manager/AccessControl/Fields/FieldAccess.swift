@@ -33,9 +33,9 @@ enum FieldAccess {
     AlertReceiver: id meta name format after stack -sealed_url redacted_url notices failure
     AlertSilence: subject until
     ApplyServicesRequest: changes request_id dry_run networks volumes secrets externals prune_stack stack
-      inactive_services local_node_id explicit_volume_names intent rehearsal_id
+      inactive_services local_node_id explicit_volume_names intent rehearsal_id unless_files_needed
     ApplyServicesResponse: services changes warnings volumes resolved_paths findings operation_id previous_deploy
-      effects update_id
+      effects update_id needs_files
     AuditRecord: id meta caller serial action object stacks ~command result reason
     AwaitedJob: revision job job_revision
     BackupDamage: found_at text
@@ -53,7 +53,7 @@ enum FieldAccess {
       cause detail failures
     ChangeRolloutRequest: id pause resume roll_back_to promote request_id
     ChangeRolloutResponse: service findings
-    CheckDeployRequest: service_ids since wait_for_nodes until_started watch
+    CheckDeployRequest: service_ids since wait_for_nodes until_started watch previous
     CheckDeployResponse: checked_at failures waiting notes progress keep_waiting
     CheckImagesRequest: stack
     CheckImagesResponse: checks
@@ -87,7 +87,7 @@ enum FieldAccess {
     DeployProblem: name message last_lines complete
     DeployProgress: name succeeded done total verb steps setbacks
     DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes
-    DeployWatch: rollouts jobs way_back lenient only_replicas
+    DeployWatch: rollouts jobs way_back lenient only_replicas skip_monitor
     Drill: destination restore_time start_time
     EndRunRequest: task remove
     Event: at kind action id name node_id message index caller stack services next_step
@@ -168,13 +168,13 @@ enum FieldAccess {
     ListProcessesResponse: processes
     ListSecretsRequest: page kind
     ListSecretsResponse: secrets next_page_token
-    ListServicesRequest: page
+    ListServicesRequest: page stack
     ListServicesResponse: services tallies next_page_token
-    ListTasksRequest: service node_id page current_only
+    ListTasksRequest: service node_id page current_only stack
     ListTasksResponse: tasks next_page_token
     ListUsageRequest: since points services
     ListUsageResponse: usage notes history step
-    ListVolumesRequest: page ask_nodes sizes paths deleted
+    ListVolumesRequest: page ask_nodes sizes paths deleted project
     ListVolumesResponse: volumes next_page_token notes
     LivePath: node_id source target copy_targets inode
     LoadImageRequest: chunk node_id

@@ -40,6 +40,7 @@ package struct DeployProgress {
         wire.steps.append("\(task.displayName): runs on while its node pulls \(image.reference)")
       } else if outcome == nil || task.revision == service.revision, !task.status.isStopped {
         describe(task, lastLines: showsLogs ? task.lastLines : [])
+        if outcome != nil { describeMonitor(of: task, of: service) }
       }
     }
   }
@@ -64,6 +65,13 @@ package struct DeployProgress {
     } else if !task.status.isUp {
       wire.steps.append("\(name): \(task.status.wire.words)")
     }
+  }
+
+  /// Says why a rollout waits although its new task is up.
+  private mutating func describeMonitor(of task: ClusterTask, of service: ClusterService) {
+    let monitor = service.rolloutPolicy.monitor
+    guard service.rollout?.state == .running, task.status.isUp, task.provenAt == nil, monitor > .zero else { return }
+    wire.steps.append("\(task.displayName): started; checking that it stays up for \(DurationText.format(monitor))")
   }
 
   private mutating func addSetback(_ text: String, of task: String, _ lastLines: [String]) {

@@ -1,4 +1,5 @@
 package import ClusterModel
+import ClusterStore
 
 extension DeployVerdict {
   /// What the caller waits for (`DeployWatch` in the API). Clients before 0.4.0 send no watch, and evaluate the deploy
@@ -10,6 +11,8 @@ extension DeployVerdict {
     package var isLenient = false
     /// Narrows a lenient watch to whether each replica is up, which is what `service create` and `scale` ask.
     package var awaitsOnlyReplicas = false
+    /// Whether a service counts as deployed while its new tasks are still in their monitor time.
+    package var skipsMonitor = false
     /// The services that were serving before an update and must still serve after it, even if the update does not
     /// change them. Each service maps to the ports on which a task without a health check must listen.
     package var servers: [ServiceID: Set<UInt16>] = [:]
@@ -28,5 +31,19 @@ extension DeployVerdict.Watch {
   package func closedPorts(of task: ClusterTask) -> Set<UInt16> {
     guard task.status.state == .running, task.readinessCheck == nil else { return [] }
     return servers[task.serviceID, default: []].subtracting(listening[task.id] ?? [])
+  }
+}
+
+extension ClusterService {
+  /// Whether an update has nothing left but to watch its new tasks: each slot has one, none has failed, and the old
+  /// tasks have stopped.
+  func isOnlyMonitored(in view: StoreView) -> Bool {
+    guard let rollout, rollout.kind == .update, rollout.failures == 0 else { return false }
+    let tasks = view.tasks(ofService: id)
+    let renewed = Set(tasks.filter { $0.revision == revision && $0.isMeantToRun }.map(\.displayName))
+    let old = tasks.filter { $0.revision != revision }
+    return renewed.count >= spec.mode.replicas ?? 1
+      && old.allSatisfy { !$0.isMeantToRun && $0.status.state.isTerminal }
+      && renewed.isSuperset(of: old.filter { $0.supersededBy == revision }.map(\.displayName))
   }
 }

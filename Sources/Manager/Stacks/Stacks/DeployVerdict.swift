@@ -37,6 +37,7 @@ package struct DeployVerdict {
   private let watch: Watch?
   private let isLenient: Bool
   private let awaitsOnlyReplicas: Bool
+  private let skipsMonitor: Bool
   private let untilStarted: Bool
   private let services: [ClusterService]
   private let jobs: Set<String>
@@ -60,12 +61,13 @@ package struct DeployVerdict {
     jobs = Set(services.flatMap(\.spec.startsAfterCompletion) + (watch?.jobs ?? []))
     isLenient = watch?.isLenient == true
     awaitsOnlyReplicas = watch?.awaitsOnlyReplicas == true
+    skipsMonitor = watch?.skipsMonitor == true
     self.watch = watch
     self.untilStarted = untilStarted
     self.view = view
     self.since = since
     self.now = now
-    self.waitsForNodes = waitsForNodes || isLenient || view.mayMakeRoom
+    self.waitsForNodes = waitsForNodes || isLenient
     if untilStarted {
       let awaited = services.flatMap { StartGate.blockers(of: $0, in: view) }
       onlyStarting = Set(services.map(\.spec.name)).subtracting(awaited)
@@ -176,6 +178,7 @@ package struct DeployVerdict {
     let name = service.spec.name
     let tasks = currentTasks(of: service)
     let unsettled = tasks.filter { settledAt($0, of: service) == nil }
+    let awaitsRollout = service.rollout?.state == .running && !(skipsMonitor && service.isOnlyMonitored(in: view))
     if service.deleting {
       failures.append(Problem(name: name, message: Self.deleted))
     } else if service.control.isStopped {
@@ -191,12 +194,12 @@ package struct DeployVerdict {
       waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
     } else if ControlOrder.tasksBehindControl(of: service, in: view).contains(where: { !view.isOnDownNode($0) }) {
       judgeControl(of: service)
-    } else if service.waitsToStart || service.rollout?.state == .running {
+    } else if service.waitsToStart || awaitsRollout {
       waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
     } else if service.spec.schedule != nil {
       // A scheduled job counts as deployed once it waits for its next run.
       return
-    } else if tasks.isEmpty, service.spec.mode == .global, !waitsForNodes, isPastGrace(service.meta) {
+    } else if tasks.isEmpty, service.spec.mode == .global, isOverdue(service.meta) {
       failures.append(Problem(name: name, message: "fits no node; check its constraints, \(Self.waitHint)"))
     } else if !service.isRolling, tasks.count < service.spec.mode.replicas ?? 1 {
       waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
@@ -266,7 +269,10 @@ package struct DeployVerdict {
       .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
   }
 
-  private func isPastGrace(_ meta: Meta) -> Bool { now >= max(since, meta.updatedAt) + Self.placementGrace }
+  /// Whether the lack of a node is a failure by now. `mayMakeRoom` comes last, because it reads every task.
+  private func isOverdue(_ meta: Meta) -> Bool {
+    !waitsForNodes && now >= max(since, meta.updatedAt) + Self.placementGrace && !view.mayMakeRoom
+  }
 
   /// When the task became healthy, completed, or had run for its monitor time; nil until then.
   private func settledAt(_ task: ClusterTask, of service: ClusterService) -> Timestamp? {
@@ -279,7 +285,7 @@ package struct DeployVerdict {
     if task.readinessCheck != nil, task.status.lastExit?.isOwnFault != true { return task.meta.updatedAt }
     // A short monitor time suffices, because a container that cannot run usually exits at once.
     let shortMonitor: Duration = task.status.attempt == 0 ? .milliseconds(30) : .seconds(5)
-    let due = task.ranFrom + (isLenient ? shortMonitor : service.rolloutPolicy.monitor)
+    let due = task.ranFrom + (isLenient || skipsMonitor ? shortMonitor : service.rolloutPolicy.monitor)
     return due <= now ? due : nil
   }
 
@@ -292,16 +298,14 @@ package struct DeployVerdict {
   }
 
   private func placementFailure(of task: ClusterTask) -> String? {
-    guard !waitsForNodes, isPastGrace(task.meta) else { return nil }
+    guard task.status.state == .pending || view.isOnDownNode(task), isOverdue(task.meta) else { return nil }
     if let node = task.nodeID, view.isOnDownNode(task) {
       let isReplaced = view.tasks(ofService: task.serviceID).contains {
         $0.slot == task.slot && $0.isMeantToRun && !view.isOnDownNode($0)
       }
       return isReplaced ? nil : "is on node \(node), which is down; start that node, \(Self.waitHint)"
     }
-    guard task.status.state == .pending, view.service(named: task.spec.networkOf)?.waitsToStart != true else {
-      return nil
-    }
+    if view.service(named: task.spec.networkOf)?.waitsToStart == true { return nil }
     return "fits no node; \(task.status.message); correct that, \(Self.waitHint)"
   }
 
