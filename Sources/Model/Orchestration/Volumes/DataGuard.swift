@@ -145,7 +145,7 @@ struct DataGuard {
   }
 
   /// Adds the demands of the task's host paths: any locks on them, and the nodes that have a path which the task reads.
-  private func addPaths(of task: ClusterTask, in slot: DataSlot, to demand: inout Demand) {
+  private mutating func addPaths(of task: ClusterTask, in slot: DataSlot, to demand: inout Demand) {
     for mount in task.spec.container.mounts {
       guard let path = mount.dataPath else { continue }
       var records = paths(of: mount, for: task, in: slot)
@@ -182,11 +182,16 @@ struct DataGuard {
     demand.choices = [choice]
   }
 
-  /// The node on which the same stack has a path above or below this one. Preferring that node keeps nested paths
-  /// together if the deploy did not assign them a node.
-  private func nodeOfStack(around path: String, for slot: DataSlot) -> NodeID? {
+  /// The best node for a written path that no command could place, because no node fitted at the time. That is the node
+  /// on which the same stack has an overlapping path, or else the node of a task of the stack that reads this path.
+  private mutating func nodeOfStack(around path: String, for slot: DataSlot) -> NodeID? {
     guard slot.sharesPaths || slot.number == 1 else { return nil }
-    return bindings.paths.overlapping(path).first { $0.lastUsers.contains { $0.stack == slot.stack } }?.nodeID
+    let nested = bindings.paths.overlapping(path).first { $0.lastUsers.contains { $0.stack == slot.stack } }
+    if let nested { return nested.nodeID }
+    guard let stack = slot.stack else { return nil }
+    let members = graph.users.filter { $0.slot == 1 && $0.service.spec.stack == stack }.map(\.service)
+    let readers = members.filter { $0.spec.task.reads(around: path) }
+    return readers.flatMap { tasks($0.id) }.filter { $0.isMeantToRun && $0.isPlaced }.compactMap(\.nodeID).min()
   }
 
   /// Handles a task whose own data has no node yet: sends it to the node that has the data of the services that must
@@ -268,5 +273,11 @@ struct DataGuard {
       return "\(subject) is being restored; if 'warren operation list' shows no restore, "
         + "run: warren backup restore \(name)"
     }
+  }
+}
+
+extension TaskSpec {
+  fileprivate func reads(around path: String) -> Bool {
+    container.mounts.contains { $0.readOnly && $0.dataPath?.overlaps(path: path) == true }
   }
 }
