@@ -23,7 +23,8 @@ import Testing
   private mutating func pass(minutes: Int) throws {
     for _ in 0..<minutes {
       now = now + .seconds(60)
-      history.observe(BackupConditions.find(ConditionInputs(view: view, now: now)), after: .seconds(60), now: now)
+      let inputs = ConditionInputs(view: view, now: now)
+      history.observe(BackupConditions.find(inputs) + StandbyConditions.find(inputs), after: .seconds(60), now: now)
       outbox.advance(history, unheard: [], in: view, now: now)
       guard let due = outbox.due(at: now) else { continue }
       let message = try AlertMessage(due, for: outbox.receiver, cluster: "c")
@@ -44,6 +45,23 @@ import Testing
   @Test mutating func deletingAFailingBackupDestinationReportsItsAlertAsWithdrawnNotResolved() throws {
     try pass(minutes: 5)
     view.remove(destination)
+    try pass(minutes: 5)
+    #expect(texts.last?.contains("WITHDRAWN") == true)
+    #expect(texts.allSatisfy { !$0.contains("RESOLVED") })
+  }
+
+  @Test(arguments: [true, false])
+  mutating func givingUpAPendingStandbyReportsItsAlertAsWithdrawn(deletesVolume: Bool) throws {
+    view.remove(destination)
+    var volume = ClusterVolume(id: "v", name: "rows")
+    volume.nodeID = "n1"
+    volume.hasData = true
+    volume.standby = StandbyPolicy()
+    view.set(volume)
+    try pass(minutes: 5)
+    #expect(texts.last?.contains("has no standby yet") == true)
+    volume.standby = nil
+    if deletesVolume { view.remove(volume) } else { view.set(volume) }
     try pass(minutes: 5)
     #expect(texts.last?.contains("WITHDRAWN") == true)
     #expect(texts.allSatisfy { !$0.contains("RESOLVED") })

@@ -138,6 +138,14 @@ extension StoreView {
       return hasRecord ? "" : "; that is no longer backed up"
     }
     if condition.kind == "update-failed" { return "; that image is no longer pending" }
+    if condition.kind.hasPrefix("standby-") {
+      guard let record = volume(named: subject.name) else { return "; the volume was deleted" }
+      let hasStandby = record.standby != nil || standbyGroup(of: outermost(record).id) != nil
+      return hasStandby ? "" : "; the standby was turned off"
+    }
+    if subject == .alert(subject.name) {
+      return alertReceiver(named: subject.name) == nil ? "; the alert was deleted" : ""
+    }
     if subject.isNode { return node(NodeID(subject.name)) == nil ? "; the node was removed" : "" }
     guard subject == .service(subject.name) else { return "" }
     guard let service = service(named: subject.name), !service.deleting else { return "; the service was deleted" }
