@@ -5,10 +5,10 @@ package import Logging
 import NIOConcurrencyHelpers
 import ServiceLifecycle
 
-/// Renews a running node's certificate: halfway through its lifetime, and at the start and the end of an authority's
-/// rotation. A new certificate is written to disk before it is used.
+/// Renews a running node's certificate halfway through its lifetime, and also when a rotation of the certificate
+/// authority starts or ends. A new certificate is written to disk before it is used.
 package struct CertificateRenewal: Service {
-  /// Obtains a certificate for a `CertificateRequest` that is signed with this key.
+  /// A function that obtains new credentials, given a certificate request and the private key that signed it.
   package typealias Ask = @Sendable (_ request: [UInt8], _ key: P256.Signing.PrivateKey) async throws -> NodeCredentials
 
   /// The authority that currently signs the cluster's certificates.
@@ -33,12 +33,12 @@ package struct CertificateRenewal: Service {
   private let clock: any Clock<Duration>
   private let random: @Sendable () -> Double
   private let logger: Logger
-  /// Prevents concurrent renewals, after which the node's certificate could differ from the one that the store records.
+  /// Prevents concurrent renewals, which could leave the node with a different key than the cluster has recorded.
   private let isUnderWay = NIOLockedValueBox(false)
 
   /// - Parameters:
   ///   - look: how often to check whether a renewal is due.
-  ///   - isNeverLost: whether `ask` can also replace a certificate whose grace period is over.
+  ///   - isNeverLost: whether `ask` can also replace a certificate that expired too long ago for a normal renewal.
   ///   - random: returns a number from 0 to 1.
   ///   - keep: writes new credentials to disk.
   ///   - authority: returns the cluster's current authority, or nil if it is unknown.
@@ -66,7 +66,7 @@ package struct CertificateRenewal: Service {
     try? await cancelWhenGracefulShutdown {
       var failures = 0
       var spread = random()
-      /// The authority of the certificate that the node presented in its last renewal.
+      /// The authority that issued the certificate with which this node authenticated its last renewal request.
       var shown: AuthorityPin?
       while true {
         guard let own = credentials.value else {
@@ -84,13 +84,13 @@ package struct CertificateRenewal: Service {
           do {
             if try await renewNow() {
               (failures, spread) = (0, random())
-              // If the key is unchanged, the renewal contacted no manager, so the old certificate was presented to
-              // none.
+              // A renewal through a manager presents the old certificate and changes the key. If the key is unchanged,
+              // no manager has seen that certificate.
               let wasShown = credentials.value?.key.publicKey.rawRepresentation != own.key.publicKey.rawRepresentation
               if wasShown, own.trust.hasSigned(own.certificate) { shown = own.trust.pins.first }
               if credentials.value.map({ mustShow($0, shown) }) ?? false { continue }
             }
-            // Always pause, because with a badly wrong clock every certificate looks due.
+            // Pause even after a success. With a badly wrong clock, the new certificate is due for renewal at once.
             pause = look
           } catch {
             try Task.checkCancellation()
@@ -109,7 +109,7 @@ package struct CertificateRenewal: Service {
     guard case .fresh = state else { return state }
     if mustShow(own, shown) { return .due }
     guard let authority = await authority() else { return state }
-    // Renew for a new authority, and again when its rotation has ended, to stop trusting the old root.
+    // Renew when the certificate authority changes. Renew again when the rotation ends, to drop the old root.
     let isOutdated = authority.pin != own.trust.pins.first?.text || (own.trust.isRotating && !authority.isBeingReplaced)
     return isOutdated ? .due : state
   }

@@ -6,10 +6,10 @@ import NIOConcurrencyHelpers
 package import NIOCore
 import NIOSSL
 
-/// Guards a listener: adds TLS to each connection, identifies its peer, and limits unauthenticated peers (strangers).
+/// Adds TLS to a listener's connections, identifies each peer, and limits unauthenticated peers ("strangers").
 ///
-/// A connection is accepted even if its certificate is missing or refused. Its first call is then answered with the
-/// reason, which a failed handshake could not convey.
+/// The handshake succeeds even if the client's certificate is missing or invalid. The client's first call then fails
+/// with an error that explains the problem, which a failed handshake could not do.
 package final class ConnectionGate: Sendable {
   package struct Limits: Sendable {
     /// The time limit from accepting a connection to the end of its handshake.
@@ -57,9 +57,9 @@ package final class ConnectionGate: Sendable {
   private let state = NIOLockedValueBox(State())
 
   /// - Parameters:
-  ///   - standing: returns the store's current view of peers. A removed or revoked peer gets the limits of an
-  ///     unauthenticated one, and the interceptors refuse its calls.
-  ///   - verifier: verifies against the current roots; nil if there are none. Called for each connection and each call.
+  ///   - standing: returns the current list of members and revocations. A removed or revoked peer is limited like an
+  ///     unauthenticated peer, and the gRPC interceptors refuse its calls.
+  ///   - verifier: returns a verifier for the current roots, or nil without roots. Called for each connection and call.
   package init(
     credentials: CurrentCredentials, limits: Limits = Limits(), now: @escaping @Sendable () -> Timestamp,
     logger: Logger,
@@ -86,7 +86,7 @@ package final class ConnectionGate: Sendable {
     try connection.traffic.observe(channel)
   }
 
-  /// The traffic of the connection with these addresses, in gRPC's notation.
+  /// The received-byte counter of the connection with these addresses, written as `ipv4:HOST:PORT`.
   package func traffic(remote: String, local: String) -> ConnectionTraffic? {
     state.withLockedValue { $0.byAddresses[PeerConnection.key(remote, local)]?.traffic }
   }
@@ -103,7 +103,7 @@ package final class ConnectionGate: Sendable {
       return nil
     }
     let judgement = connection.judgement
-    // A newer connection may have reused the addresses, so check that the certificate is the one this call presented.
+    // Another connection may have reused this address pair, so check that its certificate is the caller's.
     guard let leaf = judgement.presented.first, leaf == shown() else { return nil }
     if judgement.isCurrent(for: verifier()?.roots ?? [], now: now()) { return try judgement.verdict.get() }
     return try await judge(judgement.presented, of: connection).get()
@@ -155,9 +155,9 @@ package final class ConnectionGate: Sendable {
 }
 
 extension ConnectionGate {
-  /// Registers a new connection. If there are too many unauthenticated connections, from the same source or in total,
-  /// the oldest is closed. A real peer authenticates within milliseconds, so this lets it connect even during a flood
-  /// from its own address, which a node shares with its containers.
+  /// Registers a new connection. If too many are unauthenticated, from its address or in total, the oldest is closed. A
+  /// real peer authenticates within milliseconds, so it gets through even when a container floods from the same
+  /// address.
   func entered(_ connection: PeerConnection) {
     let entry = Entry(connection)
     let oldest: Entry? = state.withLockedValue { state in
@@ -185,7 +185,7 @@ extension ConnectionGate {
       (try? standing().check(peer, mayChangeRole: true)) != nil
     else { return false }
     state.withLockedValue { $0.isNoStranger(connection) }
-    // Only users are disconnected at expiry. A node renews its certificate and keeps its session.
+    // Disconnect a user when the certificate expires. A node stays connected, because it renews its certificate.
     if !peer.identity.role.isNode, peer.expiredAt == nil { cut(connection, whenExpired: peer) }
     return true
   }
@@ -193,7 +193,7 @@ extension ConnectionGate {
   /// Closes the connection when its certificate expires, since open streams are checked only when they start.
   private func cut(_ connection: PeerConnection, whenExpired peer: VerifiedCertificate) {
     let channel = connection.channel
-    // Wait one more second, so that the client's next call is told that its context has expired.
+    // Close one second after the expiry, so that the client's next call fails with a clear "expired" error.
     let timer = channel.eventLoop.scheduleTask(in: TimeAmount(peer.expiresAt - now() + .seconds(1))) { [logger] in
       logger.info("connection.cut", metadata: ["peer": "\(peer.identity)", "reason": "its certificate has expired"])
       channel.close(promise: nil)

@@ -5,8 +5,8 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOSSL
 
-/// This process's current credentials, which can be replaced at any time. Each new connection, incoming or outgoing,
-/// uses the current ones, and open connections are unaffected.
+/// Holds this process's TLS credentials, which can be replaced at any time. A replacement applies to new incoming and
+/// outgoing connections, and does not affect open connections.
 package final class CurrentCredentials: Sendable {
   private struct State {
     var credentials: NodeCredentials?
@@ -28,7 +28,7 @@ package final class CurrentCredentials: Sendable {
     }
   }
 
-  /// A stream of the credentials that replace the current ones, for code that keeps its own copy.
+  /// Yields the new credentials after each replacement, so that a caller can keep its own copy up to date.
   package func replacements() -> AsyncStream<NodeCredentials> {
     let (stream, continuation) = AsyncStream.makeStream(of: NodeCredentials.self, bufferingPolicy: .bufferingNewest(1))
     state.withLockedValue { $0.followers.append(continuation) }

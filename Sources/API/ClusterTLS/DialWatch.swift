@@ -4,8 +4,7 @@ package import NIOCore
 import NIOSSL
 import NIOTLS
 
-/// Records why a connection to a manager failed, up to the end of its handshake. Add this handler after the TLS
-/// handler.
+/// Records why connecting to a manager, or the TLS handshake with it, failed. Add this handler after the TLS handler.
 final class DialWatch: ChannelDuplexHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundIn = ByteBuffer
@@ -17,7 +16,7 @@ final class DialWatch: ChannelDuplexHandler {
   private var isDone = false
   private var failure: (any Error)?
 
-  /// - Parameter refusal: holds the reason if the server's certificate is refused.
+  /// - Parameter refusal: where the TLS verification callback stores its error if it rejects the server's certificate.
   init(refusal: NIOLockedValueBox<WarrenError?>, failures: DialFailures?, patience: TimeAmount) {
     self.patience = patience
     self.refusal = refusal
@@ -58,7 +57,7 @@ final class DialWatch: ChannelDuplexHandler {
   }
 
   func channelInactive(context: ChannelHandlerContext) {
-    // If an earlier attempt recorded a failure, keep it: it says more than an attempt that this client abandoned.
+    // This client may have closed the connection itself, so do not overwrite an error from an earlier attempt.
     if !isDone, failure == nil, failures?[address] == nil {
       failures?[address] = refusal.withLockedValue { $0 } ?? DialFailure.notWarren
     }

@@ -2,11 +2,10 @@ import ClusterModel
 import NIOConcurrencyHelpers
 import NIOCore
 
-/// Makes a transport wait its turn, to limit this process's concurrent handshakes with the same managers.
+/// Limits how many TLS handshakes this process runs at once with the same managers. Further connections wait.
 ///
-/// A manager cuts the oldest connection of a source that has too many unfinished handshakes (`ConnectionGate.Limits`).
-/// A client that follows the logs of a large stack opens more than that at once, and so does a manager that forwards
-/// those calls to the leader.
+/// When one address has too many unfinished handshakes, a manager closes the oldest (`ConnectionGate.Limits`). A client
+/// that follows the logs of many containers would exceed that limit, as would a manager that forwards such calls.
 final class HandshakeTurn: Sendable {
   /// The limit of concurrent handshakes. It is half of what a manager allows per source address, because other
   /// processes may share this address.
@@ -28,8 +27,8 @@ final class HandshakeTurn: Sendable {
 
   deinit { end() }
 
-  /// Call this before each connection attempt. The first call waits for a handshake slot. A second call means that the
-  /// first attempt failed, so it releases the slot; gRPC's backoff spreads out the further attempts.
+  /// Call this before each connection attempt. The first call waits until the limit allows another handshake. A second
+  /// call means that the first attempt failed, and frees its place. Retries do not wait, since gRPC backs them off.
   func beforeAttempt() async throws {
     guard state.withLockedValue({ $0 == .unused }) else { return end() }
     try await gate.enter()
@@ -45,8 +44,8 @@ final class HandshakeTurn: Sendable {
     if wasHeld { gate.leave() }
   }
 
-  /// A handler after TLS that releases the handshake slot when the manager first sends data, which shows that the
-  /// handshake is done.
+  /// Lets the next handshake start once the manager sends its first data, which shows that this handshake is done. Add
+  /// it after the TLS handler.
   final class Handler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 

@@ -59,8 +59,8 @@ final class HandshakeWatch: ChannelInboundHandler {
     context.fireChannelRead(data)
   }
 
-  /// Whether the peer is authenticated. This is checked again before closing, because the peer may have just joined
-  /// through another manager. Call it only after the handshake, which proves that the peer holds the certificate's key.
+  /// Whether the peer is an authenticated member or user. Call it only after the TLS handshake. It is called again
+  /// before a connection is closed, because this manager may only just have learned that the peer joined the cluster.
   private func isKnown() -> Bool {
     guard gate.introduced(connection) else { return false }
     allowance = nil

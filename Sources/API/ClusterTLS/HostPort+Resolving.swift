@@ -17,7 +17,7 @@ extension HostPort {
   /// Resolves the host without caching, since a name may move to another machine.
   /// - Throws: `unavailable` if there is no such host.
   package func resolve() async throws(WarrenError) -> [SocketAddress] {
-    // An IP address skips the thread pool, where it could wait behind a look-up whose DNS server is silent.
+    // Parse an IP address directly. In the thread pool, it could be queued behind a DNS look-up that hangs.
     if let address = try? SocketAddress(ipAddress: host, port: port) { return [address] }
     do { return try await NIOThreadPool.singleton.runIfActive { try lookUp() } } catch let error as WarrenError {
       throw error

@@ -32,7 +32,7 @@ package final class ManagerReach: Sendable {
     fallback = PortFallback(.api)
   }
 
-  /// A transport to the first reachable manager, which fails over to the next. Names are looked up at each attempt.
+  /// Returns a transport that tries the managers in turn until one connects. Each attempt resolves their names again.
   /// - Parameters:
   ///   - sendsPings: false if the manager sends heartbeats for as long as the connection is used.
   ///   - serviceConfig: by default a call does not wait for a manager that cannot be reached.
@@ -52,7 +52,7 @@ package final class ManagerReach: Sendable {
         config.http2.targetWindowSize = Self.windowSize
         config.connection.flushCoalescing = nil
         config.connection.maxIdleTime = nil
-        // The keepalive timeout is very long, because `StallWatch` closes the connection to a silent manager.
+        // `StallWatch` detects a manager that stops responding, so gRPC's own keepalive timeout is set very high.
         config.connection.keepalive =
           sendsPings ? .init(time: StallWatch.pingInterval, timeout: .seconds(3600), allowWithoutCalls: true) : nil
         config.backoff.initial = .milliseconds(50)
@@ -95,7 +95,7 @@ package final class ManagerReach: Sendable {
   private func failure(at target: NIOCore.SocketAddress) -> WarrenError? {
     guard let first = failures[target.dialText] else { return nil }
     guard let second = fallback.second(of: target), let other = failures[second.dialText] else { return first }
-    // Only a manager presents a certificate on the second port, so prefer a certificate error from that port.
+    // The first port may belong to an application, so a certificate error from the fallback port is more relevant.
     if other.code == .unauthenticated { return other }
     guard fallback.hasListener(at: target) else { return first }
     let hint = "if a service publishes that port, open \(second.port ?? 0)/tcp, the second port of the API"
@@ -105,7 +105,7 @@ package final class ManagerReach: Sendable {
   /// Whether a server answered with an untrusted certificate, in which case retrying is pointless.
   package var isRefused: Bool { failures.all.values.contains { $0.code == .unauthenticated } }
 
-  /// Resolves the addresses, and puts the one that connects fastest first. `report` names those that fail to resolve.
+  /// Resolves the managers' addresses, and puts the fastest to connect first. Failed look-ups appear in `report`.
   /// - Throws: if no address resolves.
   package func resolve() async throws -> [NIOCore.SocketAddress] {
     var targets: [NIOCore.SocketAddress] = []
@@ -125,7 +125,7 @@ package final class ManagerReach: Sendable {
     return ordered.flatMap { [$0, fallback.second(of: $0)].compactMap(\.self) }
   }
 
-  /// Moves the address that connects fastest to the front. gRPC tries them in order, and would wait at each dead one.
+  /// Moves the fastest address to the front. gRPC tries addresses in order, and would wait at each unreachable one.
   private static func quickestFirst(_ targets: [NIOCore.SocketAddress]) async -> [NIOCore.SocketAddress] {
     let loop = NIOSingletons.posixEventLoopGroup.any()
     let race = ClientBootstrap(group: loop).resolver(Known(targets: targets, loop: loop)).connectTimeout(.seconds(2))
@@ -135,7 +135,7 @@ package final class ManagerReach: Sendable {
   }
 }
 
-/// A resolver for known addresses, which lets NIO race them: each gets 250 ms before the next starts (RFC 8305).
+/// A resolver that returns a fixed list of addresses, so that NIO races connections to them, 250 ms apart (RFC 8305).
 private struct Known: Resolver {
   let targets: [NIOCore.SocketAddress]
   let loop: any EventLoop

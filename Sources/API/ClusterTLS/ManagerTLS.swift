@@ -19,7 +19,7 @@ package struct ManagerTLS: Sendable {
 
   package static let usualPatience = Duration.seconds(5)
 
-  /// Creates the settings for a client with a certificate. It trusts its cluster's managers, by the current roots.
+  /// Creates the settings for a client with a certificate. Managers are verified against the credentials' roots.
   package init(
     _ credentials: CurrentCredentials, patience: Duration = usualPatience, now: @escaping @Sendable () -> Timestamp
   ) {
@@ -35,7 +35,7 @@ package struct ManagerTLS: Sendable {
     self.now = now
   }
 
-  /// Creates the settings for a joining node, which has no certificate and trusts the managers that its token pins.
+  /// Creates the settings for a joining node. It has no certificate, and verifies managers by the CA hash in its token.
   /// - Parameter believed: called once a manager is verified. Nothing is sent to the manager before that.
   package init(
     joiningWith token: JoinSecret, patience: Duration = usualPatience, now: @escaping @Sendable () -> Timestamp,

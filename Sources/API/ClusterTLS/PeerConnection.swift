@@ -14,7 +14,7 @@ final class PeerConnection: Sendable {
     /// The roots against which the chain was verified.
     var roots: [Certificate] = []
 
-    /// Whether the verdict still holds: the roots are unchanged, and the certificate has not expired since.
+    /// Whether the cached verification still holds: the roots are unchanged, and the certificate has not expired since.
     func isCurrent(for current: [Certificate], now: Timestamp) -> Bool {
       guard roots == current else { return false }
       guard case .success(let peer) = verdict, peer.expiredAt == nil else { return true }

@@ -4,26 +4,26 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOTLS
 
-/// Falls back from a manager's first API port, which an application may hold, to its second port.
+/// Makes a client try a manager's fallback (second) API port, since an application may occupy the default (first) port.
 ///
-/// gRPC tries one address after the other. This type limits how long gRPC waits at each address: an application may
-/// never answer a handshake, and a firewall may drop what is sent to the second port.
+/// gRPC tries addresses in turn, and this type limits the wait at each. Without a limit, gRPC would be held up by an
+/// application that never answers the TLS handshake, or by a firewall that drops packets to the fallback port.
 final class PortFallback: Sendable {
-  /// A handshake that takes longer is given up if the second port accepts connections.
+  /// How long a handshake on the default port may take before the client tries the fallback port, if that is open.
   private static let slowHandshake = TimeAmount.milliseconds(300)
   private static let shortestConnectTimeout = TimeAmount.milliseconds(100)
 
   private let ports: OwnPort
-  /// The connect timeout for each second-port address. It depends on the outcome of the attempt on the first port.
+  /// The connect timeout for each fallback address. It depends on how the attempt on the default port ended.
   private let connectTimeouts = NIOLockedValueBox<[String: TimeAmount]>([:])
   private let listeners = NIOLockedValueBox<Set<String>>([])
 
   init(_ ports: OwnPort) { self.ports = ports }
 
-  /// Whether some program has accepted a connection on this first port.
+  /// Whether a TCP connection to this address has ever succeeded, to a manager or to any other program.
   func hasListener(at address: SocketAddress) -> Bool { listeners.withLockedValue { $0.contains(address.dialText) } }
 
-  /// The same host's second port; nil unless the address has the default port.
+  /// The same host with the fallback API port; nil unless `address` has the default API port.
   func second(of address: SocketAddress) -> SocketAddress? {
     guard address.port == Int(ports.port) else { return nil }
     var second = address
@@ -31,7 +31,7 @@ final class PortFallback: Sendable {
     return second
   }
 
-  /// Watches one attempt, behind the TLS handler.
+  /// Applies the timeouts to one connection attempt. Add it after the TLS handler.
   final class Handler: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
@@ -65,7 +65,7 @@ final class PortFallback: Sendable {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
       if case .handshakeCompleted? = event as? TLSUserEvent {
         isSecured = true
-        // The manager answered on the second port, so clear any failure that an application caused on the first.
+        // The manager answered on the fallback port, so clear any error recorded for its default port.
         if var first = address, first.port == Int(fallback.ports.secondPort) {
           first.port = Int(fallback.ports.port)
           failures[first.dialText] = nil
@@ -83,10 +83,10 @@ final class PortFallback: Sendable {
       allow(shortestConnectTimeout)
       connected.assumeIsolated().whenComplete { result in
         switch result {
-        // Some program listens, so the machine is up. Allow the second port time for one retransmission.
+        // The default port accepted the connection, so the machine is up. Give the fallback port time for a TCP retry.
         case .success: allow(.milliseconds(1500))
-        // The first port refused the connection, so the manager is probably down and the next manager should be tried
-        // soon. The refusal took one round trip, so allow the second port about two.
+        // The default port refused the connection, so the manager is probably down. Wait only about two round trips for
+        // the fallback port before trying the next manager. The refusal itself took one round trip.
         case .failure(is IOError): allow(shortestConnectTimeout + min((loop.now - start) * 2, .seconds(1)))
         case .failure: break
         }

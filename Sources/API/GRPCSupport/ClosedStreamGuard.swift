@@ -1,14 +1,14 @@
 package import NIOCore
 
-/// Fails the writes that reach a client's stream after it was closed.
+/// Fails writes to a client's HTTP/2 stream after the stream was closed, before they reach the gRPC transport.
 ///
-/// A call that ends early, as a refused upload does, closes its stream while a write may be queued on the event loop.
-/// grpc-swift-nio-transport 2.9.2 asserts that this cannot happen, which crashes a debug build.
+/// When a call ends early, such as a refused upload, a write may still be queued on the event loop. That write would
+/// trip an assertion in grpc-swift-nio-transport 2.9.2, and crash a debug build.
 package final class ClosedStreamGuard: ChannelOutboundHandler {
   package typealias OutboundIn = NIOAny
 
-  /// The name by which the transport's handler is found, since its type is private. That handler is added first, and
-  /// NIO numbers unnamed handlers from 0.
+  /// The pipeline name of gRPC's stream handler, which cannot be looked up by type because its type is private. gRPC
+  /// adds that handler first, and NIO numbers unnamed handlers from 0.
   private static let transportHandler = "handler0"
 
   private var isClosed = false
@@ -29,7 +29,7 @@ package final class ClosedStreamGuard: ChannelOutboundHandler {
 
   package func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
     guard isClosed else { return context.write(data, promise: promise) }
-    // Fail the write as the transport does in a release build.
+    // Report the same error that the gRPC transport reports in a release build, where its assertion is off.
     promise?.fail(ChannelError.outputClosed)
     context.fireErrorCaught(ChannelError.outputClosed)
   }

@@ -4,8 +4,8 @@ import Synchronization
 /// Counts the bytes that a connection receives. On a slow link, a growing count shows that the peer is alive long
 /// before a large message is complete.
 package final class ConnectionTraffic: Sendable {
-  /// How many bytes must arrive between two checks to count as progress. Fewer bytes may be just the pings of a
-  /// forwarding manager.
+  /// How many bytes must arrive between two liveness checks to show that the peer is alive. A smaller amount may be
+  /// just keepalive pings from a manager that relays the connection.
   package static let leastProgress = 512
 
   private let count = Mutex<Int?>(nil)
@@ -17,8 +17,8 @@ package final class ConnectionTraffic: Sendable {
 
   package func record(bytes: Int) { count.withLock { $0 = ($0 ?? 0) + bytes } }
 
-  /// Starts counting. Call this on the event loop after TLS is added. The counter then sees the bytes before the TLS
-  /// handler, which holds them back until a record is complete.
+  /// Starts counting. Call this on the event loop after adding the TLS handler, so that the counter goes in front of
+  /// it. The TLS handler buffers bytes until a record is complete, which would delay the count.
   package func observe(_ channel: any Channel) throws {
     try channel.pipeline.syncOperations.addHandler(Handler(self), position: .first)
   }

@@ -10,7 +10,7 @@ extension GRPCClient {
     on executor: (any TaskExecutor)? = nil, isolation: isolated (any Actor)? = #isolation,
     _ body: () async throws -> Result
   ) async throws -> Result {
-    // Ignore the error of a client that is stopped before it has started.
+    // `runConnections` throws if the client was shut down before this task started. That error is harmless.
     let connections = Task(executorPreference: executor) { _ = try? await self.runConnections() }
     do {
       let result = try await body()

@@ -2,10 +2,10 @@ package import NIOCore
 
 /// Answers HTTP/2 PING frames before the HTTP/2 handler sees them.
 ///
-/// swift-nio-http2 closes a connection with ENHANCE_YOUR_CALM after 200 control frames in 30 s
-/// (apple/swift-nio-http2#561), and grpc-swift's transport does not expose that limit, while grpc-go (containerd, and
-/// clients of ours written in Go) sends a PING with nearly every message. This handler goes in front of the HTTP/2
-/// handler, and passes on any PINGs beyond `limit`, so that the library's flood defence still applies to them.
+/// swift-nio-http2 closes a connection with ENHANCE_YOUR_CALM after 200 control frames in 30 s, and grpc-swift cannot
+/// raise that limit (apple/swift-nio-http2#561). Peers that use grpc-go, such as containerd, exceed it: they send a
+/// PING with nearly every message. Add this handler in front of the HTTP/2 handler. PINGs beyond `limit` are passed on,
+/// so the library's flood protection still applies to them.
 package final class PingShield: ChannelInboundHandler {
   package typealias InboundIn = ByteBuffer
   package typealias InboundOut = ByteBuffer

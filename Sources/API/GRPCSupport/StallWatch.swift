@@ -10,8 +10,8 @@ package final class StallWatch: ChannelInboundHandler {
 
   package static let pingInterval = Duration.seconds(5)
   private static let checkMilliseconds: Int64 = 1000
-  /// How many consecutive checks may find no traffic. Counting checks instead of elapsed time means that a pause of
-  /// this process does not close the connection.
+  /// The connection is closed after this many consecutive checks without traffic. Checks are counted instead of elapsed
+  /// time, so that time during which this process was suspended does not count.
   private static let mostIdleChecks = 15
 
   private var idleChecks = 0
@@ -43,7 +43,7 @@ package final class StallWatch: ChannelInboundHandler {
 
   private func check(_ context: ChannelHandlerContext) {
     idleChecks += 1
-    // During an upload the peer may send nothing but TCP's acknowledgements.
+    // During an upload the peer may send no data at all, so count its TCP acknowledgements as traffic.
     (context.channel as? any SocketOptionProvider)?.getTCPInfo().assumeIsolated().whenSuccess { info in
       if info.tcpi_unacked > 0, info.tcpi_last_ack_recv < Self.checkMilliseconds { self.idleChecks = 0 }
     }

@@ -2,10 +2,9 @@ package import NIOCore
 
 /// Lets a client open any number of streams to a server that states no limit.
 ///
-/// By RFC 9113, section 6.5.2, such a server has no limit. But swift-nio-http2 then allows 100 streams, and makes
-/// further calls wait behind long-running ones. This handler adds the highest limit to the server's first SETTINGS
-/// frame. Settings apply in order, so a limit that the server does state still holds. The handler goes in front of the
-/// HTTP/2 handler.
+/// Such a server has no limit (RFC 9113, section 6.5.2), but swift-nio-http2 assumes 100 streams, so further calls
+/// would wait behind long-running calls. This handler inserts the maximum limit at the start of the server's first
+/// SETTINGS frame. If the server does state a limit, that later setting wins. Add it in front of the HTTP/2 handler.
 package final class UnlimitedStreams: ChannelInboundHandler {
   package typealias InboundIn = ByteBuffer
   package typealias InboundOut = ByteBuffer
@@ -16,7 +15,7 @@ package final class UnlimitedStreams: ChannelInboundHandler {
   private static let settingLength: UInt32 = 6
   private static let maxConcurrentStreams: UInt16 = 3
 
-  /// The connection's first bytes, until they include a whole frame header.
+  /// Buffers the connection's first bytes until a whole frame header has arrived; nil afterwards.
   private var start: ByteBuffer? = ByteBuffer()
 
   package init() {}
@@ -25,7 +24,7 @@ package final class UnlimitedStreams: ChannelInboundHandler {
     guard var input = start.take() else { return context.fireChannelRead(data) }
     input.writeImmutableBuffer(unwrapInboundIn(data))
     guard var output = input.readSlice(length: Self.headerLength) else { return start = input }
-    // The header begins with a length of 24 bits, and the frame's type.
+    // An HTTP/2 frame header begins with a 24-bit length, followed by the 8-bit frame type.
     if let lengthAndType: UInt32 = output.getInteger(at: 0), lengthAndType & 0xff == Self.settingsType {
       output.setInteger(lengthAndType &+ Self.settingLength << 8, at: 0)
       output.writeInteger(Self.maxConcurrentStreams)

@@ -1,10 +1,10 @@
 package import NIOCore
 
-/// Flushes an HTTP/2 stream that is written to while it is unwritable.
+/// Flushes an HTTP/2 stream after a write if the stream is unwritable, that is, its buffer is full.
 ///
-/// grpc-swift-nio-transport 2.9.2 holds a unary message back until the end of its stream is written, and that write
-/// waits for the stream to be writable. The transport flushes when a stream becomes unwritable, but not when it already
-/// is, so a message above the watermark of 8 KiB would wait for ever. Clients and servers are both affected.
+/// This works around a deadlock in grpc-swift-nio-transport 2.9.2, in clients and servers. The transport sends a unary
+/// message only with the end of the stream, and writing that end waits for a writable stream. It flushes when a stream
+/// becomes unwritable, but not if the stream already was, so a message above 8 KiB could wait for ever.
 package final class UnwritableFlush: ChannelOutboundHandler {
   package typealias OutboundIn = NIOAny
 

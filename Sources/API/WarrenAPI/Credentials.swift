@@ -14,8 +14,8 @@ enum Credentials {
     let text = value.replacing(/:\/\/\S*@/, with: "://\(mask)@").replacing(/[\w+=-]{20,}/) {
       isRandom($0.0) ? mask : String($0.0)
     }
-    // The value's syntax is unknown, so there is no telling where the credential ends. Hide everything after the
-    // credential's name.
+    // If the text has a marker such as `password=`, mask everything after it. The text's syntax is unknown, so the end
+    // of the credential cannot be found.
     guard let end = text.firstMatch(of: start)?.range.upperBound, end < text.endIndex else {
       return text.replacing(/(^|\s)[\w.-]+:[^\s\/]\S*@/) { "\($0.1)\(mask)@" }
     }
@@ -35,8 +35,7 @@ enum Credentials {
     /#
   }
 
-  /// Whether the name suggests a credential. A name that ends in `FILE` or `PATH` does not: its value is only a
-  /// location.
+  /// Whether a setting with this name probably holds a credential. Names that end in `FILE` or `PATH` only hold paths.
   private static func isSecret(name: Substring) -> Bool {
     let name = name.lowercased()
     return name.contains(

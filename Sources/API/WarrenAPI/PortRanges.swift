@@ -15,7 +15,7 @@ package enum PortRanges {
     return ranges.map { text(from: $0[0], to: $0[$0.count - 1]) }.joined(separator: ", ")
   }
 
-  /// The ports one by one, in the notation of `summary`.
+  /// Lists each port separately, without merging ranges, such as `*:80->8080/tcp, *:81->8081/tcp`.
   static func list(of ports: [PublishedPort]) -> String { ports.map { text(from: $0, to: $0) }.joined(separator: ", ") }
 
   private static func text(from first: PublishedPort, to last: PublishedPort) -> String {

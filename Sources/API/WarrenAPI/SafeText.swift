@@ -1,5 +1,5 @@
-/// Makes untrusted text safe to print on a terminal: control characters start escape sequences, and bidirectional
-/// controls reorder what is shown (https://www.unicode.org/reports/tr9/#Directional_Formatting_Characters).
+/// Makes untrusted text safe to print on a terminal. It replaces control characters (escape sequences) and characters
+/// that reorder text (https://www.unicode.org/reports/tr9/#Directional_Formatting_Characters).
 package enum SafeText {
   package static func isUnsafe(_ scalar: Unicode.Scalar) -> Bool {
     switch scalar.value {

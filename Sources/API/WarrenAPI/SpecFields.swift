@@ -2,7 +2,7 @@ package import ClusterModel
 import Foundation
 import SwiftProtobuf
 
-/// Describes service specs key by key, in the words of a Compose file. Values that look like credentials are masked.
+/// Describes service specs key by key, using Compose's key names. Values that look like credentials are masked.
 package enum SpecFields {
   package struct Difference: CustomStringConvertible {
     package let key: String
@@ -38,12 +38,12 @@ package enum SpecFields {
     let before = try fields(old)
     let after = try fields(new)
     let all = Set(before.keys).union(after.keys).sorted().map { Difference(key: $0, old: before[$0], new: after[$0]) }
-    // Report an added or removed file or mount in one line, and leave out its fields, such as mode and owner.
+    // When a whole mount or file is added or removed, report one line, not one for each field such as mode or owner.
     let whole = Set(all.filter { $0.old == nil || $0.new == nil }.map(\.key))
     return all.filter { $0.old != $0.new && !whole.contains(owner(of: $0.key) ?? "") }
   }
 
-  /// One line for each key that does not have its default: `image: nginx:1`.
+  /// Returns a line such as `image: nginx:1` for each setting that differs from its default.
   package static func declared(_ spec: ServiceSpec) throws -> [String] {
     let usual = ServiceSpec(name: spec.name, task: TaskSpec(container: ContainerSpec(image: "")))
     return try differences(usual, spec).compactMap { difference in
@@ -62,7 +62,7 @@ package enum SpecFields {
     var options = JSONEncodingOptions()
     options.preserveProtoFieldNames = true
     var tree = try JSONSerialization.jsonObject(with: rest.wire.jsonUTF8Data(options: options)) as? [String: Any] ?? [:]
-    // Flatten these levels, which a Compose file does not have.
+    // Move the fields of these nested objects to the top level, because a Compose file has no such nesting.
     for level in ["task", "container", "options"] {
       tree.merge(tree.removeValue(forKey: level) as? [String: Any] ?? [:]) { $1 }
     }
@@ -78,7 +78,7 @@ package enum SpecFields {
       for (name, value) in object { add(value, as: "\(key).\(name)", to: &found) }
     case let list as [[String: Any]]:
       for (index, var item) in list.enumerated() {
-        // Identify a list item by its target or name. With indexes, adding one item would make all later items look
+        // Key a list item by its target or name. If indexes were used, an insertion would show all later items as
         // changed.
         let names = ["target", "name", "source"].compactMap { item.removeValue(forKey: $0) as? String }
         let itemKey = "\(key)[\(names.first ?? "\(index)")]"
@@ -92,8 +92,8 @@ package enum SpecFields {
       found[key == "healthcheck.exec.command" ? "healthcheck.test" : key] = items.joined(separator: " ")
     case let number as NSNumber where String(cString: number.objCType) == "c": found[key] = "\(number.boolValue)"
     case let text as String where text.contains(/^[A-Z]+(_[A-Z]+){2,}$/) && !key.hasSuffix("command"):
-      // Protobuf prefixes an enum value with its type's name, as in `UPDATE_ORDER_STOP_FIRST`. Drop that prefix, which
-      // usually ends with the key's last word (here `order`).
+      // Drop protobuf's enum prefix: `UPDATE_ORDER_STOP_FIRST` becomes `stop-first`. The prefix usually ends with the
+      // last word of the key, here `order`.
       let words = text.lowercased().split(separator: "_")
       let end = words.dropLast().firstIndex { key.hasSuffix($0) } ?? 1
       found[key] = words.dropFirst(end + 1).joined(separator: "-")
@@ -101,7 +101,7 @@ package enum SpecFields {
     }
   }
 
-  /// The short form of a mount, a file or a limit. The fields that it shows are removed from `item`.
+  /// Summarizes a mount, a file or a ulimit, as in `data:ro`. Removes the fields that the summary covers from `item`.
   private static func summary(of item: inout [String: Any], named names: [String]) -> String {
     let limits = ["soft", "hard"].compactMap { item.removeValue(forKey: $0).map { "\($0)" } }
     if !limits.isEmpty { return limits.joined(separator: ":") }
@@ -110,8 +110,8 @@ package enum SpecFields {
     return source + (item.removeValue(forKey: "read_only") == nil ? "" : ":ro")
   }
 
-  /// Removes the fields that have a different structure in a Compose file from the spec, and returns them by Compose
-  /// key.
+  /// Returns the settings that Compose structures differently from `spec`, such as environment variables and ports, by
+  /// their Compose keys. Clears those settings in `spec`.
   private static func takeKeyedFields(from spec: inout ServiceSpec) -> [String: String] {
     var found: [String: String] = [:]
     for variable in exchange(&spec.task.container.env, with: []) {
@@ -134,7 +134,7 @@ package enum SpecFields {
     }
     let shared = exchange(&spec.task.container.options.shmBytes, with: 0)
     if shared > 0 { found["shm_size"] = size(shared) }
-    // A Compose health check is stored as both readiness and liveness, so show it once.
+    // A Compose health check becomes both a readiness and a liveness probe. Drop the duplicate, to show it once.
     var liveness = spec.task.liveness
     liveness?.waitsForFirstSuccess = spec.task.readiness?.waitsForFirstSuccess ?? false
     if liveness == spec.task.readiness { spec.task.liveness = nil }

@@ -15,7 +15,7 @@ extension Warren_V1_TaskStatus {
   /// The state and its explanation, such as `waiting: exited with 1, restart in 2s`.
   package var words: String { explanation.isEmpty ? stateWords : "\(stateWords): \(explanation)" }
 
-  /// The state, with a note if a running task is not ready, is unhealthy, or is staged.
+  /// The state for display. A running task may get the suffix "(not ready)", "(unhealthy)" or "(staged)".
   package var stateWords: String {
     if stopped, state == .waiting { return "stopped" }
     guard state == .running else { return state.word }
@@ -24,7 +24,7 @@ extension Warren_V1_TaskStatus {
     return standby ? "running (staged)" : state.word
   }
 
-  /// Whether the task runs, and is ready if it has a health check.
+  /// Whether the task is running and, if it has a health check, reports ready.
   package var isUp: Bool { state == .running && (!hasHealth || health.ready) }
 
   /// The output of the failed probe or hook, or else the status message. For a task that is retrying, the last failure

@@ -1,8 +1,8 @@
 import ClusterModel
 package import X509
 
-/// Identifies an authority by its key: the first 128 bits of the SHA-256 of its public key (SubjectPublicKeyInfo, DER),
-/// as 32 lower-case hexadecimal characters. An impostor would have to find another key with the same 128 bits.
+/// Identifies a certificate authority by the first 128 bits of the SHA-256 of its public key (SubjectPublicKeyInfo,
+/// DER), as 32 lower-case hexadecimal characters. An impostor would need another key with the same 128 bits.
 package struct AuthorityPin: Hashable, Sendable, CustomStringConvertible {
   static let characters = 32
 

@@ -7,10 +7,10 @@ extension CertificateAuthority {
   /// The lifetime of a node's certificate. The node renews it halfway through.
   package static let nodeValidity = Duration.seconds(90 * 86_400)
 
-  /// Issues a certificate, and returns the chain for handshakes: the new certificate, then the links and roots.
+  /// Issues a certificate, and returns its TLS chain: the new certificate, any cross-signed roots, then the roots.
   ///
-  /// The identity is the only URI among the alternative names (`NodeIdentity.uri`). The DNS names are for TLS libraries
-  /// that insist on checking one. The DNS names derive from the node and its role, not from an address.
+  /// The identity is the only URI among the subject alternative names (`NodeIdentity.uri`). A node also gets DNS names,
+  /// for TLS libraries that require a host name. They derive from the node's name and role, not from its address.
   /// - Throws: `permissionDenied` for another cluster's identity.
   package func issue(
     _ identity: NodeIdentity, for publicKey: P256.Signing.PublicKey, now: Timestamp, validity: Duration = nodeValidity

@@ -15,7 +15,7 @@ extension CertificateAuthority {
     let raw = try keys.open(record.sealedKey, for: .authorityKey(of: cluster))
     let key: P256.Signing.PrivateKey
     do { key = try P256.Signing.PrivateKey(rawRepresentation: raw) } catch {
-      // The cause is omitted, because it might reveal the key.
+      // The underlying error is omitted, because its text might reveal the key.
       throw WarrenError(.dataLoss, "the authority's sealed key is not valid; restore a backup of the cluster")
     }
     try self.init(cluster: cluster, trust: trust, key: key)

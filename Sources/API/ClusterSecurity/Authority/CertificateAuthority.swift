@@ -7,8 +7,7 @@ import X509
 /// A cluster's certificate authority (P-256, ECDSA with SHA-256): a root certificate and its key, held only by
 /// managers.
 package struct CertificateAuthority: Sendable, CustomStringConvertible {
-  /// The lifetime of a root certificate, which is longer than that of any device. A rotation can replace a root
-  /// earlier.
+  /// A root certificate is valid for 20 years, longer than any device lasts. A rotation can replace it earlier.
   static let rootValidity = Duration.seconds(20 * 365 * 86_400)
   /// How far certificates are backdated, so that machines whose clocks are behind accept them.
   package static let clockTolerance = Duration.seconds(600)
@@ -16,7 +15,7 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
   package let cluster: ClusterID
   package let trust: TrustBundle
   let key: P256.Signing.PrivateKey
-  /// The root that signs, which is the first in `trust`.
+  /// The root certificate that signs new certificates. It is the first root in `trust`.
   let root: Certificate
 
   /// - Throws: `dataLoss` if the key does not belong to the first root.
@@ -42,7 +41,7 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
   /// The description never includes the key.
   package var description: String { "authority \(pin) of cluster \(cluster)" }
 
-  /// Creates a root that is valid from 1970, because this machine's clock may be ahead and corrected later.
+  /// Creates a root certificate. It is valid from 1970, so it stays valid if this machine's clock is later set back.
   static func makeRoot(cluster: ClusterID, key: P256.Signing.PrivateKey, now: Timestamp) throws -> Certificate {
     // Each root of a cluster gets a distinct name, so that a certificate's issuer identifies its root.
     let number = Hexadecimal.text(SHA256.hash(data: key.publicKey.derRepresentation).prefix(4))

@@ -2,11 +2,10 @@ package import ClusterModel
 import SwiftASN1
 package import X509
 
-/// The roots that a cluster trusts: one, or two while the authority is being replaced.
+/// The root certificates that a cluster trusts: normally one, and two while the certificate authority is rotated.
 ///
-/// During a rotation, `links` cross-sign the new root: each has the new root's name and key, signed by the old root.
-/// Peers present the links with their certificates, so a node that was off when the rotation began can still build a
-/// chain to the old root.
+/// During a rotation, `links` holds the new root cross-signed by the old root. Peers send it in their TLS chains, so a
+/// node that was offline when the rotation began can still verify them against the old root.
 package struct TrustBundle: Sendable, Hashable {
   /// The trusted roots. The first one signs new certificates.
   package internal(set) var roots: [Certificate]
@@ -17,14 +16,14 @@ package struct TrustBundle: Sendable, Hashable {
     self.links = links
   }
 
-  /// The certificates that a peer sends after its own certificate in a handshake. The roots are included for joining
-  /// nodes, which have only a pin. The links come first, because OpenSSL-like verifiers take the first matching issuer
-  /// and never backtrack.
+  /// The certificates that follow a peer's own certificate in its TLS chain. The roots are included because a joining
+  /// node knows only the hash of a root's key. Cross-signed roots (`links`) come first, because verifiers like OpenSSL
+  /// take the first matching issuer and never backtrack.
   package var attachments: [Certificate] { links + roots }
 
   package var isRotating: Bool { roots.count > 1 }
 
-  /// The pins of all roots, so that a token from before a rotation stays valid until the rotation ends.
+  /// The key hashes of all trusted roots. A join token from before a rotation thus works until the rotation ends.
   package var pins: [AuthorityPin] { roots.map(AuthorityPin.init) }
 
   /// Whether the current signing root issued this certificate. If not, the certificate must be renewed at once.

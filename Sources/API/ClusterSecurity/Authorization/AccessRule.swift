@@ -1,12 +1,12 @@
 package import ClusterModel
 
-/// The roles that may call one RPC, and on which objects.
+/// Says which roles may call an RPC, and which objects each role may access.
 package struct AccessRule: Sendable, Equatable {
   /// The objects that a role may reach.
   package enum Scope: Sendable, Equatable {
     case everything
-    /// A node may access only itself, its tasks and their dependencies, which the handler checks. A deployer may access
-    /// only its own stacks.
+    /// A node may access only itself, its tasks and their dependencies; the RPC's handler enforces this. A user with
+    /// the deployer role may access only that user's stacks.
     case own
   }
 

@@ -4,7 +4,7 @@ package import ClusterModel
 package enum Caller: Sendable, Equatable {
   /// A caller without a verified certificate.
   case stranger
-  /// Root on a manager's own machine, through the unix socket.
+  /// The root user on a manager's machine, calling through the unix socket.
   case local
   case peer(VerifiedCertificate)
   /// A caller whose call another manager has forwarded.
@@ -43,9 +43,8 @@ package enum Caller: Sendable, Equatable {
     self = .forwarded(identity, by: peer.identity)
   }
 
-  /// The value of `forwardedKey` for this caller.
-  /// - Parameter manager: the forwarding manager. A local caller is forwarded as an administrator with that manager's
-  ///   name.
+  /// Returns the metadata value that identifies this caller when its call is forwarded to another manager.
+  /// - Parameter manager: the forwarding manager. A local caller appears as an administrator named after this manager.
   package func forwardedValue(by manager: NodeIdentity) throws(WarrenError) -> String {
     switch self {
     case .stranger: Self.forwardedStranger

@@ -17,17 +17,17 @@ package struct AdminContext: Sendable, CustomStringConvertible {
   package let credentials: NodeCredentials
 
   package var cluster: ClusterID { credentials.identity.cluster }
-  /// The name given at export. It is in the certificate, so that the managers' logs can name the caller.
+  /// The name that the context was exported under. The certificate contains it, so managers can log who is calling.
   package var name: String { credentials.identity.node.rawValue }
   package var serial: String { credentials.certificate.serialText }
   package var expiresAt: Timestamp { credentials.certificate.expiresAt }
 
-  /// Whether the context is in its last two weeks, or in the last quarter of its lifetime if that is shorter.
+  /// Whether the context expires within two weeks, or within a quarter of its lifetime if that is shorter.
   package func expiresSoon(now: Timestamp) -> Bool {
     expiresAt - now < min(.seconds(14 * 86_400), credentials.certificate.validity / 4)
   }
 
-  /// The record that revokes this context when it is added to the cluster (`Cluster.revoking`).
+  /// The revocation entry for this context's certificate. Pass it to `Cluster.revoking` to revoke the context.
   package var revocation: RevokedCertificate {
     RevokedCertificate(serial: serial, subject: "\(credentials.identity)", expiresAt: expiresAt)
   }
@@ -93,7 +93,7 @@ extension AdminContext {
       }
       context = try AdminContext(addresses: file.addresses, credentials: credentials)
     } catch let error as WarrenError where error.code == .invalidArgument { throw error } catch {
-      // The cause is omitted, because it may quote the key.
+      // The underlying error is omitted, because its text may quote the private key.
       throw WarrenError(.invalidArgument, "this is not a context that warren exported, or a damaged one; \(remedy)")
     }
     do {

@@ -6,7 +6,8 @@ package struct MeshKey: Sendable {
   package let privateKey: [UInt8]
   package let publicKey: [UInt8]
 
-  /// Loads the key, or creates one if it is missing or damaged. The node's next session tells the cluster the new key.
+  /// Loads the key, or creates a new key if the file is missing or damaged. The node reports its public key to the
+  /// cluster when it next connects to a manager.
   package init(dataDirectory: String) throws(WarrenError) {
     let file = PrivateFile("\(dataDirectory)/security/mesh-key")
     let stored = try file.read().flatMap { try? Curve25519.KeyAgreement.PrivateKey(rawRepresentation: $0) }

@@ -26,7 +26,7 @@ package struct NodeCredentials: Sendable, CustomStringConvertible {
     self.trust = trust
   }
 
-  /// Reads a chain as a manager sends it.
+  /// Creates credentials from the DER-encoded certificate chain that a manager sent.
   /// - Throws: `dataLoss` if the chain has no readable certificate for this key.
   package init(chainDER: [[UInt8]], key: P256.Signing.PrivateKey, trust: TrustBundle) throws(WarrenError) {
     let chain: [Certificate]

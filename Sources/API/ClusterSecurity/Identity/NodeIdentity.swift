@@ -7,9 +7,9 @@ import Crypto
 /// https://github.com/spiffe/spiffe/blob/main/standards/SPIFFE-ID.md
 package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
   package enum Role: String, Sendable, CaseIterable {
-    /// A user or a user's tool. With this role, `node` holds the name of the context.
+    /// A user or a user's tool. For this role, `node` holds the name of the user's login context, not of a node.
     case admin
-    /// Contexts with fewer rights. Versions that predate these roles refuse their certificates.
+    /// Users with fewer rights than `admin`. Warren versions that predate these roles refuse their certificates.
     case viewer, deployer
     /// A node that runs the cluster, and may also run containers.
     case manager
@@ -31,13 +31,13 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
   package let cluster: ClusterID
   package let node: NodeID
   package let role: Role
-  /// Whether this is a dashboard login, whose URI ends with `/browser`. The certificate carries the mark, so the limits
-  /// hold even if a restore has lost the context's record. Older versions refuse such a URI.
+  /// Whether this is a dashboard login, marked by the URI suffix `/browser`. The mark is in the certificate, so the
+  /// login stays restricted even if a restore loses its stored record. Older versions refuse such a URI.
   package let isBrowser: Bool
 
   static let longestName = 63
 
-  /// - Throws: `invalidArgument` for names that no certificate can carry.
+  /// - Throws: `invalidArgument` if the cluster or node name cannot be used in a certificate.
   package init(cluster: ClusterID, node: NodeID, role: Role, isBrowser: Bool = false) throws(WarrenError) {
     guard cluster.rawValue.isName(upTo: Self.longestName) else {
       throw WarrenError(.invalidArgument, "\(cluster.rawValue.quoted) is not a cluster's id")
@@ -68,10 +68,10 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
 
   package var uri: String { "spiffe://\(cluster)/\(role.rawValue)/\(node)\(isBrowser ? "/browser" : "")" }
 
-  /// Whether the holder's calls are accepted only while the cluster has a record of the holder's context.
+  /// Whether this is a restricted login, which works only while the cluster's store has a record of it.
   package var isLimited: Bool { role.isLimitedContext || isBrowser }
 
-  /// The DNS names for TLS clients that check one: the node's own name, and the role's name (`ROLE.warren`).
+  /// The host names in the node's certificate, for TLS verification: one for the node, and `ROLE.warren` for its role.
   package var serverNames: [String] { [Self.serverName(of: node), Self.serverName(of: role)] }
 
   /// The node's unique DNS name: `NAME.node.warren`, or `HASH.hash.warren` if its name is not a lower-case DNS name.

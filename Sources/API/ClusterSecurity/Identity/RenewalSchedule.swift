@@ -13,7 +13,7 @@ package struct RenewalSchedule: Sendable, Equatable {
     case lost
   }
 
-  /// How long after its certificate has expired a node that was off can still renew it.
+  /// How long an expired certificate can still be renewed, for example by a node that was switched off.
   package static let grace = Duration.seconds(90 * 86_400)
 
   package let issuedAt: Timestamp
@@ -22,20 +22,19 @@ package struct RenewalSchedule: Sendable, Equatable {
   /// joined together do not renew together.
   package let dueAt: Timestamp
 
-  /// - Parameter spread: the fraction of the maximum jitter to add to `dueAt`, 0 to 1, chosen at random for each
-  ///   certificate.
+  /// - Parameter spread: a random number from 0 to 1 that scales the jitter of `dueAt`. Pick one for each certificate.
   package init(_ certificate: Certificate, trust: TrustBundle, spread: Double) {
     issuedAt = Timestamp(certificate.notValidBefore)
     expiresAt = certificate.expiresAt
     let life = (expiresAt - issuedAt).nanoseconds
-    // A certificate from a root that is being replaced is due at once.
+    // Renew at once if the certificate was signed by a root that is being replaced.
     dueAt =
       trust.hasSigned(certificate)
       ? issuedAt + .nanoseconds(life / 2 + Int64(Double(life / 20) * min(max(spread, 0), 1))) : issuedAt
   }
 
   package func state(at now: Timestamp) -> State {
-    // The issuer's clock was ahead, so other nodes do not accept the certificate yet.
+    // The issuer's clock was ahead, so the certificate is not valid yet and other nodes refuse it. Request another.
     if now < issuedAt { return .due }
     if now < dueAt { return .fresh(until: dueAt) }
     if now <= expiresAt { return .due }

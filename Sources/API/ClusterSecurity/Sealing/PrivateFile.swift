@@ -4,7 +4,7 @@ import Glibc
 /// A file that only its owner may read, and that is replaced atomically.
 package struct PrivateFile: Sendable {
   package let path: String
-  /// A size limit far above any file that Warren writes this way.
+  /// The size limit in bytes, far above the size of Warren's key and credential files.
   private static let largest = 1 << 20
 
   package init(_ path: String) { self.path = path }

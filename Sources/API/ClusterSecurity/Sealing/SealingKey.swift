@@ -6,7 +6,7 @@ package struct SealingKey: Sendable, Equatable, CustomStringConvertible {
   static let identifierLength = 8
 
   let key: SymmetricKey
-  /// The start of the key's hash. A sealed box includes it, to name the key that opens the box.
+  /// A prefix of the key's hash. Encrypted values include it, so that the right key can be found to decrypt them.
   let identifier: [UInt8]
 
   package init() { self.init(SymmetricKey(size: .bits256)) }

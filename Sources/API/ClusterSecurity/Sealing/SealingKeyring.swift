@@ -11,7 +11,7 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
   private static let format: UInt8 = 1
   private static let header = 1 + SealingKey.identifierLength
 
-  /// The first key seals, and any key opens. The list is never empty.
+  /// The first key encrypts new values, and all keys can decrypt. The list is never empty.
   package private(set) var keys: [SealingKey]
 
   /// Creates a keyring with one new key.
@@ -44,8 +44,8 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
     } catch { throw damaged }
   }
 
-  /// Returns the keyring with a new sealing key. The old keys remain, so older boxes still open. Seal those boxes
-  /// again, and then call `withoutOldKeys`.
+  /// Returns the keyring with a new encryption key in front. The old keys remain, so existing values still decrypt. To
+  /// finish the rotation, encrypt those values again and then call `withoutOldKeys`.
   package func rotated() -> SealingKeyring { SealingKeyring([SealingKey()] + keys) }
 
   package func withoutOldKeys() -> SealingKeyring { SealingKeyring([keys[0]]) }
@@ -56,7 +56,7 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
     SealingKeyring(other.keys + keys.filter { !other.keys.contains($0) })
   }
 
-  /// The same keys, reordered so that the key which sealed `box` becomes the sealing key.
+  /// Returns the keyring reordered so that new values are encrypted with the key that encrypted `box`.
   package func sealing(like box: [UInt8]) -> SealingKeyring {
     let identifier = Array(box.dropFirst().prefix(SealingKey.identifierLength))
     return SealingKeyring(keys.filter { $0.identifier == identifier } + keys.filter { $0.identifier != identifier })

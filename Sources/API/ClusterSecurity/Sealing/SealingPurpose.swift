@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// The purpose for which a box is sealed. A box does not open for any other purpose.
+/// A label that is bound to an encrypted value. Decryption fails unless it is given the same label.
 package struct SealingPurpose: Hashable, Sendable {
   let text: String
 
@@ -21,8 +21,8 @@ package struct SealingPurpose: Hashable, Sendable {
   package static let standbyPlan = SealingPurpose(text: "warren standby plan")
   package static func projectFiles(of stack: String) -> SealingPurpose { SealingPurpose(text: "warren files \(stack)") }
   package static func alertURL(_ id: AlertReceiver.ID) -> SealingPurpose { SealingPurpose(text: "warren alert \(id)") }
-  /// The purpose for all volumes' options. It includes no volume name, because the sealed options are copied to each of
-  /// a global service's volumes.
+  /// The label for encrypting the options of any volume. It omits the volume's name, because a global service's volumes
+  /// all get a copy of the same encrypted options.
   package static let volumeOptions = SealingPurpose(text: "warren volume options")
   package static func secret(_ id: SecretValue.ID) -> SealingPurpose { SealingPurpose(text: "warren secret \(id)") }
 }

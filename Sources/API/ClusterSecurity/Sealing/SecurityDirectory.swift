@@ -53,8 +53,8 @@ package struct SecurityDirectory: Sendable {
   /// Deletes the node's credentials. A manager issues itself new ones at its next start.
   package func removeCredentials() { PrivateFile(identityFile).remove() }
 
-  /// The key that a node joins with. It is kept until the join is done, so that the cluster recognizes a retry after a
-  /// lost answer.
+  /// Returns the private key for this node's join request. The key is stored until the join completes, so a retry after
+  /// a lost response uses the same key and the cluster recognizes the node.
   package func joiningKey() throws -> P256.Signing.PrivateKey {
     let keys = try sealingKeys()
     if let box = try joining.read(), let bytes = try? keys.open(box, for: .nodeKey),

@@ -1,13 +1,13 @@
 package import ClusterModel
 
-/// Decides which nodes get a certificate. The caller issues the certificate with `CertificateAuthority.issue`, and
-/// stores the grant's `keys` in the node's record in the same transaction.
+/// Decides which nodes get a certificate. For each `Grant` returned, the caller must issue the certificate
+/// (`CertificateAuthority.issue`) and save the grant's `keys` in the stored node, both in one transaction.
 package struct Admission: Sendable {
   /// An approved certificate request.
   package struct Grant: Sendable {
     package var identity: NodeIdentity
     package var request: CertificateRequest
-    /// The new value of `ClusterNode.keys`.
+    /// The fingerprints of the keys that the node may use from now on. Store them in `ClusterNode.keys`.
     package var keys: [String]
   }
 
@@ -55,8 +55,8 @@ package struct Admission: Sendable {
       keys: stored?.keys ?? [request.keyFingerprint])
   }
 
-  /// Renews a node's certificate, even one that expired within `RenewalSchedule.grace`. The TLS handshake has proved
-  /// that the node holds its key.
+  /// Approves the renewal of a node's certificate, which may have expired up to `RenewalSchedule.grace` ago. The TLS
+  /// handshake has already proved that the node holds the certificate's private key.
   ///
   /// The new certificate is for the same node, with the role that the store now records for it.
   package func renew(_ peer: VerifiedCertificate, request der: [UInt8], stored: ClusterNode?, standing: Standing)
@@ -71,7 +71,7 @@ package struct Admission: Sendable {
     do { try standing.check(peer, mayChangeRole: true) } catch { throw error.error }
     guard let stored else { throw CertificateRefusal.unknownNode(peer.identity).error }
     let request = try request(der, of: peer.identity.node)
-    // The node's current key stays valid until it uses the new one.
+    // Keep the node's current key valid until the node starts to use its new key.
     var keys = [request.keyFingerprint]
     if !keys.contains(peer.keyFingerprint) { keys.append(peer.keyFingerprint) }
     return Grant(

@@ -1,8 +1,8 @@
 package import ClusterModel
 import Crypto
 
-/// A join token as users see it: 64 lower-case hexadecimal characters, which are the pin of the cluster's authority and
-/// a secret of 128 bits.
+/// A join token as users see it: 64 lower-case hexadecimal characters. The first half is a hash of the certificate
+/// authority's key, and the second half is a 128-bit secret.
 package struct JoinSecret: Sendable, Equatable, CustomStringConvertible, CustomReflectable {
   package let pin: AuthorityPin
   private let secret: [UInt8]

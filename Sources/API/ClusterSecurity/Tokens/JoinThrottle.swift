@@ -7,12 +7,12 @@ package import ClusterModel
 package struct JoinThrottle: Sendable {
   package static let burst = 10
   package static let interval = Duration.seconds(6)
-  /// The limit of concurrent attempts from one source, since an attempt counts as failed only once it has ended.
+  /// The limit of concurrent attempts from one address. The rate limit counts only attempts that have already failed.
   package static let mostAtOnce = 32
-  /// How many sources are remembered. The one that has been quiet longest is forgotten first.
+  /// The most addresses to track. Beyond that, the address whose penalty ends first is dropped.
   static let mostSources = 1024
 
-  /// For each source, the time at which all its failures will be forgotten. One failure is forgotten per `interval`.
+  /// When each source address's penalty ends. Every failed attempt extends the penalty by `interval`.
   private var busyUntil: [String: ContinuousClock.Instant] = [:]
   private var underWay: [String: Int] = [:]
 

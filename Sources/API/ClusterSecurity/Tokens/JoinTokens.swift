@@ -47,7 +47,7 @@ package struct JoinTokens: Sendable {
     return issue
   }
 
-  /// Checks that the token admits a node of this role to a cluster with these authorities.
+  /// Checks that the token is valid for `role`, and names one of the cluster's certificate authorities (`pins`).
   /// - Throws: an error that says what is wrong with the token, and where to get another.
   package func check(_ secret: JoinSecret, for role: ClusterNode.Role, pins: [AuthorityPin], now: Timestamp)
     throws(WarrenError)

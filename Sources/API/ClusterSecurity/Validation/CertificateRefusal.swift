@@ -17,9 +17,9 @@ package enum CertificateRefusal: Error, Sendable, Equatable {
   case revoked(NodeIdentity, serial: String)
   /// A user's certificate was signed by an authority that is being replaced, whose key may be stolen.
   case outdated(NodeIdentity)
-  /// The node is not, or is no longer, in the cluster.
+  /// The cluster has no node with this name.
   case unknownNode(NodeIdentity)
-  /// The cluster remembers that it removed the node.
+  /// The certificate's key belongs to a node that was removed from the cluster.
   case removed(NodeIdentity)
   /// The node has since rejoined with another key.
   case replaced(NodeIdentity)

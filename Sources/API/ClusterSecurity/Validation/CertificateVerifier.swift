@@ -11,8 +11,8 @@ package struct CertificateVerifier: Sendable {
   /// Which side showed the certificate.
   package enum Purpose: Sendable { case client, server }
 
-  /// A valid chain has at most a leaf, a cross-signed root and two roots. The verifier tries every path, so a longer
-  /// chain of certificates that all sign one another could make it very slow.
+  /// The most certificates that a chain may have: a leaf, a cross-signed root and two roots. The verifier tries every
+  /// path, so without a limit, many certificates that all sign one another could make it very slow.
   static let longestChain = 4
 
   package let cluster: ClusterID
@@ -34,8 +34,8 @@ package struct CertificateVerifier: Sendable {
     let claim = leaf.claimedIdentity
     let start = Timestamp(leaf.notValidBefore)
     let end = leaf.expiresAt
-    // Validate the chain first, at a time within the certificate's lifetime, so that only a genuine certificate is
-    // reported as expired.
+    // Check the signatures before the expiry, so that a forged certificate is reported as untrusted, not as expired.
+    // For this check, the time is clamped to the certificate's lifetime.
     guard start <= end,
       let chain = await path(from: leaf, through: certificates.dropFirst(), at: min(max(now, start), end))
     else {

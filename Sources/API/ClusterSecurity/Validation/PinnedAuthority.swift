@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// The only thing that a joining machine knows of the cluster: the pin in its token. The machine uses the pin to verify
-/// that it has reached a manager of that cluster, before it sends anything.
+/// Lets a joining machine verify that it has reached a manager of the right cluster, before it sends anything. The
+/// machine knows only the hash of the certificate authority's key (the pin), which is part of the join token.
 package struct PinnedAuthority: Sendable {
   let pin: AuthorityPin
 
@@ -41,8 +41,8 @@ package struct PinnedAuthority: Sendable {
     }
   }
 
-  /// Rewords an error about the validity dates of the manager's certificate. A joining node has no certificate to
-  /// renew, so the cause is a wrong clock or the manager.
+  /// Returns the error that a joining node shows if the manager's certificate is expired or not yet valid. The usual
+  /// advice to renew does not apply: either a clock is wrong, or the manager failed to renew.
   private static func aboutClocks(_ refusal: CertificateRefusal) -> WarrenError? {
     switch refusal {
     case .notYetValid(let manager, let start, let now):

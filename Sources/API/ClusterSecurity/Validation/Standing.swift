@@ -7,7 +7,7 @@ package struct Standing: Sendable {
     package var roles: Set<ClusterNode.Role>
     /// The fingerprints of the keys that the node's certificates may have.
     package var keys: [String]
-    /// See `ClusterNode.keysSince`.
+    /// A copy of `ClusterNode.keysSince`, which matters only after the cluster is restored from a backup.
     package var keysSince: Timestamp?
 
     package init(_ node: ClusterNode) {
@@ -43,8 +43,8 @@ package struct Standing: Sendable {
     guard peer.identity.role.isNode else { return }
     let node = node(peer.identity.node)
     let isItsKey = node?.keys.contains(peer.keyFingerprint) == true
-    // A removed node's key is still accepted if this node's record lists it: the machine may have used the same key in
-    // a failed join under another name, which was then removed.
+    // A key can belong both to this node and to a removed node: the machine may first have tried to join under another
+    // name, which was then removed. So refuse a removed key only if this node does not list it.
     if !isItsKey, removedKeys.contains(peer.keyFingerprint) { throw .removed(peer.identity) }
     guard let node else { throw .unknownNode(peer.identity) }
     guard isItsKey || isFromTheGap(peer, of: node) else { throw .replaced(peer.identity) }
@@ -53,9 +53,9 @@ package struct Standing: Sendable {
     guard mayChangeRole || isManager == (peer.identity.role == .manager) else { throw .roleChanged(peer.identity) }
   }
 
-  /// Whether a worker's certificate was issued between the backup and the restore, so that the store has lost its key.
-  /// Such a certificate is accepted only until the store has a new key for the node. That key comes from the first such
-  /// certificate to be presented, or from another machine that joins under the node's name.
+  /// Whether to accept a worker's certificate whose key the store lost when the cluster was restored from a backup. The
+  /// certificate must have been issued between the backup and the restore. It is refused if the store has since
+  /// recorded a newer key for the node, from another such certificate or from a machine that joined under that name.
   private func isFromTheGap(_ peer: VerifiedCertificate, of node: Node) -> Bool {
     guard let restoration, peer.identity.role == .worker else { return false }
     let issued = Timestamp(peer.certificate.notValidBefore) + CertificateAuthority.clockTolerance

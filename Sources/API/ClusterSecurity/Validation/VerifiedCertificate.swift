@@ -7,7 +7,7 @@ package struct VerifiedCertificate: Sendable, Hashable {
   package let certificate: Certificate
   /// The validated chain, from the certificate to the root.
   package let chain: [Certificate]
-  /// Set if the certificate has expired, and is accepted only for its own renewal.
+  /// The expiry time if the certificate has expired, otherwise nil. An expired certificate is only good for renewal.
   package let expiredAt: Timestamp?
 
   package var serial: String { certificate.serialText }

@@ -24,7 +24,7 @@ package struct Backup: Sendable {
   package var cluster: ClusterID { ClusterID(header.clusterID) }
   package var madeAt: Timestamp { Timestamp(wire: header.madeAt) }
 
-  /// The keys that open the sealed values in the state.
+  /// The keys that decrypt the secrets and other encrypted values in the backup.
   /// - Throws: `dataLoss` if the backup has no readable keys.
   package func sealingKeys() throws(WarrenError) -> SealingKeyring {
     do { return try SealingKeyring(text: header.sealingKeys) } catch {

@@ -5,9 +5,9 @@ import WarrenProto
 
 /// Reads a backup file in pieces as they arrive, and checks that it is a complete and unaltered backup.
 package struct BackupReader: Sendable {
-  /// The size limit of the header. Warren writes headers of less than 1 KiB.
+  /// The size limit of the backup's header. Warren's headers are smaller than 1 KiB.
   private static let largestHeader = 64 << 10
-  /// The size limit of the state, which must fit in memory on the managers and during a restore.
+  /// The size limit of the cluster state in a backup. Managers, and a restore, must hold the whole state in memory.
   private static let largestState: UInt64 = 4 << 30
 
   /// The backup's name in error messages.
@@ -21,7 +21,7 @@ package struct BackupReader: Sendable {
   private var digest = SHA256()
   private var count = 0
 
-  /// - Parameter keepsState: if false, the state is only checked, and takes no memory.
+  /// - Parameter keepsState: if false, the reader verifies the cluster state but does not keep it in memory.
   package init(_ name: String, keepsState: Bool) {
     self.name = name
     self.keepsState = keepsState
@@ -63,7 +63,7 @@ package struct BackupReader: Sendable {
     let magic = Backup.magic
     guard head.count >= magic.count else { return nil }
     guard head.starts(with: magic) else {
-      // If only the version number in the magic text differs, the file has a later format.
+      // The signature at the start of the file ends in a version. If only that differs, a later Warren wrote the file.
       guard head.starts(with: magic.dropLast(2)) else { throw foreign }
       throw WarrenError(
         .failedPrecondition,

@@ -24,8 +24,8 @@ package struct CertificateCalls: Sendable {
     self.managers = managers
   }
 
-  /// The pin of the current authority; nil if no manager reports it. If a manager refuses the node's certificate, the
-  /// result is empty, which matches no pin and so triggers a renewal.
+  /// The key hash of the cluster's current certificate authority; nil if no manager reports it. If a manager refuses
+  /// this node's certificate, the result is "". That differs from every hash, so the caller renews the certificate.
   package func authority() async -> String? {
     do {
       let answer = try await any { client, options in
@@ -39,7 +39,7 @@ package struct CertificateCalls: Sendable {
     }
   }
 
-  /// The cluster's nodes, from which a manager learns the addresses of the others.
+  /// Lists the cluster's nodes. A manager calls this to learn the other managers' addresses.
   package func nodes() async throws -> [ClusterNode] {
     let answer = try await any { client, options in try await client.listNodes(.init(), options: options) }
     return try answer.nodes.map { try ClusterNode(wire: $0) }
@@ -47,10 +47,10 @@ package struct CertificateCalls: Sendable {
 
   package struct Renewed: Sendable {
     package var credentials: NodeCredentials
-    /// Only a manager receives the sealing keys and the fields below.
+    /// The cluster's encryption keys. This and the following fields are filled in only when the node is a manager.
     package var sealingKeys: SealingKeyring?
     package var managers: [ClusterJoin.Manager]
-    /// The settings that the other managers use; nil if the answer does not include them.
+    /// The node-down timeout and Raft profile of the other managers; nil if the response omits them.
     package var nodeDown: Duration?
     package var raftProfile: String?
   }

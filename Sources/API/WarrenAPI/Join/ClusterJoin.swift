@@ -9,8 +9,8 @@ import NIOConcurrencyHelpers
 import SwiftProtobuf
 package import WarrenProto
 
-/// Joins a machine to a cluster: verifies a manager by the token's pin, presents the token and a new key, and gets a
-/// certificate.
+/// Joins a machine to a cluster. It verifies a manager against the CA hash in the join token, sends the token and a
+/// certificate request, and receives a certificate.
 package struct ClusterJoin: Sendable {
   /// The result of a successful join.
   package struct Member: Sendable {
@@ -68,16 +68,14 @@ package struct ClusterJoin: Sendable {
     self.key = key
   }
 
-  /// The errors that a manager returns only before it admits a node. After any other error, the node may have been
-  /// admitted.
+  /// The error codes that prove that the manager did not admit the node. After any other error, it may have done so.
   private static let refusals: Set<WarrenError.Code> = [
     .invalidArgument, .unauthenticated, .permissionDenied, .failedPrecondition, .alreadyExists, .notFound,
   ]
 
-  /// Joins the cluster. A failed join may be retried: the key stays the same, so the manager repeats an answer that was
-  /// lost.
-  /// - Throws: a manager's refusal or, if none answered, an error that lists each address. Its reason is `notTakenIn`
-  ///   if it is certain that no manager has admitted the node.
+  /// Joins the cluster. A retry is safe: it uses the same key, so the manager recognizes a node that it has admitted.
+  /// - Throws: the error from a manager that refuses the join or, if no manager answers, an error listing each address.
+  ///   The error's `reason` is `notTakenIn` if it is certain that no manager has admitted the node.
   package func run() async throws -> Member {
     var failures: [String] = []
     var isRefused = false

@@ -1,13 +1,13 @@
 import ClusterModel
 import WarrenProto
 
-/// Tracks the tasks that have yet to leave a draining node, from the changes of a task watch. Pure.
+/// Tracks which tasks are still on a draining node. It does no I/O: the caller passes in the task changes.
 package struct DrainProgress: Sendable {
   let node: String
   private(set) var isSynced = false
   package private(set) var most = 0
   private var here: [String: Warren_V1_Task] = [:]
-  /// The pending tasks of the cluster. A task on this node may have to stay until its pending replacement is placed.
+  /// The cluster's unscheduled tasks. They can explain a stuck drain, since a task may stay until it is replaced.
   private var waiting: [String: Warren_V1_Task] = [:]
 
   init(node: String) { self.node = node }

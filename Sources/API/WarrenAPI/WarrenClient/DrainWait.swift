@@ -28,7 +28,7 @@ package struct DrainWait {
     }
   }
 
-  /// Polls the node until it is no longer draining, which the task watch does not report.
+  /// Returns an error once someone cancels the drain. It polls the node, because the task stream does not report that.
   func activation() async throws -> WarrenError {
     while true {
       try await Task.sleep(for: .seconds(1))
@@ -40,7 +40,7 @@ package struct DrainWait {
     }
   }
 
-  /// Watches until the drain is done, and reconnects if need be. Each watch starts with the full state.
+  /// Watches tasks until the drain is done, and reconnects after a lost connection. Each new watch resends all tasks.
   private func follow() async throws {
     while true {
       do {

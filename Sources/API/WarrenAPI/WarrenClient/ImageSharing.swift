@@ -5,9 +5,9 @@ import SwiftProtobuf
 package import WarrenProto
 
 extension Warren_V1_WarrenAPI.ClientProtocol {
-  /// Asks the managers to copy a loaded image from another node to this one.
-  /// - Returns: whether the node now has a usable loaded image of that name. False if no node has the image, or if no
-  ///   manager answers soon, since a node must be able to pull without managers.
+  /// Asks the managers to copy an image to this node from a node on which a user has loaded it.
+  /// - Returns: whether this node now has the image. False if no node has it, and also if no manager answers in time,
+  ///   so that the node can still pull from a registry while the managers are down.
   /// - Throws: if a copy has begun and failed.
   package func loadFromPeer(_ image: MissingImage, on node: NodeID) async throws -> Bool {
     let hasBegun = NIOLockedValueBox(false)

@@ -2,11 +2,11 @@ import ClusterModel
 import Synchronization
 import WarrenProto
 
-/// How far each task's log was printed, so that following can resume after a lost connection.
+/// Remembers the last printed line of each task's log, so that `logs --follow` can resume after a lost connection.
 final class LogPosition: Sendable {
   private struct State {
     var last: [String: LogMark] = [:]
-    /// For each task, the last line printed before a reconnect. Lines up to that mark arrive again, and are skipped.
+    /// Each task's last printed line at the time of a reconnect. The server resends lines up to it; they are skipped.
     var repeated: [String: LogMark] = [:]
   }
 
@@ -16,14 +16,14 @@ final class LogPosition: Sendable {
 
   private let notes = Mutex<Set<String>>([])
 
-  /// - Parameter isTail: whether the request skips the start of the logs.
+  /// - Parameter isTail: whether only the last lines of the logs were requested, as with `--tail`.
   init(isTail: Bool) { self.isTail = isTail }
 
   /// When a daemon last answered; nil if none has answered yet.
   var heard: ContinuousClock.Instant? { heardAt.withLock { $0 } }
   func hear() { heardAt.withLock { $0 = .now } }
 
-  /// Whether this note is new. A note about an unreachable node is sent again on each connection.
+  /// Returns true only the first time that a notice is seen. The server repeats its notices after each reconnect.
   func isNews(_ note: String) -> Bool { notes.withLock { $0.insert(note).inserted } }
 
   /// Records a line, and returns false if it was already printed.
@@ -37,8 +37,8 @@ final class LogPosition: Sendable {
     }
   }
 
-  /// Returns the request with which to resume. It starts at the oldest of the tasks' last printed lines, so that no
-  /// line is missed.
+  /// Returns the request to send after a reconnect. It starts at the last printed line of the task that is furthest
+  /// behind, so that no task's lines are missed.
   func resumed(_ request: Warren_V1_ServiceLogsRequest) -> Warren_V1_ServiceLogsRequest {
     let oldest = state.withLock { state in
       state.repeated = state.last

@@ -2,9 +2,9 @@ import ClusterModel
 package import GRPCCore
 package import WarrenProto
 
-/// Reads the logs of a service or task, each line once.
+/// Streams the logs of a service or task. No line is delivered twice, even after a reconnect.
 package struct LogSubscription: Sendable {
-  /// Runs its argument with a connection to the cluster.
+  /// A function that connects to the cluster and calls `body` with the client.
   package typealias Connect = @Sendable (_ body: (WarrenClient) async throws -> Void) async throws -> Void
 
   let onEntry: @Sendable (Warren_V1_LogEntry) async throws -> Void
@@ -36,7 +36,7 @@ package struct LogSubscription: Sendable {
         // retrying, which still delivers the other tasks' logs.
         let isPartial = heard > begun && heard - begun < Self.brief
         if isPartial { await note("\(error)", position) }
-        // A daemon restarts in under a second, and retrying more often would only slow it down.
+        // A daemon's restart takes under a second. Retrying faster than this would only slow the restart down.
         try await Task.sleep(for: isPartial ? .seconds(2) : .milliseconds(300))
       }
     }
@@ -47,7 +47,7 @@ package struct LogSubscription: Sendable {
   ) async throws {
     try await client.stream { stub in
       try await stub.serviceLogs(request, options: options) { response in
-        // Record the time of contact when the stream ends, not when it starts: it may have been open for hours.
+        // The reconnect timeout counts from the last contact, so record that contact when the stream ends.
         defer { if case .success = response.accepted { position.hear() } }
         for try await entry in response.messages {
           if entry.taskID.isEmpty {

@@ -26,7 +26,7 @@ package struct RequestLimit: ClientInterceptor {
             throw error
           }))
     }
-    // Throw the refusal itself, because the aborted stream would only report that it was cancelled.
+    // If a message was too large, throw that error. The aborted stream itself only reports a cancellation.
     let response: StreamingClientResponse<Output>
     do { response = try await next(request, context) } catch { throw refusal.error.withLock { $0 } ?? error }
     if let error = refusal.error.withLock({ $0 }) { return StreamingClientResponse(of: Output.self, error: error) }
@@ -45,7 +45,7 @@ package struct RequestLimit: ClientInterceptor {
       ))
   }
 
-  /// Why the request was not sent.
+  /// Holds the error for an oversized message, to pass it from the stream's writer to the interceptor.
   private final class Refusal: Sendable {
     let error = Mutex<RPCError?>(nil)
   }

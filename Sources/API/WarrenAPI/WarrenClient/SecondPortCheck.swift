@@ -3,8 +3,8 @@ import GRPCCore
 package import WarrenProto
 
 extension Warren_V1_WarrenAPI.ClientProtocol {
-  /// Asks the leader to check that the other nodes can reach this node's second port.
-  /// - Throws: `failedPrecondition` if the node must not give up its first port to a task.
+  /// Asks the leader to check that other nodes can reach this node on the fallback for one of Warren's own ports.
+  /// - Throws: `failedPrecondition` if Warren must keep the default port, so that no container can publish it.
   package func requireSecondPort(_ port: OwnPort, of node: NodeID) async throws {
     let options = CallOptions.limited(to: .seconds(20))
     var request = Warren_V1_CheckSecondPortRequest()

@@ -2,8 +2,8 @@ import GRPCCore
 import WarrenProto
 
 extension ServiceConfig {
-  /// Unary calls time out after a minute, and streams have no timeout. gRPC fails a call at once if no manager is
-  /// reachable; `WarrenClient.call` does the retrying.
+  /// The gRPC settings of Warren's clients: unary calls time out after a minute, and streams never do. A call fails at
+  /// once if no manager is reachable, and `WarrenClient.call` retries it.
   static var warren: ServiceConfig {
     let streams = Warren_V1_WarrenAPI.Method.descriptors.filter { $0.type != .unary }
     return ServiceConfig(methodConfig: [

@@ -4,12 +4,12 @@ package import GRPCCore
 package struct StaleReads: ClientInterceptor {
   /// The metadata key, which is sent with the value `true`.
   package static let key = "warren-stale"
-  /// Whether the current Swift task's calls may be stale reads, even on a client that does not allow them in general.
+  /// True inside `allowed`, where calls may read stale state even if their client normally requires a quorum.
   @TaskLocal private static var isAllowedInTask = false
 
   let isAlwaysAllowed: Bool
 
-  /// Calls that `body` makes or starts may be answered without a quorum.
+  /// Runs `body` with stale reads allowed, so that a manager can answer its calls without a quorum.
   package static func allowed<Result>(
     isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Result
   ) async rethrows -> Result {

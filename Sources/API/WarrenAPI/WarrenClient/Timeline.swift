@@ -5,7 +5,7 @@ package import WarrenProto
 /// Selects the events that concern a set of services: events of the services and their tasks, and of their deploys,
 /// data and nodes.
 package struct Timeline: Sendable {
-  /// The events of a node that explain what happened to its tasks.
+  /// The kinds of node event to include, because they can explain what happened to the node's tasks.
   private static let nodeActions: Set = [
     "booted", "rebooting", "down", "up", "degraded", "recovered", "disk-low", "disk-recovered", "draining",
   ]
@@ -25,8 +25,8 @@ package struct Timeline: Sendable {
     nodes = Set(tasks.map(\.nodeID))
   }
 
-  /// Whether the event belongs in the timeline. Pass events oldest first, because a node's events are included only
-  /// once one of the services' tasks has been on that node.
+  /// Whether the event concerns the selected services. Pass events oldest first: task events reveal which nodes the
+  /// services ran on, and only those nodes' events are included.
   package mutating func includes(_ event: Warren_V1_Event) -> Bool {
     switch event.kind {
     case .service, .task:
@@ -40,22 +40,22 @@ package struct Timeline: Sendable {
     case .operation: return !stack.isEmpty && event.stack == stack
     case .volume: return volumes.contains(event.id)
     case .node: return nodes.contains(event.id) && Self.nodeActions.contains(event.action)
-    // A gap in the event log concerns every timeline.
+    // Apart from "created", cluster events (such as a gap in the event log) concern all services.
     default: return event.kind == .cluster && event.action != "created"
     }
   }
 }
 
 extension Warren_V1_Event {
-  /// The name of the event's service. Before 0.6.0, a task's event named its service only in the task's name,
-  /// `SERVICE.SLOT`.
+  /// The name of the service that the event concerns. Task events from before 0.6.0 have no field for it, so it is
+  /// taken from the task's name, `SERVICE.SLOT`.
   package var serviceName: String {
     kind == .service ? name : services.first ?? String(name[..<(name.lastIndex(of: ".") ?? name.endIndex)])
   }
 }
 
 extension WarrenClient {
-  /// The timeline of a service or a stack. An unknown name is no error, because a deleted object still has events.
+  /// Returns the event filter for a service or a stack. An unknown name is allowed: deleted objects still have events.
   package func timeline(ofService service: String?, stack: String?, _ options: CallOptions) async throws -> Timeline {
     let found = try await allServices(options).filter {
       [$0.spec.name, $0.id].contains(service) || stack != nil && $0.stack == stack

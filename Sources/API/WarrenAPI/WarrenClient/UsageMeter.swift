@@ -11,7 +11,7 @@ package struct UsageMeter {
 
   package init() {}
 
-  /// Adds a sample, and computes CPU rates from the previous one. A container has no rate until its second sample.
+  /// Adds a sample, and computes CPU rates by comparing it with the previous sample. A new container has no rate yet.
   package mutating func add(_ sample: [Warren_V1_Usage]) {
     let previous = Dictionary(rows.map { ([$0.nodeID, $0.containerID], $0) }) { first, _ in first }
     rows = sample.map { row in
@@ -83,7 +83,7 @@ extension WarrenClient {
     try await call(needing: .stacks) { try await $0.listUsage(Warren_V1_ListUsageRequest(), options: options) }
   }
 
-  /// - Parameter services: empty for all services and all nodes.
+  /// - Parameter services: the services to report. If empty, all services and all nodes are reported.
   package func usageHistory(
     since: Timestamp, points: Int, of services: [String], _ options: CallOptions
   ) async throws -> Warren_V1_ListUsageResponse {

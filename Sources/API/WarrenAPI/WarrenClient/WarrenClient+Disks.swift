@@ -3,7 +3,7 @@ import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
-  /// - Parameter node: nil measures every worker.
+  /// - Parameter node: the node whose disks to measure; nil for all workers.
   package func measureDisks(_ query: DiskQuery, on node: String? = nil) async throws -> [Warren_V1_DiskReport] {
     var request = query.wire
     request.node = node ?? ""

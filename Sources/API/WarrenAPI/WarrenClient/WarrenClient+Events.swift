@@ -3,7 +3,7 @@ import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
-  /// A stream of wake-ups, each for one or more changes. A lost connection also wakes the reader, and is retried.
+  /// Yields when objects of these kinds change; changes may be coalesced. A lost connection yields too, and is retried.
   package func changes(kinds: [Warren_V1_ObjectKind]) -> AsyncStream<Void> {
     let (wakeUps, send) = AsyncStream.makeWakeUps()
     let reader = Task {

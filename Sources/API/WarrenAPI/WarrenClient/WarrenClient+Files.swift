@@ -4,7 +4,7 @@ import SwiftProtobuf
 package import WarrenProto
 
 extension WarrenClient {
-  /// - Parameter contents: the bytes of the files that `sync` lists as its contents.
+  /// - Parameter contents: the concatenated data of the files that `sync` uploads.
   package func syncFiles(
     _ sync: FileSync, contents: [UInt8] = [], to volume: String, _ options: CallOptions
   ) async throws -> Warren_V1_SyncFilesResponse {

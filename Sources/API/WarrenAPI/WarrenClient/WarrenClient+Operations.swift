@@ -3,7 +3,7 @@ package import GRPCCore
 import SwiftProtobuf
 package import WarrenProto
 
-/// These calls throw an error with the reason `managersTooOld` if any manager is too old to support operations.
+/// These calls start or inspect multi-step operations. They throw `managersTooOld` if a manager lacks that feature.
 extension WarrenClient {
   package func deleteStacks(
     _ names: [String], withVolumes: Bool, now: Bool = false, _ options: CallOptions
@@ -17,7 +17,7 @@ extension WarrenClient {
     return try await call(needing: .operations) { try await $0.deleteStacks(request, options: options) }.operations
   }
 
-  /// - Parameter node: empty lets the leader choose.
+  /// - Parameter node: the node to move the volume to. If empty, the leader chooses a node.
   package func startMove(
     ofVolume name: String, to node: String, _ options: CallOptions
   ) async throws -> Warren_V1_Operation {
@@ -29,8 +29,8 @@ extension WarrenClient {
     return try await call(needing: .operations) { try await $0.startVolumeMove(request, options: options) }.operation
   }
 
-  /// - Parameter confirmed: the failover that the user has confirmed; nil for a dry run, which returns the failover to
-  ///   confirm.
+  /// - Parameter confirmed: pass nil for a dry run, which returns the planned failover. Once the user has confirmed
+  ///   that plan, pass it here to start the failover.
   package func startFailover(
     ofVolume name: String, confirmed: Warren_V1_Failover?, _ options: CallOptions
   ) async throws -> Warren_V1_StartFailoverResponse {

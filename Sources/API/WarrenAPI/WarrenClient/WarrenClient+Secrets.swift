@@ -3,8 +3,8 @@ package import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
-  /// Makes a call that needs feature level `level`. If the answering manager does not implement the call, the error
-  /// names every manager that is below that level.
+  /// Makes a call that only managers at feature level `level` or later support. If the call fails as unimplemented, the
+  /// error lists the managers that need an upgrade.
   package func call<Result: Sendable>(needing level: FeatureLevel, _ body: (Stub) async throws -> Result) async throws
     -> Result
   {
@@ -42,8 +42,8 @@ extension WarrenClient {
     return try await call(needing: .secrets) { try await $0.deleteSecret(request, options: options) }
   }
 
-  /// The spec as a manager would store it now: each unpinned secret is pinned to its current version. This fails on a
-  /// manager that is too old for secrets.
+  /// Returns the spec with each unversioned secret reference set to the secret's current version, as a manager would
+  /// store it. Throws if the spec has such a reference and the manager is too old to support secrets.
   package func pinningSecrets(of spec: ServiceSpec, _ options: CallOptions) async throws -> ServiceSpec {
     var current: [ClusterSecret.Kind: [String: ClusterSecret]] = [:]
     for (use, reference) in spec.task.container.secretReferences where !reference.isPinned {

@@ -17,9 +17,9 @@ extension WarrenClient {
   }
 
   /// - Parameters:
-  ///   - current: the deploy that the caller saw. If another deploy has become current since, the call fails with a
-  ///     conflict.
-  ///   - deploy: the deploy to return to; nil for the previous one.
+  ///   - current: the number of the deploy that the caller believes is current. If it no longer is, the call fails with
+  ///     a conflict.
+  ///   - deploy: the number of the deploy to roll back to; nil for the previous deploy.
   package func rollBackStack(
     _ name: String, from current: UInt64, to deploy: UInt64?, _ options: CallOptions
   ) async throws -> Warren_V1_RollBackStackResponse {

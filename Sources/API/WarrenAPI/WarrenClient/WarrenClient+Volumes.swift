@@ -24,8 +24,8 @@ extension WarrenClient {
     return try await allPages(of: request, options)
   }
 
-  /// Returns the volumes in the nodes' trash, by name. Throws if a manager is too old, since an older manager would
-  /// list the live volumes instead.
+  /// Returns the deleted volumes that nodes still keep in their trash, sorted by name. Throws if a manager is too old
+  /// for this request, because that manager would list the live volumes instead.
   package func deletedVolumes(
     sizes: Bool = false, _ options: CallOptions
   ) async throws -> Warren_V1_ListVolumesResponse {

@@ -17,10 +17,10 @@ package struct WarrenClient: Sendable {
     case network(ManagerReach)
   }
 
-  /// The generated calls; use them inside `call` and `stream`.
+  /// The generated gRPC client. Use it only inside `call` and `stream`.
   package let stub: Stub
   private let way: Way
-  /// How long `call` goes on trying while no manager answers.
+  /// How long `call` keeps retrying while no manager answers.
   package var patience: Duration
 
   /// Connects to the manager on this machine for as long as `body` runs. A lost connection is reopened.
@@ -37,7 +37,7 @@ package struct WarrenClient: Sendable {
     }
   }
 
-  /// Connects to a manager's socket until the process ends.
+  /// Returns a client for a manager's unix socket that stays connected for the life of the process.
   /// - Parameter backoff: the pauses between attempts to reconnect.
   package static func lasting(to socketPath: String, backoff: ClosedRange<Duration>) throws -> WarrenClient {
     let executor = EventLoopExecutor(MultiThreadedEventLoopGroup.singleton.next())
@@ -52,9 +52,9 @@ package struct WarrenClient: Sendable {
     try HTTP2ClientTransport.Posix(
       target: .unixDomainSocket(path: socketPath, authority: "localhost"), transportSecurity: .plaintext,
       config: .defaults { config in
-        // Use a small window. While the socket is unwritable, swift-nio-http2 1.46 queues a window update for each
-        // frame that it reads. With the default window of 8 MiB, those updates add up to an overflow, which ends the
-        // connection.
+        // Use a small flow control window. While the socket is unwritable, swift-nio-http2 1.46 queues a WINDOW_UPDATE
+        // for each frame that it reads. With the default of 8 MiB, their sum overflows the window, and the connection
+        // fails.
         config.http2.targetWindowSize = ManagerReach.windowSize
         config.connection.flushCoalescing = nil
         config.connection.maxIdleTime = nil
@@ -83,10 +83,10 @@ package struct WarrenClient: Sendable {
     GRPCClient(transport: transport, interceptors: [RequestLimit(), StaleReads(isAlwaysAllowed: mayBeStale)])
   }
 
-  /// Makes a unary call, and retries within `patience` while no manager answers.
+  /// Makes a unary call. While no manager answers, it retries until the `patience` timeout expires.
   ///
-  /// A call may have run although its answer was lost. So a call that changes something must carry a request id that is
-  /// created outside `body`.
+  /// A retry may repeat a call that took effect but whose response was lost. A call that changes state must therefore
+  /// carry a request id, created outside `body` so that every attempt sends the same id.
   package func call<Result: Sendable>(
     isolation: isolated (any Actor)? = #isolation, _ body: (Stub) async throws -> Result
   ) async throws -> Result {
@@ -116,8 +116,8 @@ package struct WarrenClient: Sendable {
     }
   }
 
-  /// Checks whether a lost connection was caused by a refused certificate. A manager closes the connection without a
-  /// reason, so this makes a second call, whose error gives the reason.
+  /// Returns the certificate error behind a lost connection, or nil if there is none. A manager that refuses a
+  /// certificate closes the connection without saying why, so this makes another call to get the reason.
   private func refusal(behind error: RPCError) async -> WarrenError? {
     guard case .network = way, error.code == .unavailable, error.detail == nil else { return nil }
     var brief = self

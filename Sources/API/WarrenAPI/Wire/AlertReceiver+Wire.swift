@@ -16,7 +16,7 @@ extension AlertReceiver {
     unknown = UnknownFields(of: wire)
   }
 
-  /// Creates a receiver from a request, without the URL, which the caller must seal.
+  /// Creates an alert receiver from a request. The URL is left out: the caller must encrypt it and then set it.
   package init(id: ID, _ request: Warren_V1_AddAlertRequest) throws(WarrenError) {
     self.init(id: id, name: request.name)
     format = try Format(wire: request.format, default: .json, field: "AddAlertRequest.format")

@@ -57,8 +57,8 @@ package struct AssignmentAssembly: Sendable {
 
   package init() {}
 
-  /// Adds a part, and returns the assignment if that was its last part.
-  /// - Throws: `invalidArgument` for a part that does not fit those before it, or a task that this version cannot read.
+  /// Adds one message of a worker's assignment. Returns the whole assignment after the last message, otherwise nil.
+  /// - Throws: `invalidArgument` if the message contradicts earlier ones, or has a task that this version cannot read.
   package mutating func add(_ part: Warren_V1_AssignmentPart) throws(WarrenError) -> Assignment? {
     if let partial, partial.isComplete != part.complete {
       throw WarrenError(

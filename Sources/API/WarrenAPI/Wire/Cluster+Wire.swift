@@ -19,7 +19,7 @@ extension Cluster {
       restoration = Restoration(from: Timestamp(wire: wire.restoredFrom), at: Timestamp(wire: wire.restoredAt))
     }
     featureLevel = FeatureLevel(rawValue: wire.featureLevel)
-    // Refuse a newer cluster: a manager that applied its log would drop the fields that it does not know.
+    // Refuse a cluster that uses newer features. This manager would drop unknown fields when it applied the Raft log.
     if featureLevel > .current {
       throw WarrenError(
         .invalidArgument, "the cluster uses \(featureLevel.features), which this version lacks; upgrade Warren here")

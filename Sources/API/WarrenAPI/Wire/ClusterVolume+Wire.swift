@@ -160,7 +160,7 @@ extension NodeData.PathState {
 
 extension VolumeImport {
   package init(wire: Warren_V1_VolumeOperation) {
-    // A manager of version 0.2.0 sends no `record`, only the data id and the name.
+    // A 0.2.0 manager does not send the `record` field, so fall back to the `dataID` and `name` fields.
     self.init(wire.hasRecord ? VolumeCopy(wire: wire.record) : VolumeCopy(dataID: wire.dataID, name: wire.name))
     stripComponents = Int(wire.stripComponents)
     replaces = wire.replaces.isEmpty ? nil : wire.replaces
@@ -178,13 +178,13 @@ extension VolumeImport {
 }
 
 extension Warren_V1_Task {
-  /// The same rule as `ClusterTask.isPinned`, on the wire message.
+  /// Whether the task must stay on its node, usually because its data is there. Mirrors `ClusterTask.isPinned`.
   package var isPinned: Bool {
     let createsPath = spec.container.mounts.contains { $0.create && !$0.readOnly }
     return slot > 0 && (spec.pin || createsPath || (volumes + paths).contains(where: \.pins))
   }
 
-  /// The data that keeps a pinned task on its node, in words for users.
+  /// Names the volume or path that ties this task to its node, for messages to the user.
   package var pinnedData: String {
     volumes.first(where: \.pins).map { "volume \($0.name)" } ?? paths.first(where: \.pins)?.path ?? "its data"
   }

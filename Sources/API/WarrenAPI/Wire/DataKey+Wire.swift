@@ -2,7 +2,7 @@ import ClusterModel
 import WarrenProto
 
 extension DataKey {
-  /// Nil for a kind that a later version has added.
+  /// Returns nil if the key's kind is unknown to this version of Warren.
   init?(wire: Warren_V1_DataKey) {
     guard let kind = UInt8(exactly: wire.kind.rawValue).flatMap(Kind.init) else { return nil }
     self.init(kind, scope: wire.scope, slot: Int(wire.slot), name: wire.name)

@@ -42,8 +42,8 @@ extension TerminalSize {
 }
 
 extension ExecInput {
-  /// Returns nil for a message without input, which callers ignore.
-  /// - Throws: `invalidArgument` for a second `start`.
+  /// Returns nil if the message carries no input. Callers skip such a message.
+  /// - Throws: `invalidArgument` for a `start` message, which is allowed only at the beginning of the stream.
   package init?(wire: Warren_V1_ExecRequest) throws(WarrenError) {
     switch wire.input {
     case .stdin(let bytes): self = .stdin(Array(bytes))
@@ -70,7 +70,7 @@ extension ExecInput {
 }
 
 extension ExecOutput {
-  /// Returns nil for a message without output, which callers ignore.
+  /// Returns nil if the message carries no output. Callers skip such a message.
   package init?(wire: Warren_V1_ExecResponse) {
     switch wire.output {
     case .stdout(let bytes): self = .stdout(Array(bytes))

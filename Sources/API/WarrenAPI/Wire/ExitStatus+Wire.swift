@@ -4,10 +4,10 @@ package import WarrenProto
 extension ExitStatus {
   package init(wire: Warren_V1_ExitStatus) {
     let legacy = Cause(legacyReason: wire.reason)
-    // An unknown cause from a later release must not make the report unreadable.
+    // If a newer release sent a cause that this one does not know, derive the cause from the `reason` text instead.
     let given = try? Cause(wire: wire.cause, default: legacy, field: "ExitStatus.cause")
-    // When a 0.3.0 worker stops a task, it updates `reason` but leaves `cause` stale, since it does not know that
-    // field. So in this case trust the reason.
+    // A 0.3.0 worker does not know the `cause` field, so it updates only `reason` when it stops a task. If `reason`
+    // says that the task was stopped on request, ignore `cause`, which may be out of date.
     let cause = legacy == .stoppedOnRequest ? legacy : given ?? legacy
     self.init(code: wire.code, cause: cause, reason: wire.reason, at: Timestamp(wire: wire.at))
     lastLines = wire.lastLines

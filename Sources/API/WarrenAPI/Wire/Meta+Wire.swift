@@ -18,7 +18,7 @@ extension Meta {
 }
 
 extension Identifier {
-  /// Nil for a field that is not set.
+  /// Returns nil for an empty string, which is how protobuf represents an unset field.
   init?(wire: String) {
     if wire.isEmpty { return nil }
     self.init(wire)

@@ -8,7 +8,7 @@ extension NodeImage {
       createdAt: Timestamp(wire: wire.createdAt), inUse: wire.inUse)
   }
 
-  /// - Parameter node: where the image is.
+  /// - Parameter node: the node that has the image.
   package func wire(on node: NodeID) -> Warren_V1_Image {
     .with {
       $0.reference = reference

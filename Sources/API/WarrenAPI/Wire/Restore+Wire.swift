@@ -62,7 +62,7 @@ extension SnapshotFetch {
     isInTrash = wire.isInTrash
   }
 
-  /// The request for a node, which needs only the snapshot's id and top entry.
+  /// The message that asks a node to download a backup snapshot. It includes only the snapshot's `id` and `top` fields.
   package var wire: Warren_V1_SnapshotFetch {
     .with {
       $0.access = access.wire

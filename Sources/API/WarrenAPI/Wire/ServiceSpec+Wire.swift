@@ -8,7 +8,7 @@ extension ServiceSpec {
       case .replicated(let replicated): .replicated(replicas: Int(replicated.replicas))
       case .global: .global
       case nil:
-        // A newer version's mode arrives as an unknown field. Assuming the default would start the wrong tasks.
+        // The mode may be one that only a newer version knows. Using the default mode would start the wrong tasks.
         throw WarrenError(
           .invalidArgument,
           "service \(wire.name.quoted) has no mode that this version of Warren knows; give replicated or global, or upgrade Warren here"

@@ -3,7 +3,7 @@ import FoundationEssentials
 package import WarrenProto
 
 extension StandbyPolicy {
-  /// - Parameter base: supplies the fields that are absent.
+  /// - Parameter base: the policy that supplies a value for each field that the message omits.
   package init(wire: Warren_V1_StandbyPolicy, base: StandbyPolicy = StandbyPolicy()) throws(WarrenError) {
     self = base
     if wire.hasNodeID { node = NodeID(wire: wire.nodeID) }
@@ -73,7 +73,7 @@ extension StandbyGroup {
 }
 
 extension PrimaryFault {
-  /// Returns nil if the kind is unset or unknown to this version. The leader then detects the fault again.
+  /// Returns nil if the fault's kind is unset or unknown. That is safe, because the leader detects the fault again.
   init?(wire: Warren_V1_PrimaryFault) {
     guard let kind = Kind(rawValue: UInt8(clamping: wire.kind.rawValue)) else { return nil }
     self.init(kind, since: Timestamp(wire: wire.since))

@@ -44,8 +44,8 @@ extension TaskStatus {
       if let health { $0.health = health.wire }
       if let imageCheck { $0.imageCheck = imageCheck.wire }
       $0.standby = isStandby
-      // Send a loaded image's digest in a separate field. If it were in `image_digest`, an older leader would make
-      // other nodes try to pull the image.
+      // The digest of an image that was loaded from an archive goes in its own field. An older leader assumes that
+      // `image_digest` is in a registry, and would tell other nodes to pull it.
       if isImageLoaded { $0.loadedDigest = imageDigest } else { $0.imageDigest = imageDigest }
       $0.mountedVolumes = hasMountedVolumes
       $0.anonymousVolumes = anonymousVolumes

@@ -4,7 +4,7 @@ package import SwiftProtobuf
 extension Timestamp {
   /// Clamps the time to the range of 64-bit nanoseconds, which is 1677 to 2262.
   package init(wire: Google_Protobuf_Timestamp) {
-    // Round the seconds towards zero first, so that a time just inside the range does not overflow on the way.
+    // Round negative seconds towards zero. Otherwise a time near the lower limit overflows before `nanos` is added.
     let backwards = wire.seconds < 0 && wire.nanos > 0
     let whole = Timestamp(seconds: backwards ? wire.seconds + 1 : wire.seconds).nanosecondsSinceEpoch
     let (sum, overflow) = whole.addingReportingOverflow(Int64(wire.nanos) - (backwards ? 1_000_000_000 : 0))

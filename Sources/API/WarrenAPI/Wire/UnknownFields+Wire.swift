@@ -2,8 +2,8 @@ import ClusterModel
 import SwiftProtobuf
 
 extension UnknownFields {
-  /// Keeps the fields of a message that this version does not know. If they include a protobuf group, all are dropped:
-  /// proto3 has no groups, and deeply nested groups would push the stored object past the readers' depth limit.
+  /// Saves the message's unknown fields. Saves nothing if they contain a protobuf group: proto3 never writes groups,
+  /// and deeply nested groups could make the stored object exceed the parser's depth limit.
   init(of message: some SwiftProtobuf.Message) {
     let data = message.unknownFields.data
     var flat = BinaryDecodingOptions()
@@ -15,10 +15,10 @@ extension UnknownFields {
 }
 
 extension SwiftProtobuf.Message {
-  /// Puts fields back that were kept by `UnknownFields(of:)`.
+  /// Adds the unknown fields that `UnknownFields(of:)` saved back to this message.
   mutating func restore(_ unknown: UnknownFields) {
     if unknown.bytes.isEmpty { return }
-    // Cannot fail: the parser itself delimited these bytes when the message was read.
+    // The merge cannot fail, because the protobuf parser has already accepted these bytes once.
     try? merge(serializedBytes: unknown.bytes)
   }
 }

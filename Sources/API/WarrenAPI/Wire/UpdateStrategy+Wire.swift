@@ -5,7 +5,7 @@ import WarrenProto
 extension UpdatePolicy.Strategy {
   private enum Name: UInt8 { case rolling = 1, blueGreen, canary }
 
-  /// - Parameter message: the name of the message that has these fields, for errors.
+  /// - Parameter message: the name of the enclosing protobuf message, to show in errors.
   init(
     _ strategy: Warren_V1_UpdateStrategy, keep: Google_Protobuf_Duration, weights: [UInt32], of message: String
   ) throws(WarrenError) {

@@ -42,7 +42,7 @@ extension UsageSeries {
     self.init(service: wire.isNode ? "" : wire.name, periods: wire.periods.map(UsagePeriod.init(wire:)))
   }
 
-  /// - Parameter node: used as the series' name if the series is for a whole machine, not for a service.
+  /// - Parameter node: the node that was measured. A series for the whole machine is named after it.
   package func wire(on node: NodeID) -> Warren_V1_UsageSeries {
     .with {
       $0.name = service.isEmpty ? node.rawValue : service

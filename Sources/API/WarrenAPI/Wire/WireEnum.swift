@@ -5,14 +5,14 @@ import SwiftProtobuf
 
 extension SwiftProtobuf.Enum where RawValue == Int {
   init(_ value: some RawRepresentable<UInt8>) {
-    // Open enums of proto3 accept every number.
+    // The fallback is never used, because a proto3 enum can hold any number.
     self = Self(rawValue: Int(value.rawValue)) ?? Self()
   }
 }
 
 extension RawRepresentable where RawValue == UInt8 {
   /// - Parameters:
-  ///   - fallback: the value for "not given" (0); nil if the field is required.
+  ///   - fallback: the value to use if the field is unset (0); nil if the field is required.
   ///   - field: the field's path in api/proto, such as `TaskSpec.network`, for errors.
   /// - Throws: `invalidArgument` for a number this version does not know. Guessing would change what was asked for, and
   ///   would overwrite the newer value when the object is stored again.
