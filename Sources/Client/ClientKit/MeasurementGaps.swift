@@ -2,9 +2,9 @@ import ClusterModel
 import CommandKit
 package import WarrenProto
 
-/// Reports the parts of their disks that the nodes could not measure.
+/// Warns when nodes could not measure all of their disk usage.
 package enum MeasurementGaps {
-  /// Prints a warning for each gap.
+  /// Prints a warning for each item that a node could not measure.
   /// - Throws: `unavailable` if no node measured anything.
   package static func report(in reports: [Warren_V1_DiskReport]) throws {
     let notes = reports.flatMap { report in report.notes.map { "node \(report.nodeID): \($0)" } }

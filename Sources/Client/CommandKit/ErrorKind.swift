@@ -1,7 +1,7 @@
 import ClusterModel
 import GRPCCore
 
-/// The few kinds of failure that commands react to, regardless of the layer that reports them.
+/// A coarse classification of errors, so that commands need not know which layer threw an error.
 package enum ErrorKind: Equatable {
   case notFound, conflict, unavailable, other
 

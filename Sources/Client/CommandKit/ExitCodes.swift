@@ -4,7 +4,7 @@ import GRPCCore
 import GRPCSupport
 import Manifests
 
-/// The process's exit status: a contract with scripts.
+/// The exit statuses of `warren`. Scripts depend on them, so they must not change.
 package enum ExitCodes {
   package static let failed: Int32 = 1
   static let usage: Int32 = 2
@@ -31,7 +31,7 @@ package enum ExitCodes {
 
   static func code(of code: RPCError.Code) -> Int32 { self.code(of: WarrenError.Code(code)) }
 
-  /// Returns an error's message, if it has one, and its exit status. `root` formats the argument parser's errors.
+  /// Returns the message to print for an error, if any, and the exit status. `root` is needed to format usage errors.
   package static func outcome(of error: any Error, root: any ParsableCommand.Type) -> (message: String?, code: Int32) {
     switch error {
     case let error as WarrenError: return ("error: \(flat(error.description))", code(of: error.code))
@@ -44,7 +44,7 @@ package enum ExitCodes {
     let parsed = root.exitCode(for: error)
     if parsed == .success { return (root.fullMessage(for: error), 0) }
     guard parsed == .validationFailure else { return ("error: \(flat(root.message(for: error)))", failed) }
-    // Keep the error to one line: leave out the parser's usage text, and take only its pointer to the help.
+    // Keep the error to one line: drop ArgumentParser's usage text, except for its "See … --help" hint.
     let lines = root.fullMessage(for: error).split(separator: "\n").map(String.init)
     var message = root.message(for: error)
     if message.hasSuffix(".") { message.removeLast() }
@@ -55,9 +55,9 @@ package enum ExitCodes {
     let help =
       lines.last { $0.hasPrefix("  See '") }.map { $0.trimmingPrefix("  See ").description }
       ?? "'\(root._commandName) --help' for more"
-    // The URL of an alert is a credential.
+    // Mask URLs in the errors of `warren alert`, because a webhook URL is a credential.
     if help.hasPrefix("'warren alert") { message.replace(/:\/\/[^\s']+/, with: "://***") }
-    // Hide shorter hex strings too: an argument may be half of a token that was pasted with a space in it.
+    // Mask hex strings from 16 digits up: a join token pasted with a stray space arrives as two shorter arguments.
     return ("error: \(flat(message, hiding: 16)); see \(help)", usage)
   }
 
@@ -65,13 +65,13 @@ package enum ExitCodes {
     withoutTokens(TextTable.singleLine(text).split(separator: " ").joined(separator: " "), from: length)
   }
 
-  /// Masks join tokens in an error message, as when a token was given as the wrong argument. Digests look like tokens,
-  /// and are recognised by the text around them.
-  /// - Parameter length: the shortest hexadecimal string that counts as a token. Serial numbers have up to 40 digits.
+  /// Masks join tokens in an error message, which may quote a token that was passed as the wrong argument. SHA-256
+  /// digests look the same, but are recognised by their surrounding text and left visible.
+  /// - Parameter length: the shortest hex string to mask. Use 41 to keep certificate serial numbers visible.
   private static func withoutTokens(_ text: String, from length: Int) -> String {
     func isDigest(_ number: Substring) -> Bool {
       let before = text[..<number.startIndex]
-      // Image archives and restic's repositories name their files after digests.
+      // A hex string after one of these prefixes is a digest, as in image archives and restic repositories.
       let leads = ["sha256:", "sha256/", "pack ", "blob ", "tree ", "want ", "data/", "index/", "snapshots/"]
       return (leads + ["data/\(number.prefix(2))/"]).contains(where: before.hasSuffix)
         || before.contains(/want [0-9a-f]{64}, got $/)

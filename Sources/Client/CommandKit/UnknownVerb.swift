@@ -10,7 +10,7 @@ package enum UnknownVerb {
     var path = root._commandName
     for word in arguments {
       let children = command.configuration.subcommands
-      // An argument that is not a plain word may be a token, which must never be shown.
+      // Stop at an argument that is not a plain word: it may be a join token, which the error must not quote.
       guard !children.isEmpty, word != "help", word.wholeMatch(of: /[A-Za-z][A-Za-z-]{0,23}/) != nil else { return nil }
       guard let child = command.subcommand(named: word) else {
         let guesses = guesses(for: word.lowercased(), under: command, at: path).map { "'\($0)'" }

@@ -2,7 +2,7 @@
 package enum DashboardAction: String, CaseIterable, Sendable {
   /// Scales a service. The action's value is the number of replicas.
   case scale
-  /// Replaces a service's tasks by its update policy.
+  /// Replaces a service's tasks with new ones in a rolling update.
   case restart
   /// Restarts a service's containers in place.
   case restartContainers = "restart-containers"
@@ -13,8 +13,8 @@ package enum DashboardAction: String, CaseIterable, Sendable {
   case stopStack = "stop-stack"
   case restartStack = "restart-stack"
   case updateStack = "update-stack"
-  /// Rolls a stack back. The action's value is the number of the deploy that the page shows as current, so that a stale
-  /// page cannot undo a later deploy.
+  /// Rolls a stack back. The action's value is the deploy number that the page shows as current. The rollback is
+  /// refused if there has been a later deploy, so an outdated page cannot undo it.
   case rollBackStack = "rollback-stack"
   case backUpStack = "backup-stack"
   /// Silences alerts. The action's value is a number of hours; 0 ends the silence.

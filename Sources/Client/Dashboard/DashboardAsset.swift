@@ -1,4 +1,4 @@
-/// A file of `Assets`, which the build embeds in the binary.
+/// A static file of the web dashboard. The build embeds these files from the `Assets` directory in the binary.
 struct DashboardAsset {
   private static let scripts: [String: [UInt8]] = [
     "actions.js": PackageResources.actions_js,

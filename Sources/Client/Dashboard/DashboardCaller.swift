@@ -1,8 +1,8 @@
 import GRPCCore
 package import WarrenProto
 
-/// The user of a page, with the user's permissions. The permissions only decide which buttons and feed parts are shown;
-/// the managers still check every call.
+/// The dashboard's logged-in user and that user's permissions. The dashboard uses the permissions only to hide buttons
+/// and data; the managers enforce them on every call.
 package struct DashboardCaller: Encodable, Sendable {
   private var name = ""
   private var role = ""
@@ -11,7 +11,7 @@ package struct DashboardCaller: Encodable, Sendable {
   /// The raw values of the actions that get a button.
   private var actions: [String] = []
 
-  /// - Parameter caller: nil if the manager is too old to report the caller. All methods are then assumed allowed.
+  /// - Parameter caller: the user as reported by the manager. If nil (an old manager), all RPCs are assumed allowed.
   package init(_ caller: Warren_V1_GetCallerResponse?, isReadOnly: Bool = false) {
     methods = caller?.methods ?? Warren_V1_WarrenAPI.Method.descriptors.map(\.method)
     if let caller {

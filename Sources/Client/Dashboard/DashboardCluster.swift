@@ -4,11 +4,11 @@ import SwiftProtobuf
 package import WarrenAPI
 import WarrenProto
 
-/// The dashboard's backend: the same calls that the commands make.
+/// Implements the dashboard's backend with the same API calls that the command line makes.
 package struct DashboardCluster: DashboardBackend {
   let call: CallOptions
   let connect: LogSubscription.Connect
-  /// Each log stream has a connection of its own, except through SSH.
+  /// Opens a separate connection for each log stream. Over SSH, all streams share one connection instead.
   let connectForLogs: LogSubscription.Connect
 
   package init(
@@ -33,7 +33,7 @@ package struct DashboardCluster: DashboardBackend {
 
   package func backUp(stack: String, send: @escaping Send) async {
     let (events, report) = AsyncStream.makeStream(of: BackupEvent.self, bufferingPolicy: .bufferingNewest(1))
-    // A manager cancels the backup when the RPC ends, so the RPC must outlive the browser's request.
+    // Use an unstructured task, so that closing the page does not cancel the RPC, which would abort the backup.
     Task {
       var event = BackupEvent()
       do {
@@ -104,9 +104,9 @@ package struct DashboardCluster: DashboardBackend {
     _ = try await client.call { try await $0.updateService(request, options: call) }
   }
 
-  /// Stops, starts or restarts a stack, as `compose` does. Services that were never started, such as a tool that
-  /// `compose run` created, are skipped unless the stack has no others. A restart also skips active scheduled jobs,
-  /// because it would end the current run without repeating it.
+  /// Stops, starts or restarts a stack's services. It skips services that were never started, such as those created by
+  /// `compose run`, unless the stack has no other services. A restart also skips active scheduled jobs, because it
+  /// would abort a job's current run and not repeat that run.
   private func control(
     _ action: Warren_V1_ControlServicesRequest.Action, stack: String, with client: WarrenClient
   ) async throws {

@@ -1,10 +1,10 @@
-/// A feed that a page subscribes to. Every page follows `cluster`. It may also follow one feed for its current view,
-/// and one for its charts.
+/// A stream of updates that a dashboard page subscribes to. Every page subscribes to `cluster`. A page may add one feed
+/// for its current view, and one for its charts.
 package enum DashboardFeed: Sendable, Equatable {
   case cluster, overview, peers, volumes, events
   case service(String)
   case stack(String)
-  /// A service's log. With `search`, the feed has the matching lines of the whole log, and no new lines.
+  /// Follows a service's log. With `search`, it instead sends the existing lines that match, and does not follow.
   case logs(service: String, search: String?)
   case stackLogs(String, search: String?)
   case history(days: Int, service: String?, stack: String?)

@@ -7,7 +7,7 @@ import WarrenProto
 
 /// Sends one browser the API's messages as JSON.
 struct DashboardFeeds: Sendable {
-  /// How far the overview and a stack's timeline look back.
+  /// How many days of events are shown on the overview page and in a stack's timeline.
   private static let timelineDays = 7
 
   let cluster: DashboardCluster
@@ -35,7 +35,7 @@ struct DashboardFeeds: Sendable {
     }
   }
 
-  /// Runs the feed's parts until `main` ends. The browser then reconnects, and starts afresh.
+  /// Runs `main` and `others` concurrently, and cancels `others` when `main` ends. The browser then reconnects.
   private func run(_ main: () async -> Void, beside others: [@Sendable () async -> Void]) async {
     await withDiscardingTaskGroup { group in
       for part in others { group.addTask { await part() } }
@@ -85,8 +85,8 @@ struct DashboardFeeds: Sendable {
     }
   }
 
-  /// Sends the volumes with their sizes. Sizes are costly to measure, so they are refreshed less often than standby
-  /// ages.
+  /// Sends the volumes to the browser. Their sizes are costly to measure, so they are refreshed less often than the
+  /// status of their standby copies.
   private func volumes() async {
     await parts.follow("volumes", watching: [.volume], every: .seconds(60)) {
       try await client.allVolumes(sizes: true, call).json()
@@ -139,7 +139,7 @@ struct DashboardFeeds: Sendable {
     }
   }
 
-  /// Sends the stack's latest update, restore or drill. It polls, because no event reports their progress.
+  /// Sends the stack's latest update, restore or test restore. It polls, because no event reports their progress.
   private func operation(ofStack name: String) async {
     await parts.follow("operations", every: .seconds(2)) {
       let kinds: [Warren_V1_OperationKind] = [.updateStack, .restoreBackup, .drill]

@@ -10,13 +10,13 @@ import X509
 
 /// Serves the dashboard with a login, over HTTPS.
 package struct DashboardServer: Sendable {
-  /// Everything that the server process is given. It includes no node key, and no credential that a manager accepts.
+  /// The server process's whole configuration. By design it has no node key or other credential that a manager accepts.
   package struct Configuration: Codable, Equatable, Sendable {
     package var listen = ""
     /// The certificate chain and its key, in PEM.
     package var chain = ""
     package var key = ""
-    /// The `SealingKeyring.text` of the keys for invitations and tokens.
+    /// The keys that encrypt invitation codes and login tokens, in the format of `SealingKeyring.text`.
     package var loginKeys = ""
     package var cluster = ""
     /// The root certificates of the cluster, in DER.
@@ -27,8 +27,8 @@ package struct DashboardServer: Sendable {
     package init() {}
   }
 
-  /// The connection limit. A visible browser tab holds three connections. The limit also leaves room for
-  /// unauthenticated clients, which time out when idle.
+  /// The most concurrent connections. It allows for three per visible browser tab, with room to spare for
+  /// unauthenticated clients, which are disconnected when idle.
   private static let connectionLimit = 2048
 
   private let routes: LoginRoutes
@@ -46,12 +46,12 @@ package struct DashboardServer: Sendable {
       privateKey: .privateKey(try NIOSSLPrivateKey(bytes: Array(configuration.key.utf8), format: .pem)))
     settings.minimumTLSVersion = .tlsv12
     settings.applicationProtocols = ["http/1.1"]
-    // No client certificate is asked for, so the system's roots are not loaded.
+    // The server does not verify client certificates, so skip loading the system's root certificates.
     settings.trustRoots = .certificates([])
     tls = try NIOSSLContext(configuration: settings)
   }
 
-  /// Serves until it is cancelled. It logs no request.
+  /// Serves the dashboard until the task is cancelled. Requests are not logged.
   package func run(on descriptor: CInt, listening: @Sendable () -> Void) async throws {
     let logger = Logger(label: "dashboard") { _ in SwiftLogNoOpLogHandler() }
     var server = HTTPServer(connectionLimit: Self.connectionLimit, timeout: .seconds(10), logger: logger) {

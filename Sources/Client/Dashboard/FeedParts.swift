@@ -3,19 +3,19 @@ import GRPCCore
 import WarrenAPI
 import WarrenProto
 
-/// Keeps the parts of one feed up to date. A part is sent in full whenever it has changed. If a part cannot be read, a
-/// `failure` event is sent instead.
+/// Keeps a browser up to date with the named parts of a feed, such as `volumes`. A part is resent in full whenever it
+/// changes. If a part cannot be read, the browser gets a `failure` event instead.
 struct FeedParts: Sendable {
-  /// The event that ends a feed, because its context was revoked or has expired.
+  /// The event that tells the browser that its login was revoked or has expired. It ends the feed.
   static let logout = "logout"
 
   let client: WarrenClient
   let caller: DashboardCaller
   let send: DashboardBackend.Send
 
-  /// Sends a part until cancelled, rereading it at intervals and after each event of these kinds (empty means all).
-  /// - Parameter method: an RPC that only some roles may call. The part is left out for other roles, whose denied calls
-  ///   would fill the audit log.
+  /// Sends the result of `read` whenever it changes, until cancelled. Calls `read` at each interval, and after each
+  /// event of `kinds` (empty means any kind).
+  /// - Parameter method: the RPC that `read` needs. Users who may not call it get nothing, to spare the audit log.
   func follow(
     _ name: String, needing method: String? = nil, watching kinds: [Warren_V1_ObjectKind]? = nil,
     every interval: Duration, _ read: () async throws -> String
@@ -36,18 +36,18 @@ struct FeedParts: Sendable {
           if json != sent { await send(name, json) }
           sent = json
         } catch let error as WarrenError where error.code == .permissionDenied || error.reason == .managersTooOld {
-          // Another try would fail too, and each refusal is a record in the audit log.
+          // Stop: a retry would fail too, and every denied call adds a record to the audit log.
           await fail(name, error)
           return group.cancelAll()
         } catch {
-          // A page that is opened while the cluster has no quorum gets this manager's last state.
+          // If the first read fails, as it does without a quorum, show this manager's possibly stale state.
           if !hasSent, let json = try? await StaleReads.allowed({ try await read() }) { await send(name, json) }
           await fail(name, error)
           sent = ""
           wake.yield()
         }
         hasSent = true
-        // Pause between reads, so that reading takes at most half of the time in a busy cluster.
+        // Pause about as long as the read took, so that a busy cluster is not read continuously.
         try? await Task.sleep(for: sent.isEmpty ? .seconds(1) : max(.milliseconds(200), min(.seconds(2), .now - start)))
       }
     }

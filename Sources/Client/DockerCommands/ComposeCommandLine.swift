@@ -17,8 +17,8 @@ enum ComposeCommandLine {
     @Flag var dryRun = false
   }
 
-  /// Rewrites `compose …` as `compose VERB --name=value… -- ARGUMENT…`, because ArgumentParser could not otherwise tell
-  /// the two `-f` in `-f FILE logs -f` apart. Other commands are returned unchanged.
+  /// Rewrites `compose …` as `compose VERB --name=value… -- ARGUMENT…`, and leaves other commands unchanged.
+  /// ArgumentParser alone could not tell that `-f` has two meanings in `-f FILE logs -f`.
   static func normalized(_ arguments: [String]) throws -> [String] {
     guard arguments.first == "compose" else { return arguments }
     var words = arguments.dropFirst()
@@ -34,6 +34,6 @@ enum ComposeCommandLine {
     return try ["compose", verb] + options + table.normalized(words, endsAtArgument: verb == "exec" || verb == "run")
   }
 
-  /// Maps Warren's exit codes to 1, which Compose uses for all of its own errors. Codes for signals are kept.
+  /// Maps every error exit code to 1, as Compose does. Codes above 128, which report a signal, are kept.
   static func exitCode(for code: Int32) -> Int32 { code == 0 || code > 128 ? code : ExitCodes.failed }
 }

@@ -18,14 +18,14 @@ package enum DockerCommandLine {
   /// Docker's alternative spellings of `run` options. In other commands `-h` asks for help.
   private static let runSpellings = ["-h": "--hostname", "--net": "--network", "--net-alias": "--network-alias"]
 
-  /// Returns the program's arguments, prefixed with the matching command if it was started through a Docker link.
+  /// Returns the arguments, with the matching subcommand prepended if Warren was run as `docker` or `docker-compose`.
   package static func arguments(of commandLine: [String]) -> [String] {
     let links = ["docker": ["docker"], "docker-compose": ["docker", "compose"]]
     let program = commandLine.first?.split(separator: "/").last.map(String.init) ?? ""
     return links[program, default: []] + commandLine.dropFirst()
   }
 
-  /// Normalizes a `docker` or `compose` command line, as `ComposeCommandLine.normalized` does for the latter.
+  /// Rewrites a `docker` or `compose` command line for ArgumentParser. See `ComposeCommandLine.normalized`.
   package static func normalized(_ arguments: [String]) throws -> [String] {
     guard arguments.first == "docker" else { return try ComposeCommandLine.normalized(arguments) }
     if ProcessInfo.processInfo.environment[LocalProgram.callerVariable] != nil {

@@ -7,7 +7,7 @@ import WarrenAPI
 package enum ClusterMachines {
   /// - Parameters:
   ///   - given: destinations that the user named. Each must be a node of the cluster.
-  ///   - fallback: supplies the SSH user for nodes that are tried at their own address.
+  ///   - fallback: supplies the SSH user name if no other destination has one.
   ///   - optional: the nodes that may be missing from the result.
   package static func find(
     _ nodes: [ClusterNode], of cluster: ClusterID, given: [SSHDestination] = [], context: SSHContext?,

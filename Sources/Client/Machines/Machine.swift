@@ -44,7 +44,7 @@ package struct Machine: Sendable {
 
   var hostname: String { facts["hostname"] ?? "" }
   var architecture: String { facts["architecture"] ?? "" }
-  /// Identifies the machine, so that two names for it can be recognised.
+  /// Identifies the machine, to detect two SSH destinations that lead to the same machine.
   var fingerprint: String { facts["boot"] ?? "" }
   package var isRunning: Bool { facts["unit"] == "active" }
   /// The id of the `cluster create` run that started this machine's cluster; empty if there was no such run since the
@@ -56,12 +56,12 @@ package struct Machine: Sendable {
     return ["", "installed", "not-installed", "config-files"].contains(facts["package"]) ? version : nil
   }
 
-  /// The node identity in the machine's certificate. Reading it does not unseal the key.
+  /// The node identity that the machine's certificate states. It is read without decrypting the private key.
   package var identity: NodeIdentity? {
     facts["identity"].flatMap { Data(base64Encoded: $0) }.flatMap { NodeCredentials.claimedIdentity(inFile: Array($0)) }
   }
 
-  /// Whether the machine has a node's state, even if its cluster is unknown.
+  /// Whether the machine already holds the state of a Warren node, even if the node's cluster is unknown.
   package var isOccupied: Bool { facts["identity"] != nil || facts["state"] != nil }
 
   /// Returns the IPv4 address for other nodes to dial, within `network` if given. The advertised address is preferred,
@@ -88,7 +88,7 @@ package struct Machine: Sendable {
         + "see what an installation by hand needs")
   }
 
-  /// Throws if Warren was installed by hand, because that program would shadow the package's in the search path.
+  /// Throws if Warren was installed by hand, because that binary would shadow the packaged binary in `PATH`.
   func requirePackaged() throws(WarrenError) {
     guard let program = facts["program"], !["", "/usr/bin/warren"].contains(program) else { return }
     throw WarrenError(

@@ -28,8 +28,8 @@ package enum NodeFirewalls {
   /// Checks the ports before a node joins. The joining node is not listening yet, so a refused connection to it is
   /// expected; only a connection that gets no answer counts as blocked.
   ///
-  /// A manager behind a NAT knows only its private address, so a worker outside that network falls back to the
-  /// manager's SSH host.
+  /// A manager behind a NAT advertises only its private address. If a worker cannot reach that address, the host name
+  /// that SSH uses for the manager is tried instead.
   /// - Returns: the fallback addresses that the worker must use, by manager.
   static func check(_ joiner: PlannedNode, against members: [PlannedNode]) async throws -> [NodeID: HostPort] {
     let managers = members.filter { $0.isManager && $0.id != joiner.id }
@@ -60,7 +60,7 @@ package enum NodeFirewalls {
   private static func blocked(
     _ targets: [Target], from source: PlannedNode, isListening: Bool
   ) async throws -> [Target] {
-    // Any accepted connection passes the check, even on a port that Warren has yielded to a service.
+    // Any accepted connection passes the check, even if a service rather than Warren is listening on the port.
     let script = targets.enumerated().map { index, target in
       let connect = "timeout 5 bash -c 'exec 3<>/dev/tcp/$0/$1' \(target.host.shellQuoted) \(target.port) 2>&1"
       let onRefusal = isListening ? "echo \(index)" : ":"
@@ -72,7 +72,7 @@ package enum NodeFirewalls {
     return targets.indices.filter(failed.contains).map { targets[$0] }
   }
 
-  /// Checks the UDP port through the state of the mesh, since a UDP probe would get no answer.
+  /// Checks the UDP port by asking whether the WireGuard peers are connected, since a UDP probe would get no answer.
   package static func checkMesh(of nodes: Set<NodeID>, _ client: WarrenClient) async throws {
     let deadline = ContinuousClock.now + .seconds(45)
     while true {
@@ -80,7 +80,7 @@ package enum NodeFirewalls {
       let peers = answer.peers.filter { nodes.contains(NodeID($0.nodeID)) || nodes.contains(NodeID($0.peerID)) }
       let indirect = peers.filter { [.unreachable, .relayed].contains($0.path) }
       let isOver = ContinuousClock.now > deadline
-      // A node that has not been told of its peers yet reports none.
+      // Wait until every node reports a peer: a node reports nothing until it has received its list of peers.
       let isKnown = answer.notes.isEmpty && nodes.allSatisfy { id in peers.contains { $0.nodeID == id.rawValue } }
       if indirect.isEmpty, isKnown { return }
       guard isOver else {

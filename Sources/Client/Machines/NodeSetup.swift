@@ -16,8 +16,8 @@ package enum NodeSetup {
     var detail: String
     var fix: String
 
-    /// The suggested fix. If it names a daemon option, a note is added that says which commands take the option,
-    /// because `cluster create` and `node add` do not.
+    /// The suggested fix. `cluster create` and `node add` take no daemon options, so if the fix mentions such an
+    /// option, this adds a note that lists the commands that accept it.
     var advice: String {
       guard fix.contains("with --") else { return fix }
       return "\(fix); that option is of 'warren cluster init', 'manager join' and 'worker start', "
@@ -77,9 +77,9 @@ package enum NodeSetup {
 
   /// Joins a node to the cluster, and returns once the node is ready. A manager must also have become a voter.
   /// - Parameters:
-  ///   - members: the existing nodes that SSH reaches, for the port check.
-  ///   - given: the addresses at which this node reaches the managers. A running node is restarted with them.
-  /// - Returns: whether the node reaches the managers at addresses that they do not advertise.
+  ///   - members: the existing nodes that are reachable over SSH. They are used to check the ports.
+  ///   - given: manager addresses to use instead of the advertised ones. If any are given, a running node is restarted.
+  /// - Returns: whether the node uses manager addresses other than the advertised ones.
   @discardableResult
   package static func join(
     _ node: PlannedNode, members: [PlannedNode], at given: [HostPort] = [], _ client: WarrenClient
@@ -118,7 +118,7 @@ package enum NodeSetup {
   }
 
   private static func identityFlags(of node: PlannedNode) -> String {
-    // A worker stores its address for a later promotion. Before 0.5.0, only managers accepted the option.
+    // Pass the address to a worker too, which stores it for a later promotion. Workers before 0.5.0 reject the option.
     let version = node.package?.version ?? node.machine.version ?? ""
     let takesAddress = node.isManager || version.compare("0.5.0", options: .numeric) != .orderedAscending
     return "--node-id \(node.id.rawValue.shellQuoted)" + (takesAddress ? " --advertise-addr \(node.address)" : "")

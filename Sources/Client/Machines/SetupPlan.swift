@@ -24,7 +24,7 @@ extension PlannedNode {
   }
 }
 
-/// Plans what `cluster create` and `node add` do to each machine, or refuses before any is changed. Pure.
+/// Plans what `cluster create` and `node add` do to each machine. Pure, so a refusal leaves every machine unchanged.
 package struct SetupPlan {
   package static let resetAdvice = "to use it anyway, run there: systemctl stop warren && warren reset"
 
@@ -68,7 +68,7 @@ package struct SetupPlan {
     }
   }
 
-  /// Names a node after its host name or, if that is not unique, as with clones, after its SSH destination.
+  /// Names a node after its host name. If the host name is not unique, as on cloned machines, uses the SSH destination.
   private static func name(for machine: Machine, among all: [Machine]) throws -> NodeID {
     let isUnique = all.count { $0.hostname == machine.hostname } == 1 && machine.hostname != "localhost"
     let port = machine.destination.port.map { "-\($0)" } ?? ""

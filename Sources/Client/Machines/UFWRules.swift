@@ -6,7 +6,7 @@ package import WarrenAPI
 /// Keeps ufw's rules for Warren's ports in step with the cluster's nodes (docs/operations/ports.md). The comment of
 /// each rule names the node that it admits.
 package enum UFWRules {
-  /// The commands that let the other nodes reach this one.
+  /// Returns the ufw commands that let `others` connect to `node`.
   static func commands(opening node: PlannedNode, to others: [PlannedNode]) -> [String] {
     others.filter { $0.id != node.id }.flatMap { other in
       let tcp = (node.isManager ? [OwnPort.api] : []) + (node.isManager && other.isManager ? [.raft] : [])
@@ -72,7 +72,7 @@ package enum UFWRules {
 }
 
 extension ClientSettings {
-  /// The context in use, if `--open-firewall` has made rules for its nodes.
+  /// The current SSH context, or nil unless `--open-firewall` has created firewall rules on its nodes.
   package func contextWithFirewall() async throws -> SSHContext? {
     try await sshContext().flatMap { $0.context.opensFirewall == true ? $0.context : nil }
   }

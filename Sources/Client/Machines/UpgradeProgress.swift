@@ -14,7 +14,7 @@ package struct UpgradeProgress {
     self.volumes = volumes
   }
 
-  /// The workers that are down. An upgrade may skip them, since at some sites a machine is always off.
+  /// The workers that are down. An upgrade may skip them, since some clusters never have all machines on at once.
   package var absentWorkers: [ClusterNode] { nodes.filter { $0.state != .ready && !$0.holdsLog } }
 
   package func without(_ skipped: Set<NodeID>) -> UpgradeProgress {
@@ -34,8 +34,8 @@ package struct UpgradeProgress {
     return rest.obstacle == nil ? down : nil
   }
 
-  /// Orders the pending nodes: any that is down or half upgraded, then the followers, the leader, and the workers.
-  /// Leadership then changes only once.
+  /// Returns the pending nodes in upgrade order: nodes that are down or half upgraded, then followers, then the leader,
+  /// then workers. With this order, leadership changes only once.
   package func order(of pending: Set<NodeID>) -> [ClusterNode] {
     func rank(_ node: ClusterNode) -> Int {
       if node.state != .ready { return -2 }

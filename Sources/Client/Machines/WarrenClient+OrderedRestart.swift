@@ -5,20 +5,20 @@ package import WarrenAPI
 import WarrenProto
 
 extension WarrenClient {
-  /// Runs `upgrade` while the leader expects the node's daemon to restart.
+  /// Tells the leader to expect a restart of the node's daemon, and runs `upgrade`.
   ///
-  /// After a failure the restart order stays stored, which tells the next run that this upgrade is unfinished.
+  /// If `upgrade` fails, the announcement stays stored, so that the next run can see that the upgrade is unfinished.
   package func withOrderedRestart<Value: Sendable>(
     of node: NodeID, _ options: CallOptions, upgrade: () async throws -> Value
   ) async throws -> Value {
     if try await !setUpgrading(true, node, options).hasRestartDeadline {
       Terminal.warn("managers before 0.5.0 do not wait for \(node); if it restarts slowly, its tasks are replaced")
     }
-    // An upload or a locked package manager can delay the restart beyond the time limit of a single restart order.
+    // Keep renewing the announcement: an upload or a locked package manager can delay the restart past its deadline.
     let renewal = Task {
       while true {
-        // Renew the order periodically, so that it expires if this client dies. The interval must be shorter than the
-        // 30 s after which `NodeConditions` reports the restart as overdue.
+        // Frequent renewals, unlike one long deadline, let the announcement expire if this client dies. The interval
+        // must be less than 30 s, after which `NodeConditions` reports the restart as overdue.
         try await Task.sleep(for: OrderedRestart.limit / 6)
         // The restart may interrupt this call.
         _ = try? await setUpgrading(true, node, options)

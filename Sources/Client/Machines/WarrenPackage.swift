@@ -4,13 +4,13 @@ import CommandKit
 import Foundation
 import ProgramSupport
 
-/// The software to install on a machine: a Debian package, or this program, which the machine then packages.
+/// The software to install on a machine: a Debian package, or the running binary, which is packaged on the machine.
 package struct WarrenPackage: Equatable, Sendable {
   private static let directory = "/var/cache/warren"
 
   package let version: String
   let architecture: String
-  /// The path of the package file, or nil for this program.
+  /// The path of the package file, or nil to install the running binary.
   let file: String?
 
   static var thisProgram: WarrenPackage {
@@ -21,7 +21,7 @@ package struct WarrenPackage: Equatable, Sendable {
     #endif
   }
 
-  /// Returns the packages in `files`, which must all have one version, and this program if it has that version too.
+  /// Returns the packages in `files`, plus the running binary if its version matches. All must have the same version.
   ///
   /// Packages are identified by file name, because the client may have no dpkg. The machine checks their content.
   package static func choices(from files: [String]) throws(WarrenError) -> [WarrenPackage] {
@@ -74,9 +74,9 @@ package struct WarrenPackage: Equatable, Sendable {
     }
   }
 
-  /// Runs `apt-get update`, after waiting for another apt, which is common on a new server. `DPkg::Lock::Timeout` does
-  /// not cover the lock of the lists.
-  /// - Returns: the reason for a failure. That is not fatal: a site without a mirror may have all that is needed.
+  /// Runs `apt-get update`, and retries while another apt holds the lock on the package lists. That is common on a new
+  /// server, and `DPkg::Lock::Timeout` does not apply to this lock.
+  /// - Returns: why the update failed, or nil. A failure is not fatal: the machine may already have all dependencies.
   private static func updateLists(on machine: SSHDestination) async throws -> String? {
     let script = "apt-get -qq -o APT::Update::Error-Mode=any update 2>&1 </dev/null || echo failed"
     let deadline = ContinuousClock.now + .seconds(600)

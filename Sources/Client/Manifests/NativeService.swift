@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Reads a document that is one service. Its keys are the fields of `ServiceField.all`, and omitted ones have defaults.
+/// Reads a native document, which describes one service. Its keys are the fields of `ServiceField.all`.
 enum NativeService {
-  /// The full keys of all nesting levels, such as `image` and `update.parallelism`.
+  /// Every valid key, as a dotted path such as `image` or `update.parallelism`.
   static let allKeys = Set(ServiceField.all.map(\.key) + ["name", "labels"])
 
   /// - Parameter document: must be a mapping.

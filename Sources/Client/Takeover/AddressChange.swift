@@ -3,7 +3,7 @@ import Foundation
 import Manifests
 import ProgramSupport
 
-/// How the addresses of a group's containers change in a takeover, and which settings rely on the old ones.
+/// Describes how a takeover changes the containers' IP addresses, and finds the settings that rely on the old ones.
 struct AddressChange {
   /// An address or a range that appears in a setting.
   private struct Mention {
@@ -12,14 +12,14 @@ struct AddressChange {
   }
 
   private let range: IPv4Subnet
-  /// The subnets of all of Docker's bridges. `ownSubnets` has only those that the group uses.
+  /// The subnets of all Docker bridges. `ownSubnets` holds only those of the projects being taken over.
   private let subnets: [IPv4Subnet]
   private let ownSubnets: [IPv4Subnet]
   /// The machine's addresses on Docker's bridges.
   private let gateways: [IPv4Address]
   /// The containers' names, by their present addresses.
   private var names: [IPv4Address: String] = [:]
-  /// The `ipv4_address`es of the group, which Warren keeps.
+  /// The addresses that the projects set with `ipv4_address`. Warren keeps these addresses.
   private let fixed: [IPv4Address]
 
   /// - Parameter range: the cluster's address range.
@@ -44,7 +44,7 @@ struct AddressChange {
     }
   }
 
-  /// The plan's line about the new addresses, or nil if the group is in none of Docker's networks.
+  /// The line of the takeover plan that announces the new addresses. Nil if the projects use no Docker bridge.
   var line: String? {
     if ownSubnets.isEmpty { return nil }
     let old = ownSubnets.map(\.description).joined(separator: ", ")
@@ -52,7 +52,7 @@ struct AddressChange {
       + "check the machine's own firewall and servers for those"
   }
 
-  /// Returns a line for each address that will stop working. The rest of a setting may be secret, and is not quoted.
+  /// Returns a message for each address that will stop working. Only the address is quoted: the rest may be secret.
   func findings(in texts: [SettingText], of spec: ServiceSpec) -> [String] {
     // A container on the host's network cannot reach the fixed addresses.
     let kept = spec.task.network == .host ? [] : fixed
@@ -75,8 +75,8 @@ struct AddressChange {
     let mentionsByLine = lines.map { Self.mentions(in: $0, isOfFile: setting.isFile) }
     let admitting = Set(zip(lines, mentionsByLine).filter { coversRange($0.1) }.map { Self.words(of: $0.0) })
     return mentionsByLine.enumerated().flatMap { index, mentions in
-      // Allow lists often have one range per line, so do not report a range if a similar line covers the cluster's
-      // range. A single address is usually a destination, so report it unless its own line covers that range.
+      // Skip a subnet if any line with the same words covers the cluster's range, as in an allow list with one subnet
+      // per line. A single address is usually a destination, so skip it only if its own line covers the range.
       mentions.filter { isLost($0.subnet, keeping: kept) }
         .filter { $0.subnet.count == 1 ? !coversRange(mentions) : !admitting.contains(Self.words(of: lines[index])) }
         .map { (setting.isFile ? "\(setting.place):\(index + 1)" : setting.place, $0) }

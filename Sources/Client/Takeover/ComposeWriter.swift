@@ -4,10 +4,10 @@ import Manifests
 import ProgramSupport
 import Yams
 
-/// Describes Docker's containers as a Compose file, without what they inherit from their images.
+/// Writes a Compose file that describes Docker's containers, omitting the settings that come from their images.
 ///
-/// A container of `docker run` is deployed from this file. For a Compose project, the file is only read back and
-/// compared with the project's own, so that the same parser interprets both.
+/// A container created by `docker run` is deployed from this file. For a Compose project, the file is only parsed and
+/// compared with the project's real files, so that both sides of the comparison go through the same parser.
 /// https://docs.docker.com/reference/api/engine/version/v1.44/#tag/Container/operation/ContainerInspect
 struct ComposeWriter {
   private let container: DockerContainer
@@ -62,8 +62,8 @@ struct ComposeWriter {
     return Node(text.replacing("$", with: "$$"), Tag(.str), isPlain ? .plain : .doubleQuoted)
   }
 
-  /// Whether the text is a short container id, which is Docker's default host name. A container that Watchtower has
-  /// re-created keeps the previous container's id as its host name.
+  /// Whether the text looks like a short container id, Docker's default host name. Any id matches, because a container
+  /// that Watchtower has re-created keeps the previous container's id as its host name.
   private static func isShortID(_ text: String) -> Bool { text.count == 12 && text.allSatisfy(\.isHexDigit) }
 
   private mutating func set(_ key: String, _ text: String, unless defaults: String...) {
@@ -86,7 +86,7 @@ struct ComposeWriter {
     if hasOwnEntrypoint || config["Cmd"].texts != image["Cmd"].texts { set("command", config["Cmd"].texts) }
     set("user", config["User"].text, unless: image["User"].text)
     set("working_dir", config["WorkingDir"].text, unless: image["WorkingDir"].text)
-    // An entry without a value removes the image's variable.
+    // An entry without `=` unsets a variable, so keep it only if the image defines that variable.
     let inherited = image["Env"].texts
     let variables = config["Env"].texts.filter { $0.contains("=") || inherited.map(\.keyAndValue.key).contains($0) }
     set("environment", variables.filter { !inherited.contains($0) })
@@ -145,7 +145,7 @@ struct ComposeWriter {
     set("tmpfs", host["Tmpfs"].entries.map { $0.value.text.isEmpty ? $0.key : "\($0.key):\($0.value.text)" })
   }
 
-  /// - Parameter requested: the bind options of a `--mount`. The options of a `-v` are in `Binds` instead.
+  /// - Parameter requested: the bind options given with `--mount`. Docker stores the options of `-v` in `Binds`.
   private func bindOptions(of mount: DockerObject, requested: DockerObject) -> Node.Mapping {
     let short = host["Binds"].texts.map { $0.fields(separator: ":").map(String.init) }
       .first { $0.dropFirst().first?.normalisedPath == mount["Destination"].text }
@@ -245,7 +245,7 @@ struct ComposeWriter {
     if host["Runtime"].text != "nvidia" || requested.contains(where: { $0.hasPrefix(CDIName.gpuPrefix) }) {
       return requested
     }
-    // The NVIDIA runtime may be the daemon's default, and gives no GPU without NVIDIA_VISIBLE_DEVICES.
+    // The NVIDIA runtime may just be the daemon's default. It adds GPUs only if NVIDIA_VISIBLE_DEVICES is set.
     return requested + (CDIName.gpus(visibleWith: config["Env"].texts) ?? [])
   }
 

@@ -3,7 +3,7 @@ import Deploying
 import Manifests
 import WarrenProto
 
-/// Asks the leader in a dry run whether it would accept a plan's deploys, and could place each service that is to run.
+/// Runs a takeover's deploys as a dry run, to learn whether the leader would accept them and place every service.
 struct DeployPreview {
   let plan: TakeoverPlan
   /// The node that receives the copies of the volumes.
@@ -58,7 +58,7 @@ struct DeployPreview {
   }
 
   private func prepare(_ spec: inout ServiceSpec, of project: ProjectPlan) {
-    // A stopped service takes no port and no memory from the others.
+    // Give a stopped service no replicas, so that it does not compete with the others for ports and memory.
     if project.stoppedServices.contains(spec.name) { spec.mode = .replicated(replicas: 0) }
     let names = spec.task.namedVolumes.map(\.source)
     let hasCopy = plan.volumes.filter { $0.source != nil }.map(\.record).contains {

@@ -15,10 +15,10 @@ struct DockerClient: Sendable {
     root = installation.root
   }
 
-  /// The path of Docker's program, for commands that the user is told to run. The bare name may be a link to Warren.
+  /// The full path of `docker`, for commands that the user is told to run. Plain `docker` may be a link to Warren.
   static var command: String { LocalProgram.find("docker") ?? "docker" }
 
-  /// The Compose command that the user is told to run. Debian 12 has no plugin, only the separate program.
+  /// The Compose command that the user is told to run. Debian 12 has only `docker-compose`, not the plugin.
   static var composeCommand: String {
     let directories = ["/usr/local/lib", "/usr/local/libexec", "/usr/lib", "/usr/libexec"]
     let hasPlugin = directories.contains { "\($0)/docker/cli-plugins/docker-compose".isExistingPath }
@@ -61,14 +61,14 @@ struct DockerClient: Sendable {
   /// Inspects an image, or returns nil if Docker does not have it.
   func image(_ reference: String) async throws -> DockerObject? { try await objects("image", [reference]).first }
 
-  /// Returns an image's unpacked size from its history. With the containerd store, `Size` counts compressed layers.
+  /// Sums an image's unpacked layers from its history. With the containerd store, `Size` is the compressed size.
   func unpackedBytes(of image: DockerObject) async throws -> Int64 {
     let arguments = ["history", "--human=false", "--format={{.Size}}", image["Id"].text]
     let layers = try await lines(arguments, tolerating: [1], to: "measure Docker's images")
     return max(image["Size"].number, layers.compactMap { Int64($0) }.reduce(0, +))
   }
 
-  /// Whether the owners of files on the disk differ from those that containers see.
+  /// Whether Docker remaps user ids (userns or rootless), so that containers and the host see different file owners.
   func shiftsOwners() async throws -> Bool {
     let options = try await lines(["info", "--format", "{{json .SecurityOptions}}"], to: "ask Docker about itself")
     return options.contains { $0.contains("name=userns") || $0.contains("name=rootless") }

@@ -7,7 +7,7 @@ import ProgramSupport
 package import WarrenAPI
 import WarrenProto
 
-/// Keeps a stack's first deploy from starting with empty data, or beside the same project in Docker.
+/// Refuses a stack's first deploy while Docker still runs the same project or holds its data.
 package enum DockerGuard {
   /// Throws if Docker has the project or its data. Call this before anything is built or sent. Docker is ignored on a
   /// machine that runs no tasks.
@@ -66,7 +66,7 @@ package enum DockerGuard {
     }
   }
 
-  /// Returns Warren's volumes that have data, without those whose directory on this machine is empty.
+  /// Returns Warren's volumes that hold data. A volume on this machine is left out if its directory is empty.
   static func volumesWithData(
     on node: ClusterNode, _ client: WarrenClient, _ options: ClientSettings
   ) async throws -> [Warren_V1_Volume] {

@@ -36,7 +36,7 @@ struct DockerProject {
   func conflicts(with own: [Warren_V1_Volume], wasTakenOver: Bool = false) -> [String] {
     let paths = documents.services.flatMap(\.spec.task.writtenPaths).map(\.realPath)
     let directory = documents.sourceFiles.directory.realPath
-    // A container under another project name may still be this project's, if the user forgot a -p.
+    // Also match containers with another project name: the user may have forgotten `-p`.
     let rivals = server.containers.filter { container in
       let writesSamePath = container.mounts.compactMap(\.writtenPath).contains { paths.contains($0.realPath) }
       let isThisProject = container.project == name || container.projectDirectory?.realPath == directory
@@ -60,7 +60,7 @@ struct DockerProject {
       .filter { !$0.1.isEmpty }.map { "Docker \($0) \($1.joined(separator: ", "))" }
   }
 
-  /// Describes where the files differ from what Docker runs. A difference names keys, and never a value.
+  /// Describes how the files differ from what Docker runs. The messages name the differing keys, but never values.
   func differences() throws -> [String] {
     if containers.isEmpty { return [] }
     let text = try ComposeWriter.text(of: name, in: server, isForComparison: true)
@@ -73,7 +73,7 @@ struct DockerProject {
     } catch let error as DocumentError {
       return ["Docker's containers of \(name) cannot be compared with the files: \(error.message)"]
     }
-    // If the files have unsupported keys too, those were already reported when the files were read.
+    // Skip this if the project's files have unsupported keys too, because those have already been reported.
     var found = documents.unsupported.isEmpty ? running.unsupported.map { "in Docker, \($0.message)" } : []
     for actual in running.services {
       guard let container = containers(of: actual).first, let declared = service(of: container) else { continue }
@@ -102,7 +102,7 @@ struct DockerProject {
     var actual = actual
     var keys: [String] = []
     for reference in declared.task.container.secretReferences.map(\.reference) {
-      // Compose mounts the file of a secret or config, where Warren mounts a copy.
+      // Compose bind-mounts a secret or config, but Warren mounts a copy. So compare the contents, not the mounts.
       actual.task.container.mounts.removeAll { $0.target == reference.target }
       let data = documents.secrets.first { $0.name == reference.name }?.data
       guard container.hasEverStarted, data != server.files[container.id]?[reference.target] else { continue }

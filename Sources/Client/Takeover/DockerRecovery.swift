@@ -1,11 +1,11 @@
 import ClusterModel
 import ProgramSupport
 
-/// Restores the restart policies of Docker's containers, starts those that ran, and waits until they run as before.
+/// Restarts the Docker containers that a takeover stopped, restores their restart policies, and waits for them.
 struct DockerRecovery {
   /// How long to wait. Docker's first health check comes after 30 s by default, and a database may have to recover.
   private static let timeout = Duration.seconds(180)
-  /// How long a container must stay up. One that cannot run usually exits within moments.
+  /// How long a container must stay up to count as started. A broken container usually exits sooner.
   private static let stableTime = Duration.seconds(3)
   private static let mostStarts = 5
 

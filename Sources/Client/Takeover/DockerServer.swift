@@ -3,7 +3,7 @@ package import ProgramSupport
 
 /// A snapshot of everything that Docker has on this machine.
 package struct DockerServer: Sendable {
-  /// Projects and plain containers that can only move together, by the names of their stacks.
+  /// The stacks that must be taken over together. Each stands for a Compose project or a plain container.
   package struct Group: Equatable {
     package var stacks: [String]
     /// The reason why each stack after the first is in the group.
@@ -12,7 +12,7 @@ package struct DockerServer: Sendable {
 
   package var containers: [DockerContainer] = []
   var volumes: [DockerVolume] = []
-  /// The full `docker inspect` output of containers and images, by id. `networks` has the same by name.
+  /// The full `docker inspect` output of each container and image, by id.
   var details: [String: DockerObject] = [:]
   var networks: [String: DockerObject] = [:]
   /// The Docker daemon's stored configuration of each container, by id. It has fields that `docker inspect` leaves out.
@@ -32,7 +32,7 @@ package struct DockerServer: Sendable {
     container.networkOwner.flatMap { owner in containers.first { $0.id == owner || $0.name == owner } }
   }
 
-  /// The stacks that run or would start at boot. Builders of buildx are left out, because Warren builds with Docker.
+  /// The stacks that are running or would start at boot. Excludes buildx builders, since Warren builds with Docker.
   package var activeStacks: [String] {
     Set(containers.filter { $0.isActive && !$0.name.hasPrefix("buildx_buildkit_") }.map(\.stack)).sorted()
   }
@@ -49,14 +49,14 @@ package struct DockerServer: Sendable {
         + (known.isEmpty ? "it has no container at all" : "name one of \(known.joined(separator: ", "))"))
   }
 
-  /// Groups each stack with those that share a network or a volume with it, directly or through others.
+  /// Partitions the stacks into groups that are connected, directly or indirectly, by shared networks or volumes.
   func groups(of stacks: [String]) -> [Group] {
     var groups: [Group] = []
     for first in stacks where !groups.contains(where: { $0.stacks.contains(first) }) {
       var group = Group(stacks: [first])
       var open = [first]
       while let stack = open.popLast() {
-        // A stopped stack does not need its shared resources, so it joins a group only if it is named.
+        // A stopped stack does not use what it shares, so include it only if the caller listed it in `stacks`.
         for other in Set(activeStacks + stacks).subtracting(group.stacks).sorted() {
           guard let shared = resources(of: stack).intersection(resources(of: other)).min() else { continue }
           group.stacks.append(other)
@@ -69,8 +69,8 @@ package struct DockerServer: Sendable {
     return groups
   }
 
-  /// Returns the shared resources that force a stack to move together with other stacks. Docker's built-in networks do
-  /// not count, because they resolve no names. Volumes with options do not count, because they are used in place.
+  /// Returns the stack's networks and volumes. Stacks that share any of them must move together. Excludes Docker's
+  /// built-in networks, which resolve no names, and volumes with driver options, which are not copied.
   private func resources(of stack: String) -> Set<String> {
     let all = containers(of: stack)
     let networks = Set(all.flatMap(\.networks)).subtracting(["bridge", "host", "none"]).map { "network \($0)" }

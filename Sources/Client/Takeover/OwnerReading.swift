@@ -5,9 +5,9 @@ import ProgramSupport
 
 /// Reads a project's files with the environment of the user who started the project in Docker.
 ///
-/// A takeover runs as root, so the caller's `HOME` and `USER` say nothing about `~`, `$HOME` and `$USER` in the files.
-/// Docker records neither, but the containers' mounts and variables show the result. So the files are read with each
-/// directory that may have been the home, and the reading that agrees best with the containers is chosen.
+/// A takeover runs as root, so its own `HOME` and `USER` are wrong for `~`, `$HOME` and `$USER` in the files. Docker
+/// does not record that user's environment either. So the files are read once for each possible home directory, and the
+/// result that best matches the containers' mounts and variables is used.
 struct OwnerReading {
   let documents: DocumentSet
   /// The home directory that was chosen; nil if the files use no home directory, or if it is the caller's home.
@@ -46,8 +46,8 @@ struct OwnerReading {
     foreignHome = usesHome && best?.home != reader.environment("HOME") ? best?.home : nil
   }
 
-  /// Returns the candidates for the home directory: the project's directory, each path that its containers name, and
-  /// all their ancestors. Paths that do not exist are left out.
+  /// Returns the possible home directories: the project's directory, each path in its containers' bind mounts and
+  /// variables, and the ancestors of all these. Paths that do not exist are left out.
   private static func possibleHomes(of stack: String, in server: DockerServer, directory: String) -> [String] {
     let paths = server.containers(of: stack).flatMap { container in
       container.mounts.filter { $0.type == "bind" }.compactMap(\.source)
@@ -60,7 +60,7 @@ struct OwnerReading {
     return all.distinct(by: \.self).filter(\.isExistingPath)
   }
 
-  /// Counts the files' mounts and variables that Docker's containers have too.
+  /// Counts the mounts and variables that are the same in the files and in Docker's containers.
   private static func agreement(of documents: DocumentSet, with server: DockerServer) -> Int {
     documents.services.map(\.spec).reduce(0) { count, spec in
       guard let container = server.containers.first(where: { $0.serviceName == spec.name }) else { return count }

@@ -10,7 +10,7 @@ struct ProjectPlan {
   struct Volume: Sendable {
     /// The request that creates the volume in Warren.
     var record: Warren_V1_CreateVolumeRequest
-    /// The volume's directory in Docker; nil for a volume with options, which is used in place.
+    /// The Docker directory to copy from. Nil for a volume with driver options, which is mounted without copying.
     let source: String?
     /// The volume's description in messages.
     let title: String
@@ -23,7 +23,7 @@ struct ProjectPlan {
     var source: String
     /// The image's name in the Compose file.
     let name: String
-    /// The service that builds the image and its repository, if the image is built.
+    /// For a built image, the service that builds it and the image's repository.
     let build: (service: String, repository: String)?
     /// The digests under which Docker knows the image.
     var digests: [String] = []
@@ -35,7 +35,7 @@ struct ProjectPlan {
   private(set) var volumes: [Volume] = []
   var images: [Image] = []
   private(set) var containers: [TakeoverRecord.Container] = []
-  /// The services that Docker does not run. `failingServices` are those that are unhealthy or restarting there.
+  /// The services that are not running in Docker. `failingServices` has the unhealthy or restarting services.
   private(set) var stoppedServices: Set<String> = []
   private(set) var failingServices: [String: DockerContainer.Health] = [:]
   var findings = TakeoverFindings()
@@ -62,12 +62,12 @@ struct ProjectPlan {
     }
   }
 
-  /// Returns the deploy that reproduces Docker's state in Warren. The next deploy applies the files as they are.
+  /// Returns a deploy request adjusted to match what Docker runs. Later deploys use the files without adjustments.
   func request(after record: TakeoverRecord) -> DeployRequest {
     var request = source.request
     request.images = record.builtImages
     request.stoppedServices = stoppedServices
-    // Keep the nodes from asking a registry about an image that came from Docker.
+    // Pull only missing images, so that nodes do not query a registry for an image that was copied from Docker.
     request.intent.pullMissing = true
     request.intent.startExited = false
     for (index, service) in documents.services.enumerated() {
@@ -152,7 +152,7 @@ struct ProjectPlan {
     addImage(of: service, found)
   }
 
-  /// Returns the service's depth in the start order, which has no cycle.
+  /// Returns the length of the service's longest chain of start dependencies. The dependencies have no cycle.
   private func rank(of spec: ServiceSpec) -> Int {
     var earlier = Set([spec.name])
     var rank = -1
@@ -172,7 +172,7 @@ struct ProjectPlan {
         "\(container.name) runs \(container.image), and the file says \(service.image); "
           + "run '\(DockerClient.composeCommand) up -d' first, or undo the change")
     }
-    // An image named by digest is not copied: it is the same everywhere, and Docker's archive has another digest.
+    // Do not copy an image pinned by digest: any pull yields the same image, but `docker save` changes the digest.
     if service.image.contains("@") { return }
     if service.statedPullPolicy == "always", !found.isEmpty {
       findings.warnings.append("\(service.spec.name) has pull_policy: always, so its next deploy may change its image")
@@ -241,7 +241,7 @@ struct ProjectPlan {
     volumes.append(Volume(record: record, source: source, title: title, dockerName: volume.name))
   }
 
-  /// Warns of files outside the volumes. `changed` is the output of `docker diff`, which also lists parent directories.
+  /// Warns of changed files outside the volumes. `changed` comes from `docker diff`, and includes parent directories.
   mutating func noteFiles(_ changed: [String], of container: DockerContainer) {
     let skipped = ["/tmp", "/var/tmp", "/run", "/var/run", "/var/cache", "/usr/sbin/docker-init", "/sbin/docker-init"]
     let spec = project.service(of: container)?.spec.task.container

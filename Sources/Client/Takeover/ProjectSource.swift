@@ -20,14 +20,14 @@ package struct ProjectSource {
 }
 
 extension ProjectSource {
-  /// Reads the files that Docker's labels name, or else the files in `directory/STACK`. If there are none either, a new
-  /// file is generated from the containers.
+  /// Reads the Compose files listed in the containers' labels, or else the files in `directory/STACK`. If neither
+  /// exist, generates a Compose file from the containers.
   package init(finding stack: String, in server: DockerServer, orIn directory: String) throws {
     let containers = server.containers(of: stack)
     var reader = DocumentReader.system
     reader.namedServices = containers.map(\.service)
-    // Use the longest list of files. When the user adds a -f, Compose re-creates only the containers that it changes,
-    // and the others keep the older, shorter list.
+    // Use the longest list of files. When the user adds a `-f` file, Compose re-creates only the affected containers,
+    // so the labels of the others still have the old, shorter list.
     let labelled = containers.filter { $0.project != nil && $0.composeFiles.allSatisfy(\.isExistingPath) }
       .max { ($0.composeFiles.count, $0.startedAt) < ($1.composeFiles.count, $1.startedAt) }
     if let labelled, !labelled.composeFiles.isEmpty {
@@ -65,7 +65,7 @@ extension ProjectSource {
     self.init(request: DeployRequest(documents: reading.documents), foreignHome: reading.foreignHome)
   }
 
-  /// Rereads files that the caller has already read, if Docker's containers were made with another home directory.
+  /// Reads the files again if Docker's containers were created by a user with a different home directory.
   func readAsItsOwner(in server: DockerServer) -> ProjectSource {
     let files = request.documents.sourceFiles
     var reader = DocumentReader.system
@@ -121,8 +121,8 @@ extension ProjectSource {
         + "take it over without that with --ignore-unsupported")
   }
 
-  /// The plan's line about the generated file. Compose 1 records relative paths without their base directory, so the
-  /// user's own files may exist and still not be found.
+  /// The line of the takeover plan that announces the generated file. The user's own files may exist without being
+  /// found, because Compose 1 records relative paths but not their base directory.
   func newFileLine(in server: DockerServer) -> String? {
     guard let newFile else { return nil }
     let labels = server.containers(of: stack).compactMap { $0.labels["com.docker.compose.project.config_files"] }
@@ -133,8 +133,8 @@ extension ProjectSource {
       + "instead, run 'warren compose -p \(stack) -f FILE up -d --from-docker' with an -f for each"
   }
 
-  /// Writes the generated file. Only its owner can read it, because it contains the containers' variables. The file
-  /// gets the parent directory's owner instead of root, since the takeover runs through sudo.
+  /// Writes the generated file. It contains environment variables, so only its owner may read it. The owner is that of
+  /// the enclosing directory rather than root, because the takeover runs under sudo.
   func writeNewFile() throws {
     guard let newFile else { return }
     let directory = ApplyFiles.directory(of: newFile.path)

@@ -1,13 +1,13 @@
 import ClusterModel
 import Manifests
 
-/// The settings that a service's container ends up with, by their keys in a Compose file. The image's defaults are
-/// filled in, so it does not matter whether a file repeats them.
+/// The effective settings of a service's container, by Compose key, for comparison. The image's defaults are filled in,
+/// so it does not matter whether a file repeats them.
 struct ServiceSettings {
   private var values: [String: [String]] = [:]
 
-  /// The keys that are compared only if Docker's container has them. Warren may derive additional ones from a Compose
-  /// file, which is harmless because none of them grants access.
+  /// The keys that are compared only if Docker's container has them. Warren may set these keys where Docker did not.
+  /// That is harmless, because none of them grants access.
   private static let additiveKeys = ["label ", "alias ", "restart", "container_name", "no-new-privileges"]
 
   /// - Parameter image: the `Config` of `docker image inspect`.
@@ -55,7 +55,7 @@ struct ServiceSettings {
     return (test.first == "CMD-SHELL" ? ["/bin/sh", "-c"] : []) + test.dropFirst()
   }
 
-  /// Adds the mounts, except anonymous volumes. `ProjectPlan` checks those, since the image can add them too.
+  /// Adds the mounts. Skips anonymous volumes, which may also come from the image, and which `ProjectPlan` checks.
   private mutating func addMounts(_ container: ContainerSpec) {
     for mount in container.mounts where !mount.isAnonymousVolume {
       let source = mount.kind == .bind ? mount.source.realPath : mount.source
@@ -64,8 +64,8 @@ struct ServiceSettings {
         ["\(mount.kind) \(mount.readOnly) \(mount.tmpfsSizeBytes)", source, mount.subpath, propagation]
         + mount.tmpfsOptions.sorted()
     }
-    // Treat a mount of Warren's Docker API as equal to a mount of the real docker.sock. The choice between them is a
-    // setting in the Compose file, which Docker's container does not reflect.
+    // Treat Warren's Docker API and the real docker.sock as the same mount. A Warren-only setting chooses between them,
+    // and Docker's container shows no trace of that setting.
     let sockets = container.mounts.filter { $0.source.hasSuffix("run/docker.sock") }.map(\.target)
     for path in container.options.dockerAPIPaths + sockets { values["mount \(path)"] = ["socket"] }
   }

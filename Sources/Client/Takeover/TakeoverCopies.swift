@@ -22,7 +22,7 @@ struct TakeoverCopies {
     return name
   }
 
-  /// Makes updates follow the image's tag, if Docker pulled the image from a registry.
+  /// If Docker pulled the image from a registry, tells the cluster to check that tag for updates.
   private func noteOrigin(of image: ProjectPlan.Image) async throws {
     let repository = try ImageReference(image.name).name
     let known = try await site.docker.image(image.source)?["RepoDigests"].texts ?? []
@@ -54,8 +54,8 @@ struct TakeoverCopies {
       return name
     }
     let known = inventory.copies(of: image.name)
-    // Compare with Docker's digests first, and then with the digest of the loaded archive. For the same image, `docker
-    // save` may produce a different digest than the registry.
+    // Check whether the cluster's tag is already this image. The registry and `docker save` may give one image
+    // different digests, so compare with Docker's digests first, and then with the digest of the loaded archive.
     let isSame = known.allSatisfy { image.digests.contains($0.digest) }
     if isSame, known.contains(where: { $0.nodeID == site.node.id.rawValue }) { return image.name }
     var isNameFree = known.isEmpty
@@ -110,7 +110,7 @@ struct TakeoverCopies {
     }
     guard let source = planned.source else { return nil }
     if !volume.hasData_p {
-      // Import an empty archive, because only the node creates a volume's directory.
+      // Only the node creates a volume's directory, so import an empty archive to make it do so.
       let empty = "\(site.scratch)/empty.tar"
       try await LocalProgram.output(
         "tar", ["-cf", empty, "--no-recursion", "-C", source, "."], to: "read \(planned.title)")

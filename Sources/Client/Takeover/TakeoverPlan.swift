@@ -7,9 +7,9 @@ import WarrenProto
 struct TakeoverFindings {
   /// Problems that would lose data or let it diverge. Any of them stops the takeover.
   var obstacles: [String] = []
-  /// The ways in which Warren would run something different from Docker. The user may accept them.
+  /// The differences between what Warren would run and what Docker runs. The user may accept them.
   var differences: [String] = []
-  /// The settings that name addresses which only Docker has. The user may accept them.
+  /// The settings that contain IP addresses of Docker's networks. The user may accept them.
   var addresses: [String] = []
   var warnings: [String] = []
 
@@ -40,13 +40,13 @@ struct TakeoverPlan {
     Set(projects.flatMap(\.project.documents.services).flatMap(\.spec.task.writtenPaths)).sorted()
   }
 
-  /// - Parameter own: Warren's volumes, without those that an interrupted run has made.
+  /// - Parameter own: Warren's existing volumes, excluding those that an interrupted takeover created.
   init(_ projects: [ProjectPlan], in server: DockerServer, own: [Warren_V1_Volume]) {
-    // A reverse proxy may refuse to start while a name does not resolve, so stacks that publish ports come last.
+    // Deploy stacks that publish ports last: a reverse proxy may refuse to start until its backends' names resolve.
     self.projects = projects.sorted { $0.publishedPorts < $1.publishedPorts }
     self.server = server
     for project in projects { findings.add(project.findings) }
-    // If stacks share a named volume, prefer the entry of the stack that declares it, which has its labels.
+    // If stacks share a named volume, prefer the stack that declares it, because only that entry has the labels.
     let all = projects.flatMap(\.volumes).sorted { $0.record.labels.count > $1.record.labels.count }
     for volume in all { add(volume, own: own) }
     let externals = projects.flatMap(\.project.documents.externals).filter { $0.kind == .network }
@@ -96,7 +96,7 @@ struct TakeoverPlan {
     networks.append(request)
   }
 
-  /// Finds the ways in which a container would go on using Docker's copy of the data.
+  /// Reports mounts through which a Docker container would still use the old data after the takeover.
   private mutating func checkAccess(of container: DockerContainer) {
     let name = container.name
     let isMoving = containers.contains { $0.id == container.id }

@@ -53,7 +53,7 @@ struct TakeoverPlanner {
       guard let copy = made.first(where: { $0.name == volume.record.name && $0.hasData_p }) else { continue }
       reservedBytes -= try await VolumeSync.bytes(in: site.directory(of: copy))
     }
-    // During the copy an image is on the disk three times: as an archive, as content, and unpacked.
+    // While an image is copied, it is on disk three times: as an archive, as stored layers, and unpacked.
     let imageBytes = projects.flatMap(\.images).distinct(by: \.source).map(\.bytes)
     reservedBytes += 2 * imageBytes.reduce(0, +)
     checkSpace(for: reservedBytes + (imageBytes.max() ?? 0), &plan.findings)
@@ -86,7 +86,7 @@ struct TakeoverPlanner {
     plan.findings.add(found)
   }
 
-  /// Reads secrets and configs from the containers, the only complete source: Compose mounts some and copies others.
+  /// Reads secrets and configs from inside the containers, because Compose bind-mounts only some and copies the rest.
   private func readSecrets(of source: ProjectSource, into server: inout DockerServer) async throws {
     for spec in source.request.documents.services.map(\.spec) {
       for container in server.containers(of: source.stack) where container.serviceName == spec.name {

@@ -34,7 +34,7 @@ package struct TakeoverRecord: Codable, Sendable {
 
   var version = 2
   var stage = Stage.copying
-  /// The stacks that move together. The first names the record's file.
+  /// The stacks that move together. The record's file is named after the first stack.
   var stacks: [String]
   /// The volumes and networks that the takeover has created in Warren, or was about to create.
   var volumes: [String] = []
@@ -58,7 +58,7 @@ package struct TakeoverRecord: Codable, Sendable {
   var hasDifferences = false
   /// Whether copying back has begun but not finished, so that Docker's volumes are a mix of two states.
   var isPartlyCopiedBack = false
-  /// The time at which the takeover began. Docker's files that have changed since then are compared by content.
+  /// The time at which the takeover began. The final copy compares files modified after this time by their content.
   var startedAtSeconds = Int64(Date().timeIntervalSince1970)
   /// The time at which the copies were complete. Any later change to Warren's volumes was made by Warren's containers.
   var switchedAtSeconds = 0.0
@@ -81,8 +81,8 @@ package struct TakeoverRecord: Codable, Sendable {
     return containers.map(\.id) != before
   }
 
-  /// Decodes a record, or returns nil if it is damaged or of a later version.
-  /// - Parameter name: the file's name, which is the only place where version 1 names its project.
+  /// Decodes a record, or returns nil if it is damaged or has a newer format.
+  /// - Parameter name: the file's name, used as the stack's name for format version 1, which does not store it.
   static func decode(_ json: Data, name: String) -> TakeoverRecord? {
     if let record = try? JSONDecoder().decode(TakeoverRecord.self, from: json) {
       return record.version == 2 && !record.stacks.isEmpty ? record : nil

@@ -5,8 +5,8 @@ import SystemPackage
 
 /// Stores `TakeoverRecord`s as files in a node's data directory.
 ///
-/// The record of a finished takeover is kept for an undo. Its name does not end in `.json`, because `warren doctor` and
-/// Warren 0.4.0 take such a file for an unfinished takeover.
+/// The record of a finished takeover is kept for an undo, in a `.finished` file. `warren doctor` and Warren 0.4.0 would
+/// treat a `.json` file as an unfinished takeover.
 package struct TakeoverRecords: Sendable {
   let directory: String
 

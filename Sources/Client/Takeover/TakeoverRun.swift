@@ -102,7 +102,7 @@ package struct TakeoverRun {
         if earlier != nil { try requireFeasible([plan.findings]) }
         moves.append((plan, earlier ?? TakeoverRecord(stacks: group.stacks)))
       } catch {
-        // Docker's containers must not stay stopped for a takeover that cannot go on.
+        // The earlier takeover cannot be resumed, so undo it rather than leave Docker's containers stopped.
         if let earlier, !earlier.hasDeployed, !isDryRun { try await undoEarlier(earlier) }
         throw error
       }

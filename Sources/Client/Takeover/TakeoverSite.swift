@@ -14,7 +14,7 @@ package struct TakeoverSite: Sendable {
   let options: ClientSettings
 
   package var records: TakeoverRecords { TakeoverRecords(on: node) }
-  /// The directory for image archives. It is on the node's disk, whose space is checked; /tmp may be in memory.
+  /// The directory for image archives. It is on the node's disk, whose free space is checked. /tmp may be a tmpfs.
   var scratch: String { "\(records.directory)/scratch" }
 
   /// - Throws: `failedPrecondition` naming what this machine lacks.
@@ -36,8 +36,8 @@ package struct TakeoverSite: Sendable {
     self.options = options
   }
 
-  /// Runs `body` as the only takeover on this machine. Ctrl-C only sets the flag, and a lost terminal is ignored,
-  /// because being killed could leave both sides stopped.
+  /// Runs `body` while holding the machine's takeover lock. Ctrl-C only sets the `InterruptFlag`, and SIGHUP is
+  /// ignored, because dying midway could leave the containers stopped in both Docker and Warren.
   package func exclusively<Value>(_ body: (InterruptFlag) async throws -> Value) async throws -> Value {
     let lock = try records.lock()
     defer { try? lock.close() }
@@ -100,7 +100,7 @@ package struct TakeoverSite: Sendable {
 }
 
 extension TakeoverRecord {
-  /// Returns the volumes that this takeover created, except any that a service has used outside the takeover.
+  /// Returns the volumes that this takeover created. Before its deploy, omits any that another service has used.
   func copies(among all: [Warren_V1_Volume]) -> [Warren_V1_Volume] {
     all.filter { volumes.contains($0.name) && (hasDeployed || $0.lastUsers.isEmpty) }
   }

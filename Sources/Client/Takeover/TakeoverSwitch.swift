@@ -6,8 +6,8 @@ import Foundation
 import WarrenAPI
 import WarrenProto
 
-/// Carries out one plan: copies while Docker serves, stops Docker, copies the rest, and deploys. A failed step or
-/// Ctrl-C undoes the takeover. Each step can be repeated.
+/// Carries out one plan: copies the data while Docker's containers run, stops them, copies the last changes, and
+/// deploys. A failed step or Ctrl-C undoes the takeover. Each step can be repeated.
 struct TakeoverSwitch {
   private let plan: TakeoverPlan
   private var record: TakeoverRecord
@@ -111,7 +111,7 @@ struct TakeoverSwitch {
   }
 
   private mutating func stopAndFinish(_ syncs: [VolumeSync]) async throws {
-    // Keep an earlier run's entries, which have the restart policies from before that run changed them.
+    // Do not overwrite the entries of an earlier run: they hold the containers' original restart policies.
     let known = Set(record.containers.map(\.id))
     record.containers += plan.containers.filter { !known.contains($0.id) }
     record.stage = .stopping
@@ -149,8 +149,8 @@ struct TakeoverSwitch {
     try await requireDockerStopped()
   }
 
-  /// Waits for the stacks, and retries the failed ones as long as each round brings another stack up. No file records
-  /// the dependencies between stacks, and a proxy keeps exiting until the application behind it has started.
+  /// Waits for the stacks, and restarts the failed ones for as long as each round brings at least one more up. The
+  /// order between stacks is unknown, and a proxy keeps exiting until the application behind it has started.
   private func waitForStacks(_ stacks: [[Warren_V1_Service]]) async throws {
     var failed: [[Warren_V1_Service]] = []
     for services in stacks {

@@ -7,11 +7,11 @@ import WarrenProto
 
 /// Returns a group of stacks to Docker, with everything that Warren's containers have written.
 ///
-/// This is the only undo: it runs after a failure, after Ctrl-C, in the run after a crash, and for `warren takeover
-/// --undo`. Signals do not interrupt the undo, and each step can be repeated. If both sides may have new data, it
-/// changes nothing and leaves the choice to the user.
+/// Every undo uses this type: after a failure, Ctrl-C or a crash, and for `warren takeover --undo`. Signals do not
+/// interrupt it, and each step can be repeated. If both Docker and Warren may have new data, the undo changes nothing
+/// and asks the user to choose.
 package struct TakeoverUndo {
-  /// The side whose data Docker's containers continue with.
+  /// Whose data Docker's containers use after the undo.
   package enum Side: String, CaseIterable, Sendable { case warren, docker }
 
   /// The side that the user chose. If nil, Warren's data is copied back when that is known to be safe.
@@ -119,7 +119,7 @@ package struct TakeoverUndo {
     }
   }
 
-  /// Deletes Warren's copies, which would later be mistaken for current data.
+  /// Deletes Warren's copies of the volumes, so that nobody later mistakes them for current data.
   /// - Returns: a clause to append to the result's message.
   private func deleteCopies() async throws -> String {
     let client = site.client

@@ -6,14 +6,14 @@ import ProgramSupport
 import WarrenAPI
 import WarrenProto
 
-/// Decides which side's data Docker continues with when a takeover is undone. Deciding changes nothing.
+/// Decides whether an undo keeps Warren's data or Docker's data. This type only reads.
 struct UndoDecision {
   /// The takeover's record, updated with the current ids of Docker's containers.
   private(set) var record: TakeoverRecord
   private let site: TakeoverSite
   private let server: DockerServer
   private let hasReplacements: Bool
-  /// Docker's containers that have run since the switch.
+  /// The Docker containers that have run again since the takeover stopped them, or are new.
   private let restarted: [String]
   private let services: [Warren_V1_Service]
   private let volumes: [Warren_V1_Volume]
@@ -36,7 +36,7 @@ struct UndoDecision {
     if hasReplacements { self.record.volumes += addedVolumes }
   }
 
-  /// The volumes that were added to the stacks after the switch, and that Docker's re-created containers also mount.
+  /// The volumes that the stacks gained after the takeover, and that Docker's re-created containers also mount.
   private var addedVolumes: [String] {
     let containers = server.containers.filter { container in record.containers.contains { $0.id == container.id } }
     let mounted = Set(containers.flatMap(\.mounts).map(\.volume))
@@ -102,8 +102,8 @@ struct UndoDecision {
         + "or '\(command) --keep docker'\(resume)")
   }
 
-  /// The paths and the volumes with options that Docker's containers write to. Both sides use them in place. `path` is
-  /// nil for a volume on another machine.
+  /// The writable data that was never copied, because Docker and Warren mount the same storage: bind paths, and volumes
+  /// with driver options. `path` is nil for a volume on another machine.
   var dataInPlace: [(title: String, path: String?)] {
     let containers = server.containers.filter { container in record.containers.contains { $0.id == container.id } }
     return containers.flatMap(\.mounts).filter(\.isWritable).compactMap { mount -> (title: String, path: String?)? in
@@ -168,12 +168,12 @@ struct UndoDecision {
       + deleted.map { "\($0) has been deleted, so it is not known which image has written its data" }
   }
 
-  /// Whether the service has run another image. A rolled-back update counts, since it may have changed the data.
+  /// Whether the service's image has changed since the takeover. Even a rolled-back update may have altered the data.
   private func hasRunAnotherImage(_ service: Warren_V1_Service) -> Bool {
     if let name = record.imageNames?[service.spec.name], name != service.spec.task.container.image { return true }
     let pins = Set(service.imageDigests.values)
-    // The record has no digest for a service that had not started when the takeover finished, or whose loaded image was
-    // not pinned by an older release.
+    // The record has no digest if the service had not started when the takeover finished. Older releases also did not
+    // pin loaded images to a digest.
     guard let digest = record.imageDigests[service.spec.name] else {
       return pins.count > 1 || !pins.isSubset(of: loadedDigests)
     }
@@ -205,7 +205,7 @@ struct UndoDecision {
     return server.volume(container?.mounts.first { $0.target.normalisedPath == copy.owner.target }?.volume)
   }
 
-  /// Throws if another stack or a one-off run would go on writing to a volume that Docker's containers cannot see.
+  /// Throws if another stack or a one-off run uses Warren's copies. Docker's containers would miss its later writes.
   private func requireNoOtherUser() async throws {
     for volume in copies {
       guard let other = Set(volume.services).subtracting(services.map(\.spec.name)).min() else { continue }

@@ -29,7 +29,7 @@ package struct VolumeSync: Sendable {
 
   /// Makes a first copy while the source is still being written.
   func copyLive() async throws {
-    // After a flush, a write through a memory mapping updates the file's times again, so the last pass sees it.
+    // Flush first. Later writes through a memory mapping then update the file's timestamps, so `finish` notices them.
     try await flush(source)
     // rsync exits with 23 or 24 for files that changed or vanished. Only this pass tolerates that.
     let backup = replacedFiles.map { ["--backup", "--backup-dir=\($0)"] } ?? []

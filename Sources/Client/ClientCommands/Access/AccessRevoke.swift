@@ -30,7 +30,7 @@ struct AccessRevoke: AsyncParsableCommand {
     }
     return try await options.withClient { client in
       let known = try await client.allContexts(options.callOptions)
-      // Revoking the context in use would cut this command's connection before the answer arrives.
+      // Refuse to revoke this command's own login: its connection would be closed before the response arrives.
       if case .managers(_, let own) = try await options.target() {
         let named = known.filter { [$0.name, $0.serial].contains(name) }.map(\.serial)
         let context = known.first { $0.serial == own.certificate.serialText }

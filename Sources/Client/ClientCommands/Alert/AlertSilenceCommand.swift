@@ -24,7 +24,7 @@ struct AlertSilenceCommand: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func validate() throws {
-    // An empty name most likely comes from an unset shell variable.
+    // Reject an empty name, which probably comes from an unset shell variable, instead of silencing every alert.
     if target?.isEmpty == true { throw ValidationError("the name is empty; leave it out to silence everything") }
   }
 

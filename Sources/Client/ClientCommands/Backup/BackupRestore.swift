@@ -44,7 +44,7 @@ struct BackupRestore: AsyncParsableCommand {
     guard [volume != nil, stack != nil, lost].count(where: \.self) == 1 else {
       throw ValidationError("give one of a volume, --stack NAME and --lost")
     }
-    // An empty name, as from an unset shell variable, must not make the restore replace the original data.
+    // Reject `--as ""`, as from an unset shell variable. Treating it as absent would overwrite the original data.
     if newName?.isEmpty == true { throw ValidationError("--as needs a name") }
   }
 
@@ -91,7 +91,7 @@ struct BackupRestore: AsyncParsableCommand {
     return request
   }
 
-  /// Shows the restore's plan, asks for confirmation if it replaces data, and returns a request for exactly that plan.
+  /// Shows what the restore would do, and asks for confirmation if it overwrites data. Returns the request to run.
   private func confirm(with client: WarrenClient) async throws -> RestoreRequest {
     let plan = try await client.startRestore(request, isDryRun: true, options.streamOptions)
     let findings = try [Finding](wire: plan.findings)

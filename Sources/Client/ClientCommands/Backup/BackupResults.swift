@@ -50,7 +50,7 @@ struct BackupResults: Sendable {
     results.sort { ($0.destination, $0.name) < ($1.destination, $1.name) }
   }
 
-  /// Prints the results, and throws if any of them failed. The error counts them by `noun`, such as `backups`.
+  /// Prints the results. If any failed, throws an error such as "1 of 3 backups failed", where `noun` is "backups".
   func print(_ noun: String, _ format: OutputOptions) throws {
     let failed = results.filter { !$0.result.error.isEmpty }
     let rows = results.filter { !format.quiet || $0.result.error.isEmpty && !$0.result.snapshotID.isEmpty }.map(

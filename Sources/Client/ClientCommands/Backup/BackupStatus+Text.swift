@@ -19,7 +19,7 @@ extension Warren_V1_BackupStatus {
       """ + upkeep.map { "  \($0)\n" }.joined()
   }
 
-  /// The lines about verification, drills, bandwidth and damage. Empty if the manager runs 0.3.0.
+  /// The status lines for verification, test restores, bandwidth and damage. Empty for a 0.3.0 manager.
   private var upkeep: [String] {
     guard destination.hasVerifyEvery else { return [] }
     var lines = [

@@ -43,7 +43,7 @@ struct DestinationOptions: ParsableArguments {
     }
   }
 
-  /// Parses `--verify-every`. A unit is required: a bare 30 would mean seconds, and download all data twice a minute.
+  /// Parses `--verify-every`. It requires a unit, since "30" would mean verifying all backup data every 30 seconds.
   private static func period(_ text: String) throws -> Duration {
     if text == "never" { return .zero }
     guard text.last?.isLetter == true, let period = try? DurationText.parse(text) else {

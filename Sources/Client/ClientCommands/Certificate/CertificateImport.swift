@@ -38,10 +38,10 @@ struct CertificateImport: AsyncParsableCommand {
     try format.print(answer.certificate, id: answer.certificate.id, text: answer.certificate.confirmation("imported"))
   }
 
-  /// Reads past the manager's size limit, so that an oversized file is refused rather than truncated.
+  /// Reads a file. The read limit exceeds the manager's, so the manager rejects an oversized file even if it was cut.
   private func read(_ path: String, option: String) throws -> Data {
     do { return Data(try InputFile.read(path == "-" ? nil : path, upTo: 128 << 10)) } catch {
-      // The error omits the path, in case the user passed the key itself as the path.
+      // Keep the path out of the error, because the user may have passed the private key's text instead of a path.
       throw WarrenError.invalid(
         "the file of \(option) cannot be read", error.reason,
         "name a file, or - for standard input")

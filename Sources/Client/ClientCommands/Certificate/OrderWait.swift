@@ -37,7 +37,7 @@ struct OrderWait {
       do {
         current = try await client.allCertificates(options.callOptions).first { $0.id == first.id }
       } catch let error where ErrorKind(error) == .unavailable {
-        // The next leader continues the order.
+        // Keep polling: if the leader has failed, the next leader resumes the certificate order.
       }
     }
     return current

@@ -36,7 +36,7 @@ struct ClusterBackup: AsyncParsableCommand {
     let backup = try await receive { try target.write($0) }
     try target.finish()
     let header = backup.header
-    // The output omits the header's keys, which belong only in the file.
+    // Print the backup's header without its encryption keys, which must appear only in the backup file.
     let shown = Warren_V1_BackupHeader.with {
       ($0.clusterID, $0.madeAt, $0.nodeID, $0.version) = (
         header.clusterID, header.madeAt, header.nodeID, header.version
@@ -66,7 +66,7 @@ struct ClusterBackup: AsyncParsableCommand {
 }
 
 extension WarrenClient {
-  /// Streams a backup of the cluster to `take`, and returns the parsed backup without its state.
+  /// Downloads a backup of the cluster, passing each chunk to `take`. The result has the header but no cluster state.
   func backUpCluster(
     _ options: CallOptions, _ take: @escaping @Sendable ([UInt8]) throws -> Void
   ) async throws -> Backup {

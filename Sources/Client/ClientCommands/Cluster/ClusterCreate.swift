@@ -32,7 +32,7 @@ struct ClusterCreate: AsyncParsableCommand {
         "choose another name, or run: warren context remove \(name)")
     }
     let isOwn = earlier?.cluster != nil || earlier?.setupID == found[0].setupID
-    // An `init` that was interrupted before the node got a certificate has left no usable cluster.
+    // An earlier run may have been interrupted before the first node got its certificate. Then no cluster exists yet.
     let isUnfinished = earlier != nil && found[0].isOccupied && found[0].identity == nil && !found[0].isRunning
     let cluster = isUnfinished ? ClusterID("") : isOwn ? found[0].identity?.cluster : nil
     if earlier != nil, cluster == nil, let other = found[0].identity?.cluster {
@@ -58,7 +58,7 @@ struct ClusterCreate: AsyncParsableCommand {
       try await NodeSetup.initialize(plan.nodes[0], setupID: setupID)
       let first = SSHContext(ssh: [destinations[0].url])
       try await ClusterTarget.ssh(first).withClient(patience: .seconds(30)) { client in
-        // Save the cluster's id first: after a join, the cluster may have no quorum until this command is repeated.
+        // Save the cluster's id before other nodes join, because an interrupted join can leave no quorum.
         let info = try await StaleReads.allowed { try await client.call { try await $0.getClusterInfo(.init()) } }
         context.cluster = info.clusterID
         try directory.keep(context, as: name)
@@ -76,7 +76,7 @@ struct ClusterCreate: AsyncParsableCommand {
     Terminal.line("✓ Cluster created: \(name), which is now the context in use\n\nNext: warren compose up -d")
   }
 
-  /// Returns the context that an earlier run of this command saved. Throws if an unrelated context has the name.
+  /// Returns the context saved by an earlier run of this command, if any. Throws if another context has the same name.
   private func earlierContext(in directory: ContextDirectory, first: SSHDestination) throws -> SSHContext? {
     try ContextDirectory.check(name)
     guard directory.names.contains(name) else { return nil }

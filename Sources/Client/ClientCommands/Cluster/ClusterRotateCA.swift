@@ -45,7 +45,7 @@ struct ClusterRotateCA: AsyncParsableCommand {
         do { state = try await ask(client, begin: false) } catch let error as WarrenError
           where error.code == .unauthenticated
         {
-          // The old authority signed this client's certificate, so the refusal shows that the rotation is over.
+          // This client's certificate is from the old CA. If it is refused, the rotation has finished.
           Terminal.line(
             "✓ The old authority is no longer trusted, nor is the context used for this; export another on a manager")
           return

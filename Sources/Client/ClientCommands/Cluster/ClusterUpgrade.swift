@@ -105,7 +105,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
     let running = try await tasks(on: node, client).filter { $0.status.state == .running }
     let after = try await client.withOrderedRestart(of: node.id, options.callOptions) {
       try await package.install(on: machine)
-      // The package installs successfully, with only a warning, even if the daemon fails to start. So check the daemon.
+      // Installing the package succeeds even if the daemon then fails to start, so check that the daemon is running.
       try await machine.run(
         "systemctl is-active --quiet warren.service || { echo 'its daemon is not running' >&2; exit 1; }",
         to: "restart Warren")
@@ -123,8 +123,8 @@ struct ClusterUpgrade: AsyncParsableCommand {
     return after
   }
 
-  /// Waits until the cluster has looked healthy for some seconds: a restarted node counts as ready until it misses its
-  /// heartbeats, and standby leases must be renewed before the next node restarts.
+  /// Waits until the cluster has been healthy for 5 s. One check is not enough, because a dead node still looks ready
+  /// until it misses heartbeats. The delay also lets failover leases be renewed before the next node restarts.
   private func awaitHealth(
     of id: NodeID, version: String, skipping skipped: Set<NodeID>, _ client: WarrenClient
   ) async throws -> UpgradeProgress {
@@ -136,7 +136,7 @@ struct ClusterUpgrade: AsyncParsableCommand {
         let progress = try await look(client).without(skipped)
         let node = progress.nodes.first { $0.id == id }
         obstacle = node?.description.warrenVersion == version ? progress.obstacle : "it does not report \(version)"
-        // Listing a worker's images succeeds only if the worker has a session.
+        // Check that the worker has reconnected to a manager: listing its images fails otherwise.
         if obstacle == nil, node?.isWorker == true { _ = try await client.images(on: id.rawValue, options.callOptions) }
         if obstacle == nil, .now - healthySince > .seconds(5) { return progress }
       } catch let error as WarrenError { obstacle = error.message }
@@ -159,8 +159,8 @@ struct ClusterUpgrade: AsyncParsableCommand {
     try await client.allTasks(service: "", node: node.id.rawValue, currentOnly: true, options.callOptions)
   }
 
-  /// Backs up the cluster's state. Returns a glob that matches the backups of this upgrade and of earlier attempts at
-  /// it, because the old version may be able to restore only the oldest of those backups.
+  /// Backs up the cluster's state, and returns a glob for the backups of all attempts at this upgrade. After a partial
+  /// upgrade, only the first attempt's backup may still be readable by the old version.
   private func backUp(_ cluster: ClusterID, before version: String, _ client: WarrenClient) async throws -> String {
     let directory = try ContextDirectory()
     try directory.prepare()

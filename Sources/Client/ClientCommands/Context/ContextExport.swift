@@ -69,7 +69,7 @@ struct ContextExport: AsyncParsableCommand {
     }
     let answer = try await options.call(needing: .verification) { stub, call in
       guard role == .admin else { return try await stub.issueContext(request, options: call) }
-      // Administrators use the older RPC, which managers of every release support.
+      // For the admin role, use the older RPC, because managers of every release support it.
       let admin = Warren_V1_IssueAdminCertificateRequest.with {
         $0.certificateRequest = request.certificateRequest
         if let validity { $0.validity = validity.wire }

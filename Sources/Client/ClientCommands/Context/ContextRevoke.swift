@@ -53,13 +53,13 @@ struct ContextRevoke: AsyncParsableCommand {
       else {
         throw error
       }
-      // The client revoked its own certificate: the connection was cut before the answer, and the retry was refused.
+      // The client revoked its own certificate, which cut the connection and made the retry fail. That is a success.
     }
     Terminal.line("✓ Certificate revoked: \(request.serial)")
   }
 
-  /// Throws if the context belongs to another cluster. The connected cluster would accept the revocation, but the
-  /// certificate would stay valid in the cluster that issued it.
+  /// Throws if the context belongs to a different cluster than the connected one. Revoking it here would appear to
+  /// succeed, but the certificate would stay valid in its own cluster.
   private func check(_ context: AdminContext, _ client: WarrenClient) async throws {
     let asked = try await client.call { try await $0.getClusterInfo(.init(), options: options.callOptions) }.clusterID
     if asked == context.cluster.rawValue { return }

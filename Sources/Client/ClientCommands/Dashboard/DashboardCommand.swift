@@ -29,10 +29,9 @@ struct DashboardCommand: AsyncParsableCommand {
     var isReadOnly = readOnly
     let found = try await ClusterTarget.find(socket: options.socket, manager: options.manager, context: options.context)
     if case .managers(_, let credentials) = found.0, credentials.identity.role == .viewer { isReadOnly = true }
-    // Connect with the original options. The 10 s timeout set above is meant for calls, and is too short for typing an
-    // SSH passphrase.
+    // Connect without the 10 s call timeout set above, which would be too short to type an SSH passphrase.
     try await self.options.withClient { [options, isReadOnly] client in
-      // Fail now if the cluster is unreachable. A lost quorum is not an error here: the page shows it.
+      // Fail now if the cluster is unreachable. Tolerate a lost quorum, which the dashboard itself displays.
       _ = try await StaleReads.allowed { try await client.allNodes(options.callOptions) }
       let cluster = DashboardCluster(call: options.callOptions) {
         try await $0(client)

@@ -22,7 +22,7 @@ struct DashboardEnable: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
   @ParentCommand var parent: DashboardCommand
 
-  /// Refuses the options of `warren dashboard`, which the parser would also accept after `enable`.
+  /// Rejects options that belong to the parent command, `warren dashboard`. ArgumentParser would accept them here.
   func validate() throws {
     if parent.port != nil { throw ValidationError("--port is not an option of 'enable'; use --listen") }
     if parent.readOnly {

@@ -56,7 +56,7 @@ struct EventsCommand: AsyncParsableCommand {
   func run() async throws {
     var request = Warren_V1_StreamEventsRequest()
     request.follow = follow
-    // A manager before 0.4.0 ignores `since`, and derives past events from the objects that still exist.
+    // Managers older than 0.4.0 ignore `since`. They have no event log, and infer past events from existing objects.
     request.since = since ?? Timestamp.epoch.wire
     request.kinds = kind.map(\.wire)
     if follow { Terminal.endWithReader() }
@@ -73,7 +73,7 @@ struct EventsCommand: AsyncParsableCommand {
     }
   }
 
-  /// Prints the events that match the timeline and `--until`, and returns how many it printed.
+  /// Prints the events that pass the `timeline` filter and `--until`. Returns the number of events printed.
   private func print(_ events: some AsyncSequence<Warren_V1_Event, any Error>, within timeline: Timeline?) async throws
     -> Int
   {

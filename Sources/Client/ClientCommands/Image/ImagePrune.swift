@@ -24,7 +24,7 @@ struct ImagePrune: AsyncParsableCommand {
     request.allNodes = node == nil
     request.dryRun = dryRun
     let answer = try await options.withClient { [request] client in
-      // Refuse an older manager, which would remove images that a rollback needs, and would do so even in a dry run.
+      // Require a recent manager. An older one ignores the dry-run flag, and removes images that rollbacks need.
       try await client.require(.verification, options.callOptions)
       return try await client.call { try await $0.pruneImages(request, options: options.streamOptions) }
     }

@@ -6,7 +6,8 @@ import WarrenProto
 /// Waits until exactly one node holds the floating address.
 struct AddressWait {
   private static let mostPolls = 30
-  /// How many polls in a row must agree. If a firewall drops VRRP, a second holder appears within this many seconds.
+  /// How many consecutive polls, one second apart, must report the same owners of the address. If a firewall drops VRRP
+  /// packets, a second node claims the address within this time.
   private static let steadyPolls = 5
 
   let client: WarrenClient

@@ -95,7 +95,7 @@ struct IngressEnable: AsyncParsableCommand {
   private static func readCA(_ path: String) throws(WarrenError) -> String {
     let what = "--acme-ca \(path.quoted) cannot be used"
     let bytes: [UInt8]
-    // Read past the manager's size limit, so that an oversized file is refused rather than truncated.
+    // This read limit exceeds the manager's limit, so the manager rejects an oversized file even if it was cut here.
     do { bytes = try InputFile.read(path, upTo: 1 << 20) } catch {
       throw .invalid(what, error.reason, "name a PEM file")
     }

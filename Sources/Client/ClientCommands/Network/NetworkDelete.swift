@@ -17,7 +17,7 @@ struct NetworkDelete: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      // Resolve all names first, and try networks in use first, so that errors come before anything is deleted.
+      // Fail before anything is deleted: look up all names first, then start with the networks that are in use.
       var networks: [Warren_V1_Network] = []
       for name in names { networks.append(try await client.network(name, options.callOptions)) }
       for network in networks.sorted(by: { $0.services.count > $1.services.count }) {

@@ -99,7 +99,7 @@ struct NodeAdd: AsyncParsableCommand {
     if node.machine.isOccupied, !nodes.contains(where: { $0.id == node.id }) {
       throw SetupPlan.refusal("\(node.machine.destination) has the state of a cluster", SetupPlan.resetAdvice)
     }
-    // Refuse a name that is in use, unless that node has never run: an interrupted join leaves such a node behind.
+    // Refuse a name that an existing node has. A node that has never run is exempt: an interrupted join left it.
     if nodes.contains(where: { $0.id == node.id && !$0.description.runtimeVersion.isEmpty }) {
       throw SetupPlan.refusal(
         "the cluster has a node \(node.id) already",
@@ -113,8 +113,8 @@ struct NodeAdd: AsyncParsableCommand {
     }
   }
 
-  /// Finds the machines of the existing nodes. Without `--open-firewall`, those machines are needed only to diagnose a
-  /// blocked port, so an unreachable machine does not stop the join.
+  /// Connects by SSH to the machines of the existing nodes. Without `--open-firewall`, they are used only to diagnose
+  /// blocked ports, so the join continues if a machine is unreachable.
   private func members(
     _ nodes: [ClusterNode], of cluster: ClusterID, _ known: SSHContext?, _ fallback: SSHDestination
   ) async throws -> [PlannedNode] {

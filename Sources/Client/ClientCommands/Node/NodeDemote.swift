@@ -36,8 +36,8 @@ struct NodeDemote: AsyncParsableCommand {
     try await options.settings.sshContext()?.context.warnOfOutsideWorkers()
   }
 
-  /// Waits for the node to restart as a worker. Returns false if the connected manager is gone, so that the restart
-  /// cannot be confirmed.
+  /// Waits for the demoted node to restart as a worker. Returns false if the manager that this client uses has become
+  /// unreachable, so that the restart cannot be confirmed.
   private func awaitRestart(_ client: WarrenClient) async throws -> Bool {
     let wait = MembershipWait(client: client, patience: options.settings.timeout ?? .seconds(60))
     if try await wait.hasRestarted(id) { return true }

@@ -52,7 +52,7 @@ struct NodeDrain: AsyncParsableCommand {
     }
   }
 
-  /// Starts a drain that moves volumes, and returns which of them moved and which stay. Returns nil with `--detach`.
+  /// Drains the node and moves its volumes. Returns a report of which volumes moved, or nil with `--detach`.
   private func drainWithVolumes(_ client: WarrenClient) async throws -> [Finding]? {
     let start = { try await client.startDrain(ofNode: id, grace: grace, options.callOptions) }
     if waiting.detach {

@@ -39,7 +39,7 @@ struct NodePromote: AsyncParsableCommand {
       let text = waiting.detach ? "✓ Node becomes a manager: \(id)\n" : "✓ Node is a manager: \(id)\n"
       try format.print(answer.node, id: id, text: text)
     }
-    // Add the new manager to the context, which must keep working after the current managers are demoted.
+    // Save the new manager's SSH URL in the context, so that the context still works if the old managers are demoted.
     guard case (let name, var context)? = try await options.settings.sshContext(), let url = context.machines[id],
       !context.ssh.contains(url)
     else { return }

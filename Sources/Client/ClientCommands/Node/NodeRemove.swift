@@ -40,7 +40,7 @@ struct NodeRemove: AsyncParsableCommand {
       try format.print(result, id: id, text: text)
       if wasManager { try await options.settings.sshContext()?.context.warnOfOutsideWorkers() }
       guard let firewall else { return }
-      // Close the ports only once the node has left: a manager that is still leaving needs them.
+      // Close the firewall ports only after the node has left the cluster, because a manager needs them to leave.
       do {
         guard isDone else { throw WarrenError(.unavailable, "the node has not left yet") }
         try await UFWRules.followRemoval(of: NodeID(id), firewall, client)

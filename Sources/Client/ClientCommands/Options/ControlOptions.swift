@@ -12,7 +12,7 @@ struct ControlOptions: ParsableArguments {
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
-  /// Applies `action` to the services. `result` is the past participle for the output, such as `stopped`.
+  /// Stops, starts or restarts the services. `result` is the word to print on success, such as `stopped`.
   func run(_ action: Warren_V1_ControlServicesRequest.Action, grace: Duration? = nil, result: String) async throws {
     try await options.withClient { client in
       let call = ServiceControlCall(client: client, options: options.settings, waits: !waiting.detach)

@@ -2,15 +2,15 @@ package import ArgumentParser
 import ClusterModel
 import CommandKit
 
-/// Moves global options from before the subcommand, as in `warren --context prod service list`, to after it. A command
-/// that lacks the option, such as `leave`, then refuses it.
+/// Moves global options behind the subcommand: `warren --context prod service list` becomes
+/// `warren service list --context prod`. The parser then rejects an option that the subcommand does not have.
 package struct LeadingOptions {
   /// The command line to parse.
   package let arguments: [String]
-  /// The value for `ClusterTarget.dockerContext`.
+  /// The value of `--context` if the command is `warren docker`, whose subcommands do not declare that option.
   package private(set) var contextForDocker: String?
 
-  /// The commands that have subcommands, and still take options when no subcommand follows.
+  /// The commands that have subcommands, but also accept options of their own.
   private static let commandsWithVerbs = [["compose"], ["dashboard"]]
 
   package init(_ typed: [String], root: any ParsableCommand.Type) throws {
@@ -18,7 +18,7 @@ package struct LeadingOptions {
     var command = root
     var path: [String] = []
     var options: [String] = []
-    // `warren compose` parses the options before its verbs by itself.
+    // Stop at `warren compose`, which parses the options in front of its subcommands itself.
     while path != ["compose"], !command.configuration.subcommands.isEmpty, let word = words.first {
       if let option = try Self.takeOption(from: &words, isDocker: path == ["docker"]) {
         options.append(option)
@@ -41,7 +41,7 @@ package struct LeadingOptions {
     arguments = path + options + words
   }
 
-  /// Removes a global option from the front of `words` and returns it as one word, or returns nil if there is none.
+  /// Removes a leading global option from `words`, and returns it as `--name=value` or `--stale`; nil if there is none.
   private static func takeOption(from words: inout ArraySlice<String>, isDocker: Bool) throws -> String? {
     guard let word = words.first else { return nil }
     if word == "--stale" { return words.removeFirst() }

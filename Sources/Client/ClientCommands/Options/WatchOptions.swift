@@ -8,12 +8,12 @@ struct WatchOptions: ParsableArguments {
   @Flag(name: [.customShort("w"), .long], help: "Print the list again whenever it changes.")
   var watch = false
 
-  /// Prints the result of `render`, and with `--watch` prints it again after each change to an object of these kinds.
+  /// Prints the result of `render`. With `--watch`, prints it again whenever an object of one of `kinds` changes.
   func show(_ client: WarrenClient, kinds: [Warren_V1_ObjectKind], render: () async throws -> String) async throws {
     try await LiveOutput(repeats: watch).show(after: client.changes(kinds: kinds), render)
   }
 
-  /// Like `show(_:kinds:render:)` with a client, but opens its own connection.
+  /// Connects to the cluster and prints the result of `render`. With `--watch`, prints it again after each change.
   func show(
     _ options: ClientSettings, kinds: [Warren_V1_ObjectKind], render: (WarrenClient) async throws -> String
   ) async throws {

@@ -7,7 +7,7 @@ import ProgramSupport
 import WarrenAPI
 import WarrenProto
 
-/// The manager's end of an `ssh://` context.
+/// The command that a remote client runs over SSH on a manager, to reach the manager's API socket.
 struct DialStdioCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "dial-stdio", abstract: "Connect standard input and output to the manager's socket.",

@@ -3,10 +3,10 @@ import ClientKit
 import ClusterModel
 import CommandKit
 
-/// The `secret` or the `config` command. Both have the same subcommands, which are generic over this protocol.
+/// Lets the `secret` and `config` commands share their subcommands, which are generic over this protocol.
 protocol SecretNoun: AsyncParsableCommand {
   static var kind: ClusterSecret.Kind { get }
-  /// The name and the file that the help's examples use.
+  /// A sample name and file name, for the examples in the help text.
   static var sample: (name: String, file: String) { get }
 }
 

@@ -37,7 +37,7 @@ struct ServiceDelete: AsyncParsableCommand {
         try await delete(service, client)
         let used = all.filter { $0.services.contains(service.spec.name) || $0.owner.serviceID == service.id }
         try await client.finish(used, now: now, options.callOptions) {
-          // Match by name, not id, because a re-created service inherits the anonymous volumes of its predecessor.
+          // Match by service name, not id: a re-created service inherits the old service's anonymous volumes.
           volumes && $0.owner.serviceName.lowercased() == service.spec.name.lowercased()
         }
       }

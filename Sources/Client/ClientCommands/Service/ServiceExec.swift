@@ -32,7 +32,7 @@ struct ServiceExec: AsyncParsableCommand {
   var arguments: [String] { Array(command.trimmingPrefix(["--"])) }
 
   func validate() throws {
-    // Checked here because ArgumentParser would print a value that a transform refuses, and it may be a secret.
+    // Validate `--env` here, not in a `transform`: ArgumentParser would print the invalid value, which may be a secret.
     do { for variable in env { _ = try KeyValue.parseEnvironment(variable) } } catch {
       throw ValidationError("\(error)")
     }

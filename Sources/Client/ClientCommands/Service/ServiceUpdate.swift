@@ -68,8 +68,8 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     return spec
   }
 
-  /// Whether `--image` names the service's current tag, and that tag is pinned to a digest. The update must then create
-  /// a new revision, because only a new revision looks up the tag's digest again.
+  /// Whether `--image` repeats the tag that the service already uses, and that tag was resolved to a digest. The update
+  /// then forces a new revision, so that the tag is resolved again and a newer image is picked up.
   private func resolvesAgain(_ old: ClusterService) throws -> Bool {
     var given = old.spec
     given.task.container.image = ""
@@ -105,7 +105,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     findings.printAboutData()
     let isRollout = service.hasRollout && service.rollout.startedAt != old.rollout?.startedAt.wire
     if let wait {
-      // If the user repeats an update whose rollout is paused, report that rollout's result instead of a success.
+      // Repeating an update whose rollout is paused changes nothing. Report the paused rollout, not a success.
       if isRollout || old.rollout?.state == .running || old.rollout?.state == .paused && spec == old.spec {
         service = try await wait.forRollout(of: service)
       } else if spec.mode != old.spec.mode || releasePins {

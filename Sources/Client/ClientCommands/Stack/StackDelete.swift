@@ -38,7 +38,7 @@ struct StackDelete: AsyncParsableCommand {
     }
   }
 
-  /// Waits for one deletion. Returns its error instead of throwing, so that the other stacks are still reported.
+  /// Waits until one stack is deleted. Returns any error instead of throwing it, so the caller can go on to the next.
   private func follow(_ started: Warren_V1_Operation, _ client: WarrenClient) async throws -> WarrenError? {
     if waiting.detach {
       try report(started.subject, as: "Deletion of stack \(started.subject) has begun\n")

@@ -13,7 +13,7 @@ struct StackExport: AsyncParsableCommand {
       "warren stack export shop ./shop",
       note: "These are its Compose files, .env, env files, secrets and configs, so they may hold passwords."))
 
-  /// The subdirectory that receives files from outside the project's directory.
+  /// The subdirectory of the export for files that were originally outside the project's directory.
   private static let outside = "outside"
 
   @Argument(help: "Name of the stack.") var name: String
@@ -52,7 +52,7 @@ struct StackExport: AsyncParsableCommand {
     return texts
   }
 
-  /// Returns the `stack deploy` arguments for the files, shell-quoted because the stored names are untrusted.
+  /// Returns the `stack deploy` arguments that redeploy these files. File names are untrusted, so they are quoted.
   private static func arguments(for files: Warren_V1_ProjectFiles) -> String {
     let words =
       files.composeFiles.flatMap { ["-c", place(of: $0)] } + files.envFiles.flatMap { ["--env-file", place(of: $0)] }
@@ -64,7 +64,7 @@ struct StackExport: AsyncParsableCommand {
 
   private func write(_ files: [Warren_V1_ProjectFiles.File]) throws {
     let manager = FileManager.default
-    // The stored names are untrusted input, and must stay inside the directory.
+    // The file names come from the cluster and are untrusted. Refuse any that would escape the output directory.
     if let file = files.first(where: { !"/\(Self.place(of: $0.path))".isCleanAbsolutePath }) {
       throw WarrenError(
         .dataLoss, "the stack has a file named \(file.path.quoted); nothing was written; deploy it again")

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Manifests
 
-/// Finds the name of a stack as `stack deploy` does.
+/// Determines a stack's name from the command line, with the same defaults as `stack deploy`.
 struct StackLookup: ParsableArguments {
   static let nameHelp = "Name of the stack (default: the one that 'stack deploy' would use here)."
 

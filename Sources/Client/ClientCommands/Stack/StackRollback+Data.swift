@@ -7,7 +7,7 @@ import WarrenProto
 
 extension StackRollback {
   func rollBackWithData(_ client: WarrenClient) async throws {
-    // An older manager would mistake the request for a restore from a backup.
+    // Require a recent manager. An older one would treat a data rollback as a restore from a backup.
     try await client.require(.operability, options.callOptions)
     let deploys = try await client.stack(name, options.callOptions).deploys
     let latest = deploys.filter(\.hasCheckpoint).sorted {

@@ -57,8 +57,8 @@ struct StackRollback: AsyncParsableCommand {
     }
   }
 
-  /// Returns a note that files sent by deploys are not rolled back. With a mount such as `.:/code`, the old image may
-  /// then run newer code.
+  /// Returns a warning if the services mount local files that a deploy uploaded, because a rollback does not revert
+  /// those files. With a mount such as `.:/code`, the old image would run the new code.
   static func notes(
     onCopiesAmong volumes: [Warren_V1_Volume], mountedBy specs: [Warren_V1_ServiceSpec]
   ) throws -> [String] {

@@ -57,7 +57,7 @@ private struct HistoryRow: ListDisplayable {
 private func percent(_ value: Double) -> String { String(format: "%.1f%%", value) }
 private func sizes(_ first: Int64, _ second: Int64) -> String { "\(ByteCount.text(first)) / \(ByteCount.text(second))" }
 
-/// Draws peaks over time in one cell of a table. A dot stands for a time in which nothing ran.
+/// A small bar chart of peak usage over time, for a table cell. A dot marks an interval in which nothing ran.
 struct Sparkline {
   static let width = 16
   private static let bars = Array("▁▂▃▄▅▆▇█")
@@ -65,7 +65,7 @@ struct Sparkline {
   let from: Timestamp
   let to: Timestamp
 
-  /// - Parameter least: the minimum for the top of the scale, so that an idle service does not get full-height bars.
+  /// - Parameter least: the scale goes up to at least this value, so that an idle service does not get full bars.
   func text(_ periods: [Warren_V1_UsagePeriod], least: Double, _ value: (Warren_V1_UsagePeriod) -> Double) -> String {
     let top = max(periods.map(value).max() ?? 0, least)
     let cell = (to - from) / Self.width

@@ -60,7 +60,7 @@ struct StatsCommand: AsyncParsableCommand {
       let (services, grouping) = try await selection(client)
       var meter = UsageMeter()
       var noted: Set<String> = []
-      // A rate needs two samples.
+      // CPU usage is the difference between two samples, so take a first sample before showing anything.
       meter.add(try await client.usage(options.callOptions).usage)
       try await Task.sleep(for: .seconds(1))
       try await live.poll {
@@ -69,7 +69,7 @@ struct StatsCommand: AsyncParsableCommand {
         let notes = answer.notes.map { TextTable.singleLine("warning: \($0)") }
         let rows = meter.rows(by: grouping, of: services)
         let text = try format.render(rows, as: Row.init)
-        // Each sample clears the screen, so the warnings must be part of the redrawn text.
+        // Each refresh clears the screen, so include the warnings in the text instead of printing them once.
         if live.repeats, Terminal.Stream.output.takesStyles { return text + notes.map { $0 + "\n" }.joined() }
         for note in notes where noted.insert(note).inserted { Terminal.note(note) }
         return text

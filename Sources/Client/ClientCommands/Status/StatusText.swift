@@ -7,7 +7,7 @@ import WarrenProto
 /// The output of `warren status`. It shows absolute times instead of ages, so that `--watch` reprints only when
 /// something has changed.
 enum StatusText {
-  /// Limits that keep the list of conditions within 24 lines.
+  /// How many problems and incidents to list, so that the output fits a 24-line terminal.
   private static let mostInFull = 5
   private static let mostInBrief = 10
   private static let mostIncidents = 5
@@ -53,7 +53,7 @@ enum StatusText {
       + "see 'warren events --since 24h' and 'warren stats --since 24h'"
   }
 
-  /// - Parameter inFull: false prints only the number of gaps, to leave room on the screen for the conditions.
+  /// Formats the "Not protected" section. Unless `inFull` is set, it shows only a count, to save space on the screen.
   private static func gaps(_ gaps: [Warren_V1_ProtectionGap], inFull: Bool) -> [String] {
     if gaps.isEmpty { return [] }
     guard inFull else { return ["Not protected: \(counted(gaps.count, "gap")); see: warren status --all"] }

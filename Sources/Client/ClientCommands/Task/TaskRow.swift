@@ -25,7 +25,7 @@ struct TaskRow: ListDisplayable {
     return task.run.hasScheduledAt ? "for \(task.run.scheduledAt.rfc3339)" : "started by hand"
   }
 
-  /// The task's own explanation or, if it has none, a problem of its node, its network or its volumes.
+  /// The task's status message. If that is empty, describes any problem with the task's node, network or volumes.
   private var explanation: String {
     let words = task.status.explanation
     guard words.isEmpty, !task.status.state.isTerminal, let node else { return words }
@@ -51,8 +51,8 @@ struct TaskRow: ListDisplayable {
     return "no service names, because node \(node.id) is outside the cluster network: \(node.networkProblem)"
   }
 
-  /// A note that the task mounts a copy of a path because it runs on another node, as after a drain or a failover. The
-  /// copy lacks any edits made since the last deploy.
+  /// Warns that the task mounts a copy of a host path, because the original is on another node, as after a drain or a
+  /// failover. The copy lacks any edits made since the last deploy.
   private var copyNote: String {
     guard task.status.state == .running,
       let path = task.spec.container.options.livePaths.first(where: { $0.nodeID != task.nodeID })

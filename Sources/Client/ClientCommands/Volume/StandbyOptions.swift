@@ -4,7 +4,7 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-/// The flags of `volume update` for a standby. A setting that is not given keeps its value.
+/// The options of `volume update` that configure a volume's standby copy. Omitted options keep their current values.
 struct StandbyOptions: ParsableArguments {
   enum Failover: String, ExpressibleByArgument, CaseIterable { case manual, auto }
 

@@ -5,12 +5,12 @@ import WarrenAPI
 import WarrenProto
 
 extension Warren_V1_StandbyStatus {
-  /// The standby's node and age as one word for a table, such as `n2:12s`. Without an age, its state is shown.
+  /// A table cell with the standby copy's node and age, such as `n2:12s`. If it has no age, its state is shown instead.
   var cell: String {
     [nodeID, hasAge ? DurationText.format(Duration(wire: age)) : state].filter { !$0.isEmpty }.joined(separator: ":")
   }
 
-  /// The age of the last full comparison that found no difference. One word, for a table.
+  /// A table cell that says how long ago the standby copy was last verified, or else `differed` or `never`.
   var verifiedCell: String {
     if state.isEmpty { return "" }
     if verification.differenceCount > 0 { return "differed" }

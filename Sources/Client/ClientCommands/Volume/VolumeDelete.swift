@@ -22,7 +22,7 @@ struct VolumeDelete: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      // Resolve all names first, and try volumes in use first, so that errors come before anything is deleted.
+      // Fail before anything is deleted: look up all names first, then start with the volumes that are in use.
       var volumes: [Warren_V1_Volume] = []
       for name in names { volumes.append(try await find(name, client)) }
       for volume in volumes.sorted(by: { $0.services.count > $1.services.count }) {
@@ -58,7 +58,7 @@ struct VolumeDelete: AsyncParsableCommand {
 }
 
 extension Warren_V1_Volume {
-  /// The message for a path whose record was deleted or released.
+  /// The message to print when Warren stops tracking a host path. The path's files are not deleted.
   var forgottenText: String {
     SafeText.lines("✓ Path forgotten: \(name)\n  Its files stay in \(path) on node \(nodeID)\n")
   }

@@ -71,8 +71,8 @@ struct VolumeExport: AsyncParsableCommand {
           for try await message in response.messages {
             if message.hasConsistency { consistency = ExportConsistency(wire: message.consistency) }
             total = max(total, message.totalBytes)
-            // Write in small pieces, so that the byte count grows even with a slow reader. The lease is renewed only
-            // while that count grows.
+            // Write in small pieces, so that the byte count advances even if the output is consumed slowly.
+            // `renewLease` keeps the export alive only while that count advances.
             for start in stride(from: 0, to: message.chunk.count, by: 64 << 10) {
               let piece = Array(message.chunk.dropFirst(start).prefix(64 << 10))
               try take(piece)
@@ -90,7 +90,7 @@ struct VolumeExport: AsyncParsableCommand {
     }
   }
 
-  /// Renews the export's lease while data flows. Runs in its own task, because a slow reader blocks the receiving task.
+  /// Renews the export's lease while data flows. Run it in a separate task, since writing the output can block.
   private func renewLease(_ id: String, whileGrowing taken: Counter) async throws {
     var renewedAt: Int64 = 0
     while true {
@@ -98,7 +98,7 @@ struct VolumeExport: AsyncParsableCommand {
       let bytes = taken.bytes.load(ordering: .relaxed)
       if bytes == renewedAt { continue }
       renewedAt = bytes
-      // A renewal that fails only lets the lease expire, which the export then reports.
+      // Ignore a failed renewal. If the lease expires as a result, the export itself fails with an error.
       _ = try? await options.call { try await $0.renewExport(.with { $0.leaseID = id }, options: $1) }
     }
   }

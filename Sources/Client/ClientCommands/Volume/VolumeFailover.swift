@@ -41,7 +41,7 @@ struct VolumeFailover: AsyncParsableCommand {
         return try format.print(started, id: started.id, text: "Failover of \(name) to \(plan.toNodeID) has begun\n")
       }
       let wait = OperationWait(client: client, timeout: options.settings.timeout)
-      // Ctrl-C must not cancel an automatic failover that this command only watches.
+      // If the cluster started this failover automatically, only watch it, so that Ctrl-C does not cancel it.
       let operation = try await plan.failover.automatic ? wait.wait(for: start()) : wait.run(start)
       for finding in operation.findings where finding.kind != .moved { finding.printNote() }
       try operation.requireSuccess()

@@ -23,7 +23,7 @@ struct VolumeList: AsyncParsableCommand {
         for note in list.notes { Terminal.note("note: \(note)") }
         return try format.render(list.volumes, as: VolumeRow.init)
       }
-      // A standby's age changes without any event, so poll if a volume has a standby.
+      // If any volume has a standby copy, poll: the copy's age keeps changing, and no event reports that.
       let watched = watching.watch ? try await client.allVolumes(paths: true, options.callOptions).volumes : []
       if watched.contains(where: \.hasStandbyStatus) { return try await watching.poll(every: .seconds(5), render) }
       try await watching.show(client, kinds: [.volume, .service], render: render)

@@ -39,7 +39,7 @@ struct VolumeRow: ListDisplayable {
     return ["type", "device"].compactMap { volume.options[$0] }.joined(separator: " ")
   }
 
-  /// The relative path and the project that the volume stands for, such as `./data of shop`.
+  /// For a volume that replaces a relative bind mount, the path and its project, such as `./data of shop`.
   var origin: String {
     guard volume.hasOrigin else { return "" }
     let path = volume.origin.path.isEmpty ? "a relative path" : volume.origin.path

@@ -7,7 +7,7 @@ package import WarrenProto
 
 extension WarrenClient {
   /// Loads an image archive on a node, sending only the layers that the node lacks.
-  /// - Parameter node: empty means the connected manager's node.
+  /// - Parameter node: the target node. If empty, the node of the manager that this client is connected to.
   package func loadImages(_ archive: ArchiveFile, on node: String, _ options: CallOptions) async throws
     -> [Warren_V1_Image]
   {
@@ -26,7 +26,7 @@ extension WarrenClient {
           return found
         })
     } catch let error as WarrenError where error.code == .invalidArgument {
-      // The node may have garbage-collected an omitted layer meanwhile, so retry with the whole archive.
+      // A layer that was skipped because the node had it may since have been garbage-collected. Retry with all layers.
       guard hasOmitted.load(ordering: .relaxed), archive.rewind() else { throw error }
       return try await send(archive, to: node, options, ThinArchive(digests: [:]) { _ in false })
     }
@@ -50,7 +50,7 @@ extension WarrenClient {
           var thin = thin
           try await writer.write(.with { $0.nodeID = node })
           while let chunk = try archive.read() {
-            // Stop at a damaged archive. The node then reports what is wrong with it.
+            // If the archive is damaged, stop sending. The node then rejects the incomplete archive with an error.
             guard let bytes = try? await thin.rewrite(chunk) else { return }
             if !bytes.isEmpty { try await writer.write(.with { $0.chunk = .init(bytes) }) }
           }

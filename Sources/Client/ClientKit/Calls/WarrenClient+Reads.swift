@@ -7,7 +7,7 @@ extension WarrenClient {
     try await call { try await $0.getTask(.with { $0.id = id }, options: options) }.task
   }
 
-  /// - Parameter node: empty means the connected manager's node.
+  /// Lists a node's images. If `node` is empty, lists those of the manager that this client is connected to.
   package func images(on node: String, _ options: CallOptions) async throws -> [Warren_V1_Image] {
     try await call { try await $0.listImages(.with { $0.nodeID = node }, options: options) }.images
   }

@@ -22,8 +22,7 @@ extension WarrenClient {
 
 extension Warren_V1_DeleteVolumeResponse {
   package func printNotes(about volume: Warren_V1_Volume) {
-    // A volume that the cluster has no record of may share its name with other volumes, so the advice uses its trash
-    // id.
+    // A volume that the cluster does not track may not have a unique name, so refer to it by its id in the trash.
     let name = volume.unknown ? "\(trashID) --name NAME" : volume.name
     let days = VolumeCopy.trashPeriod.components.seconds / 86400
     let wayBack =

@@ -2,7 +2,7 @@ package import ClusterModel
 package import GRPCCore
 package import WarrenAPI
 
-/// The settings for reaching a cluster, and the timeout. If a setting is nil, the environment or the default applies.
+/// The client's connection settings and timeout. A nil setting falls back to the environment or the default.
 package struct ClientSettings: Sendable {
   package var socket: String?
   package var manager: String?

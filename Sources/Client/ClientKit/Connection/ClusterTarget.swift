@@ -8,15 +8,15 @@ package import WarrenAPI
 
 /// Which cluster a command is for, and how it is reached.
 package enum ClusterTarget: Sendable {
-  /// Unix sockets of daemons on this machine, best first.
+  /// The unix sockets of daemons on this machine, in order of preference.
   case sockets([String])
   /// The addresses of remote managers, and the client's credentials for them.
   case managers([String], NodeCredentials)
   /// Remote managers whose sockets are reached through SSH, and the name of the saved context, if there is one.
   case ssh(SSHContext, name: String? = nil)
 
-  /// The `--context` given to `warren docker`. It is a task-local value, because the subcommands declare only Docker's
-  /// own options.
+  /// The `--context` given to `warren docker`. Its subcommands accept only Docker's options, so they get the context
+  /// through this task-local value.
   @TaskLocal package static var dockerContext: String?
 
   /// Chooses the cluster. Options take precedence over the environment, and the environment over the current context.
@@ -43,7 +43,7 @@ package enum ClusterTarget: Sendable {
     return .managers(known.addresses, known.credentials)
   }
 
-  /// Resolves `--manager`: a local daemon is reached by its socket, a remote one by SSH or a context's certificate.
+  /// Resolves the `--manager` option. A local daemon is reached by its socket, a remote daemon by SSH or TLS.
   private static func target(at addresses: String, _ named: String?) async throws -> ClusterTarget {
     if addresses.hasPrefix(SSHDestination.scheme) {
       return .ssh(SSHContext(ssh: try SSHDestination.list(addresses).map(\.url)))
@@ -51,7 +51,7 @@ package enum ClusterTarget: Sendable {
     let directory = try? ContextDirectory()
     if named == nil, let sockets = try? DaemonSocket.find(addresses) { return .sockets(sockets) }
     guard let directory, let name = named ?? directory.current, name != ContextDirectory.none else {
-      // With no context, only a local daemon can match. The error of `find` lists the local daemons.
+      // Without a context there is no certificate, so the address must be a local daemon's. The error lists those.
       do { return .sockets(try DaemonSocket.find(addresses)) } catch let error as WarrenError {
         throw WarrenError(error.code, "\(error.message); or name a context for managers elsewhere with --context")
       }
@@ -80,7 +80,7 @@ package enum ClusterTarget: Sendable {
     case .ssh(var context, let name):
       let connection = try await SSHConnection.shared(to: context, loginTimeout: loginTimeout)
       let manager = connection.tunnel.manager
-      // Move the manager that answered to the front, so that later commands do not wait for one that is off.
+      // Save the manager that answered as the first choice, so that later commands do not wait for one that is down.
       if let name, manager != context.managers.first {
         context.ssh = ([manager.url] + context.ssh).distinct(by: \.self)
         try? ContextDirectory().keep(context, as: name)

@@ -4,7 +4,7 @@ import FoundationEssentials
 import Glibc
 import ProgramSupport
 
-/// The contexts that this user has imported, and the one that is used when no other is named.
+/// The user's saved contexts (cluster connections), and the choice of the current context.
 package struct ContextDirectory {
   /// The reserved context name that stands for the manager on this machine. No context file has this name.
   static let none = "default"

@@ -9,11 +9,11 @@ package struct SSHContext: Codable, Equatable, Sendable {
   package var ssh: [String]
   /// The cluster's id; nil until `cluster create` has started the cluster.
   package var cluster: String?
-  /// The id by which `cluster create` recognises its own cluster while `cluster` is nil; see `Machine.setupID`.
+  /// A marker that lets a repeated `cluster create` recognise the cluster it began, before `cluster` has been saved.
   package var setupID: String?
   /// The SSH URL of each machine that `cluster create` or `node add` has set up, by node id.
   package var machines: [String: String] = [:]
-  /// True once `--open-firewall` was given, after which promotions and removals change ufw's rules too.
+  /// Whether `--open-firewall` was ever given. If so, promoting or removing a node also updates the ufw firewall.
   package var opensFirewall: Bool?
   /// The workers that reach the managers at addresses other than the advertised ones, for example through a NAT.
   package var outsideWorkers: [String]?
@@ -24,8 +24,8 @@ package struct SSHContext: Codable, Equatable, Sendable {
 
   package var managers: [SSHDestination] { ssh.compactMap { try? SSHDestination($0) } }
 
-  /// Warns that `outsideWorkers` cannot learn how to reach new managers, because the cluster knows only the addresses
-  /// that the managers advertise.
+  /// Warns that workers which reach the managers through a NAT will not find new managers. The cluster tells workers
+  /// only the managers' advertised addresses, which those workers cannot reach.
   package func warnOfOutsideWorkers() {
     for node in outsideWorkers ?? [] {
       Terminal.warn(

@@ -3,7 +3,7 @@ import CommandKit
 import Glibc
 import Synchronization
 
-/// An archive that a command sends: a file, or - for standard input.
+/// An archive that a command uploads. It is read from a file, or from standard input if the name is `-`.
 package final class ArchiveFile: Sendable {
   /// The size in bytes, or 0 if it is unknown.
   let size: Int64
@@ -43,7 +43,7 @@ package final class ArchiveFile: Sendable {
     }
   }
 
-  /// Runs `send`. If reading the archive failed, throws that error in place of the call's generic one.
+  /// Runs `send`. If it fails because the archive could not be read, throws the read error, not gRPC's generic error.
   func reportingReadErrors<Result>(_ send: () async throws -> Result) async throws -> Result {
     do { return try await send() } catch { throw failure.withLock { $0 } ?? error }
   }

@@ -21,7 +21,7 @@ extension [ClusterNode] {
 
   package func managersSupport(_ level: FeatureLevel) -> Bool { (try? level.require(ofManagersAmong: self)) != nil }
 
-  /// Returns the default node for loaded images: this machine's if it is a ready worker, or else any ready worker.
+  /// Picks the node to load images on: this machine if it is a ready worker, otherwise any ready worker.
   package func imageNode() throws(WarrenError) -> ClusterNode {
     if let node = readyWorkers.first(where: \.runsTasksOnThisMachine) ?? readyWorkers.first { return node }
     throw WarrenError(

@@ -4,7 +4,7 @@ import ProgramSupport
 package import Subprocess
 import SystemPackage
 
-/// Runs programs on the user's machine. All that they print goes to standard error, which keeps `-o json` clean.
+/// Runs programs on the user's machine. Their output goes to standard error, so it cannot corrupt `-o json` output.
 package enum LocalProgram {
   /// The environment variable that Warren sets for its child programs, so that `warren docker` can detect recursion.
   package static let callerVariable = "WARREN_IS_CALLER"
@@ -23,7 +23,7 @@ package enum LocalProgram {
   /// Runs a program in its own process group, where Ctrl-C does not reach it, and returns its standard output.
   /// - Parameters:
   ///   - tolerated: the nonzero exit statuses that count as success.
-  ///   - what: completes "cannot …" in the error, which also quotes the end of the program's standard error.
+  ///   - what: the action to name in an error, as in "cannot <what>". The error also quotes the program's stderr.
   @discardableResult
   package static func output(
     _ name: String, _ arguments: [String], tolerating tolerated: Set<Int32> = [], to what: String
@@ -34,8 +34,8 @@ package enum LocalProgram {
     return result.standardOutput
   }
 
-  /// Like `output`, but saves the standard output in a new file. The output goes through a pipe, because a program
-  /// installed as a snap may not write to a file outside the home directory, even through an inherited descriptor.
+  /// Runs a program and saves its standard output in a new file. The output passes through a pipe, because a snap
+  /// package may not write to files outside the home directory, even through an inherited descriptor.
   package static func writeOutput(_ name: String, _ arguments: [String], toFile path: String, to what: String)
     async throws
   {
@@ -75,7 +75,7 @@ package enum LocalProgram {
     throw WarrenError(.failedPrecondition, "cannot \(what); \(words.joined(separator: " ").clipped(toBytes: 1024))")
   }
 
-  /// - Parameter what: completes "cannot …" in the error, such as `build the image of web`.
+  /// - Parameter what: the action to name in an error, such as `build the image of web` for "cannot build the image…".
   package static func run(
     _ name: String, _ arguments: [String], environment: [String: String] = [:], input: some InputProtocol = .none,
     to what: String

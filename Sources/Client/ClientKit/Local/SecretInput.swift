@@ -12,7 +12,7 @@ package enum SecretInput {
     if isInput, Terminal.Stream.input.isTerminal { Terminal.note("Type the value, and end it with Ctrl-D.") }
     let bytes: [UInt8]
     do { bytes = try InputFile.read(isInput ? nil : path, upTo: kind.maximumBytes + 1) } catch {
-      // The error omits the path, in case the user passed the secret's value as the path.
+      // Keep the path out of the error, because the user may have passed the secret itself instead of a path.
       throw WarrenError(
         .invalidArgument,
         "the file for the \(kind.noun) cannot be read; \(error.reason); name a file, or - for standard input")

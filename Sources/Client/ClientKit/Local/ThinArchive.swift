@@ -7,13 +7,13 @@ import struct Crypto.SHA256
 /// Filters an uncompressed image archive as it is read, and leaves out the layers that the node already has.
 struct ThinArchive {
   private enum Member {
-    /// The member's header is held back until its first bytes show whether it is a layer.
+    /// The tar entry's header is not sent yet, because its first bytes must show whether the entry is a layer.
     case undecided(TarMember, head: [UInt8])
     case copied(TarMember, bytesLeft: Int)
     case omitted
   }
 
-  /// The digest of each member by its name, for archives whose member names are not digests.
+  /// The content digests of tar entries by entry name, for archives that do not name their entries by digest.
   private let digests: [[UInt8]: Digest]
   private let isOnNode: @Sendable (Digest) async -> Bool
   private var scanner = TarScanner()
@@ -27,7 +27,7 @@ struct ThinArchive {
     self.isOnNode = isOnNode
   }
 
-  /// Hashes the members whose names are not digests. Stops early if the input is not a plain tar archive.
+  /// Computes the digest of each tar entry that is not named by its digest. Stops at input that is not plain tar.
   static func digests(reading next: () throws -> [UInt8]?) rethrows -> [[UInt8]: Digest] {
     var scanner = TarScanner()
     var hashes: [[UInt8]: SHA256] = [:]
@@ -45,7 +45,7 @@ struct ThinArchive {
     return hashes.compactMapValues { try? Digest(hex: Hexadecimal.text($0.finalize())) }
   }
 
-  /// Returns the bytes to send in place of this chunk.
+  /// Takes the next chunk of the archive, and returns the bytes to upload, without layers that the node already has.
   mutating func rewrite(_ chunk: [UInt8]) async throws -> [UInt8] {
     if exchange(&isFirstChunk, with: false) {
       var probe = scanner
@@ -65,8 +65,8 @@ struct ThinArchive {
     return output
   }
 
-  /// The end-of-archive marker. It is empty if the archive is passed on unchanged, or is truncated. The node then
-  /// reports the truncation.
+  /// The end-of-archive marker to send last. Empty if the input is passed through with its own marker. Also empty if
+  /// the input was truncated, so that the node detects the truncation.
   var end: [UInt8] { isOpaque || (try? scanner.finish()) == nil ? [] : TarMember.endOfArchive }
 
   private mutating func decide(_ file: TarMember, head: [UInt8]) async -> [UInt8] {
@@ -74,7 +74,7 @@ struct ThinArchive {
       member = .undecided(file, head: head)
       return []
     }
-    // The leader reads the manifests itself, so JSON documents are always sent.
+    // Never skip a JSON file, even if the node has it: the leader reads the image's manifests from the upload.
     let isDocument = file.size < 32 || "{[ \n".utf8.contains(head[0])
     guard file.kind == .file, !isDocument, let digest = Self.digest(inName: file.name) ?? digests[file.name],
       await isOnNode(digest)

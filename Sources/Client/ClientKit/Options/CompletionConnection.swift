@@ -1,4 +1,4 @@
-/// Extracts the options that select the cluster from a command line that is being completed.
+/// For shell completion: extracts options such as `--context`, which select the cluster, from a partial command line.
 enum CompletionConnection {
   static func arguments(_ line: [String]) -> [String] {
     line.enumerated().flatMap { index, argument in

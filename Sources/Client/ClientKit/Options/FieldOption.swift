@@ -4,11 +4,11 @@ package import Manifests
 
 /// One command-line option derived from a `ServiceField`.
 package struct FieldOption: Sendable {
-  /// Returns the changes that the user requested with an option.
+  /// A function that returns the changes to the service that the user requested through this option.
   typealias Given = @Sendable () throws -> [ServiceField.Change]
 
   let name: String
-  /// Makes the property wrapper that ArgumentParser reads the option's definition from.
+  /// Creates the `@Option` or `@Flag` wrapper from which ArgumentParser learns about this option.
   let declare: @Sendable () -> Any
   let decode: @Sendable (any Decoder) throws -> Given
 
@@ -22,7 +22,7 @@ package struct FieldOption: Sendable {
     }
   }
 
-  /// The options of `service update` for a field. A list gets two: one removes elements, and the other adds them.
+  /// The options of `service update` for a field. A list field has two options, to add and to remove elements.
   package static func update(_ field: ServiceField) -> [FieldOption] {
     if field.traits.contains(.immutable) { return [] }
     switch field.shape {
@@ -72,7 +72,7 @@ package struct FieldOption: Sendable {
   ) -> FieldOption {
     let names = names(name, short)
     if field.traits.contains(.sensitive) {
-      // Parse a sensitive value later, because ArgumentParser prints any value that a transform refuses.
+      // Do not parse a sensitive value in a `transform`, because ArgumentParser would print an invalid value.
       return FieldOption(name, changes: { try $0.wrappedValue.map(parse) }) {
         Option<[String]>(wrappedValue: [], name: names, help: help)
       }

@@ -39,7 +39,7 @@ package struct GlobalOptions: ParsableArguments {
   package func validate() throws { try settings.validateFlags() }
 }
 
-/// Shorthands for the members of `settings` that most commands use.
+/// Forwards the most used members of `settings`, so that commands can write `options.callOptions`.
 extension GlobalOptions {
   package var callOptions: CallOptions { settings.callOptions }
   package var streamOptions: CallOptions { settings.streamOptions }

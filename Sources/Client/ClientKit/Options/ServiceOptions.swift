@@ -3,7 +3,7 @@ package import ClusterModel
 import CommandKit
 package import Manifests
 
-/// A command that takes a service's fields as options.
+/// A command, such as `service create`, that sets a service's fields through options.
 package protocol ServiceVerb: Sendable {
   var fields: FieldOptions<AllFields<Self>> { get }
 
@@ -11,7 +11,7 @@ package protocol ServiceVerb: Sendable {
 }
 
 extension ServiceVerb {
-  /// Changes the fields that were given, and no others.
+  /// Applies the options that the user gave to `spec`, and leaves its other fields unchanged.
   /// - Throws: `invalidArgument` when an option contradicts the service or another option.
   package func applyFields(to spec: inout ServiceSpec) throws {
     do {
@@ -46,7 +46,7 @@ package protocol OptionTable: Sendable {
   static var options: [FieldOption] { get }
 }
 
-/// The options of the service fields, narrowed to those that the command line in `ParseScope` may use.
+/// The options for a service's fields. While parsing, it declares only the options that the command line may mention.
 package enum AllFields<Verb: ServiceVerb>: OptionTable {
   package static var options: [FieldOption] {
     if ParseScope.showsTitles { return sections }
@@ -59,7 +59,7 @@ package enum AllFields<Verb: ServiceVerb>: OptionTable {
     }.flatMap(Verb.options)
   }
 
-  /// One group for each section. ArgumentParser gives titles only to groups, and each group needs a type of its own.
+  /// An option group for each section of the help. ArgumentParser titles only groups, and each needs a distinct type.
   private static var sections: [FieldOption] {
     [
       SectionFields<Verb, 0>.group, SectionFields<Verb, 1>.group, SectionFields<Verb, 2>.group,

@@ -6,10 +6,9 @@ import UnixSignals
 
 /// Runs `wait`, and throws `error` if SIGINT or SIGTERM arrives first.
 ///
-/// Once a process has trapped a signal, Dispatch never restores its default action. So every later wait has to trap the
-/// signal too, or it cannot be interrupted.
-/// - Parameter reportsSignal: whether SIGTERM makes the process exit with status 143, instead of the exit code of
-///   `error`.
+/// After a signal has been trapped once, Dispatch never restores its default action. Every later wait must therefore
+/// trap the signal too, or Ctrl-C would have no effect.
+/// - Parameter reportsSignal: whether SIGTERM exits with status 143 instead of the exit code for `error`.
 package func untilInterrupted<Value: Sendable>(
   with error: WarrenError, reportsSignal: Bool = true, _ wait: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
@@ -22,7 +21,7 @@ package func untilInterrupted<Value: Sendable>(
 }
 
 extension WarrenError {
-  /// Returns this error or, for SIGTERM, prints it and returns exit code 143, which shells report for that signal.
+  /// Returns the error to throw after a signal. For SIGTERM, prints this error and returns exit code 143 (128 + 15).
   func exiting(for signal: UnixSignal) -> any Error {
     guard signal == .sigterm else { return self }
     Terminal.safeNote("error: \(message)")

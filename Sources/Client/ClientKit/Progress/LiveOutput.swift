@@ -1,6 +1,6 @@
 import CommandKit
 
-/// Prints a text once, or again whenever it changes.
+/// Prints a command's output once or, if `repeats` is set, again whenever the output changes.
 package struct LiveOutput {
   package let repeats: Bool
 

@@ -6,12 +6,12 @@ import UnixSignals
 package import WarrenAPI
 package import WarrenProto
 
-/// Follows an operation with a progress bar. The operation continues even if this client exits.
+/// Shows the progress of a long-running cluster operation. The operation continues even if this client exits.
 package struct OperationWait {
   let client: WarrenClient
   /// The time limit for the wait; nil means none.
   let timeout: Duration?
-  /// The lines to print for a state of the operation. Each is printed once.
+  /// Returns extra lines to print for the operation's current state. A line is printed only the first time.
   package var notes: @Sendable (ClusterOperation) -> [String] = { _ in [] }
 
   package init(client: WarrenClient, timeout: Duration?) {
@@ -19,8 +19,7 @@ package struct OperationWait {
     self.timeout = timeout
   }
 
-  /// How long to keep trying while no manager answers. An election takes far less, but the restart of a cluster's only
-  /// manager may take this long.
+  /// How long to keep retrying while no manager answers. It is long enough for a cluster's only manager to restart.
   private static let outageLimit = Duration.seconds(60)
 
   /// Waits for an operation. Ctrl-C and the timeout end only the wait, not the operation.
@@ -36,7 +35,7 @@ package struct OperationWait {
   }
 
   /// Starts an operation and waits for it. Ctrl-C and the timeout cancel the operation.
-  /// - Parameter start: called once the signals are trapped, so that none is missed.
+  /// - Parameter start: starts the operation. It is called after the signal handlers are set, so no signal is missed.
   /// - Returns: the finished operation, whatever its result.
   package func run(_ start: () async throws -> Warren_V1_Operation) async throws -> ClusterOperation {
     let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)
@@ -121,8 +120,8 @@ package struct OperationWait {
 }
 
 extension ClusterOperation {
-  /// Prints what the operation has deleted, kept and left behind.
-  /// - Parameter isText: false keeps standard output free for JSON or ids.
+  /// Prints which objects the operation deleted, and notes about the objects that remain.
+  /// - Parameter isText: if false, nothing is printed to standard output, which is reserved for JSON or ids.
   package func printCleanup(isText: Bool) {
     for finding in findings {
       if finding.kind == .deleted, finding.object.kind != .volume {

@@ -4,8 +4,8 @@ package import WarrenAPI
 package import WarrenProto
 
 extension WarrenClient {
-  /// Passes on the changes of a service's tasks until `body` returns false or the service is gone. After a lost
-  /// connection it begins again with all tasks.
+  /// Calls `body` for each change to a service's tasks, until `body` returns false or the service is deleted. After a
+  /// lost connection it reconnects, and `body` receives all tasks again.
   package func followTasks(
     ofService id: String, while body: @escaping @Sendable (Warren_V1_WatchTasksResponse) -> Bool
   ) async throws {

@@ -18,7 +18,7 @@ package enum ByteRelay {
     }
   }
 
-  /// Joins two sockets until either ends, or the task is cancelled. The caller closes them.
+  /// Relays bytes both ways between two sockets, until one closes or the task is cancelled. Does not close the sockets.
   static func join(_ first: Int32, _ second: Int32) async {
     let end: @Sendable () -> Void = { for socket in [first, second] { shutdown(socket, Int32(SHUT_RDWR)) } }
     await withDiscardingTaskGroup { group in

@@ -2,8 +2,8 @@ import ClusterModel
 import Synchronization
 import WarrenAPI
 
-/// A command's one connection to a cluster through SSH, which carries all of its calls and streams until the process
-/// ends. Each further connection would need another SSH login, and `ufw limit ssh` refuses the sixth in 30 s.
+/// The single SSH connection that carries all of a command's calls to a cluster. It lasts until the process ends. It is
+/// shared because firewalls limit SSH logins: `ufw limit ssh` blocks the sixth connection within 30 s.
 struct SSHConnection: Sendable {
   private static let opened = Mutex<[Set<SSHDestination>: SSHConnection]>([:])
 
@@ -17,7 +17,7 @@ struct SSHConnection: Sendable {
     if let known = opened.withLock({ $0[managers] }) { return known }
     let tunnel = SSHTunnel(context, timeout: loginTimeout)
     let path = try await tunnel.open()
-    // Each reconnection is a login too, so the backoff keeps their rate below ufw's limit.
+    // Every reconnect is a new SSH login, so back off enough to stay below the rate limit of the ufw firewall.
     let client = try WarrenClient.lasting(to: path, backoff: .seconds(1)...(.seconds(8)))
     let connection = SSHConnection(tunnel: tunnel, path: path, client: client)
     opened.withLock { $0[managers] = connection }
@@ -28,7 +28,7 @@ struct SSHConnection: Sendable {
     patience: Duration, mayBeStale: Bool, _ body: (WarrenClient) async throws -> Result
   ) async throws -> Result {
     var client = client
-    // Wait long enough for the new login that a lost connection needs.
+    // Retry calls for at least 10 s, because reconnecting requires a new SSH login.
     client.patience = max(patience, .seconds(10))
     do {
       return try await mayBeStale ? StaleReads.allowed { try await body(client) } : body(client)

@@ -4,10 +4,10 @@ import Foundation
 import Subprocess
 import SystemPackage
 
-/// A machine that the system's `ssh` reaches, with the user's configuration, agent and known hosts.
+/// A remote machine, reached with the system's `ssh`, so that the user's SSH config, agent and known hosts apply.
 package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   static let scheme = "ssh://"
-  /// Marks the start of a command's output, because a login script may print before it.
+  /// A line printed before a remote command's output, to separate that output from anything a login script prints.
   private static let outputMarker = "-- warren output --\n"
 
   package let user: String?
@@ -38,7 +38,7 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   package var description: String { (user.map { "\($0)@" } ?? "") + host + (port.map { ":\($0)" } ?? "") }
   package var url: String { Self.scheme + description + (socket ?? "") }
 
-  /// Returns ssh's arguments. They disable all forwarding, and any configured option that would break the streams.
+  /// Returns the arguments for `ssh`. They turn off forwarding, and override user settings that could disturb the I/O.
   func arguments(running command: [String], options more: [String] = []) -> [String] {
     let options = [
       "ClearAllForwardings=yes", "RemoteCommand=none", "ConnectTimeout=15", "ServerAliveInterval=5",
@@ -52,8 +52,8 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
       + ["--", host.filter { $0 != "[" && $0 != "]" }]
   }
 
-  /// Encodes a command in base64 so that any login shell can parse it. The quoting rules of fish and csh differ from
-  /// those of sh, and base64 text has no quote, backslash or line feed to be misread.
+  /// Wraps a command in base64, so that it works with any login shell. Ordinary quoting would not, because fish and csh
+  /// treat quotes, backslashes and line feeds differently from sh.
   private static func forAnyShell(_ command: [String]) -> String {
     let encoded = Data("exec \(command.map(\.shellQuoted).joined(separator: " "))".utf8).base64EncodedString()
     return #"sh -c 'eval "$(echo \#(encoded) | base64 -d)"'"#
@@ -67,11 +67,11 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
     return match.map { String($0.1) } ?? host.filter { $0 != "[" && $0 != "]" }
   }
 
-  /// The ssh options that let the steps of a setup share one login, since `ufw limit` refuses the sixth in 30 s.
+  /// Options that make successive ssh commands share a connection, since `ufw limit` allows only 5 logins in 30 s.
   private static var sharedLogin: [String] {
     guard let directory = try? ContextDirectory(), (try? directory.prepare()) != nil else { return [] }
-    // A socket's path is limited to 107 characters. ssh expands %C to 40 characters and appends 17 more, which leaves
-    // 49 for the directory.
+    // The control socket's path may have 107 characters. ssh's file name takes 58 (a slash, 40 for %C and a suffix of
+    // 17), which leaves 49 for the directory.
     guard directory.path.wholeMatch(of: /[\w.\/-]{1,49}/.asciiOnlyWordCharacters()) != nil else { return [] }
     return ["ControlMaster=auto", "ControlPersist=20", "ControlPath=\(directory.path)/%C"]
   }
@@ -81,15 +81,15 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
     throw WarrenError(.failedPrecondition, "ssh is not installed; install it: apt-get install openssh-client")
   }
 
-  /// Runs a shell script as root, after waiting for any script that an interrupted command has left running.
+  /// Runs a shell script as root. It first waits for any script that an interrupted earlier command left running.
   /// - Parameters:
   ///   - input: the script's standard input. Pass secrets here, since other users can read a command's arguments.
-  ///   - what: completes "cannot …" in the error, such as `install Warren`.
+  ///   - what: the action to name in an error, such as `install Warren` for "cannot install Warren".
   @discardableResult
   package func run(_ script: String, input: ScriptInput = ScriptInput(), to what: String) async throws -> String {
     let password = SudoPassword.line(for: self)
     let sudo = password == nil ? "sudo -n" : SudoPassword.command
-    // sudo drops SSH_CONNECTION, so the script gets it as $1.
+    // sudo removes SSH_CONNECTION from the environment, so pass its value to the script as $1.
     let asRoot =
       #"S=; [ "$(id -u)" = 0 ] || S="\#(sudo)"; exec $S flock -o -w 1800 /run sh -c "$0" sh "$SSH_CONNECTION""#
     let preamble = """
@@ -128,7 +128,7 @@ package struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
     return Outcome(status: result.terminationStatus, output: result.standardOutput, errors: result.standardError)
   }
 
-  /// Prints a line every 20 seconds, since a script's output arrives only at its end. Only cancellation ends it.
+  /// Prints a progress line every 20 s until cancelled, because a remote script shows no output until it ends.
   private func reportProgress(to what: String) async throws -> Outcome {
     for seconds in sequence(first: 20, next: { $0 + 20 }) {
       try await Task.sleep(for: .seconds(20))

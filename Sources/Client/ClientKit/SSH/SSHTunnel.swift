@@ -6,19 +6,19 @@ import Subprocess
 import Synchronization
 import SystemPackage
 
-/// A socket on this machine that forwards to a manager's socket. Each connection is the standard input and output of
-/// one `ssh`, so no port is opened or forwarded.
+/// A local unix socket that forwards to a remote manager's socket. Each connection is relayed through the standard
+/// input and output of an `ssh` process, so no port forwarding is needed.
 package final class SSHTunnel: Sendable {
-  /// The lines that the remote end prints once it has connected to the manager. Anything that a login script prints
-  /// earlier is dropped. Both greetings must have the same length.
+  /// The remote command prints one of these lines once it has connected to the manager. Earlier output, as from a login
+  /// script, is discarded. `awaitGreeting` requires the two lines to have the same length.
   package static let greeting = "warren: connected\n"
   package static let leaderlessGreeting = "warren: no leader\n"
-  /// The longest time that a login may take, which is enough to type a passphrase.
+  /// The time limit for an SSH login. It leaves the user time to type a passphrase.
   private static let longestLogin = Duration.seconds(60)
   /// O_PATH, which Swift does not import.
   private static let openPathOnly: Int32 = 0o10000000
 
-  /// A Perl relay for releases before 0.4.0, which lack `dial-stdio`. Debian and Ubuntu always have Perl.
+  /// A Perl script that stands in for `warren dial-stdio` on managers before 0.4.0. Debian and Ubuntu always have Perl.
   private static let olderManagerRelay = [
     #"use IO::Socket::UNIX; $s = IO::Socket::UNIX->new(Peer => shift) or die "no manager answers: $!\n";"#,
     #"$| = 1; print "warren: connected\n"; $child = fork; ($in, $out) = $child ? ($s, *STDOUT) : (*STDIN, $s);"#,
@@ -75,7 +75,7 @@ package final class SSHTunnel: Sendable {
   private let cluster: String
   private let loginTimeout: Duration
 
-  /// - Parameter timeout: the time limit of each login. It is capped, so that the next manager is tried soon enough.
+  /// - Parameter timeout: the time limit of each login. It is capped at 60 s, after which the next manager is tried.
   init(_ context: SSHContext, timeout: Duration?) {
     loginTimeout = min(timeout ?? Self.longestLogin, Self.longestLogin)
     state = Mutex(State(destinations: context.managers))
@@ -92,7 +92,7 @@ package final class SSHTunnel: Sendable {
   func open() async throws -> String {
     // Log in before the gRPC client starts, so that ssh has time to ask for a passphrase.
     let first = try await connect()
-    // Open the socket through a descriptor and delete its file, so that a killed command leaves no file behind.
+    // Delete the socket's file at once and reach it through /proc/self/fd, so that a killed command leaves no file.
     let (listener, handle) = try await LocalProgram.withTemporaryDirectory(in: "/tmp") { directory in
       let listener = try UnixListener(path: "\(directory)/socket", group: "")
       return (listener.descriptor, Foundation.open(listener.path, Self.openPathOnly | O_CLOEXEC))
@@ -121,7 +121,7 @@ package final class SSHTunnel: Sendable {
     }
   }
 
-  /// Connects to the first manager that knows a leader, or else to the first that answers.
+  /// Connects to the first manager that knows of a leader. If none does, uses the first manager that answered.
   private func connect() async throws -> Session {
     var reasons: [String] = []
     var code = WarrenError.Code.deadlineExceeded
@@ -166,7 +166,7 @@ package final class SSHTunnel: Sendable {
     let password = SudoPassword.line(for: destination)
     let script = Self.dial(sudo: password == nil ? "$S" : SudoPassword.command)
     let remote = ["sh", "-c", script, socket, Self.olderManagerRelay, cluster]
-    // Ignore SIGINT, as the connection may be needed after Ctrl-C. ssh inherits this, and exits when stdin closes.
+    // Make ssh ignore Ctrl-C, because cleanup may still need the connection. ssh exits when its stdin is closed.
     let arguments =
       ["-c", #"trap '' INT; exec "$@""#, "ssh", try SSHDestination.program()] + destination.arguments(running: remote)
     var pair: [Int32] = [0, 0]
@@ -178,7 +178,7 @@ package final class SSHTunnel: Sendable {
     let output = FileDescriptor(rawValue: fcntl(pair[1], F_DUPFD_CLOEXEC, 3))
     let process = Task {
       var platform = PlatformOptions()
-      // SIGTERM lets an ssh that is asking for a passphrase turn the terminal's echo back on.
+      // Stop ssh with SIGTERM first, so that it restores the terminal's echo if it is prompting for a passphrase.
       platform.teardownSequence = [.gracefulShutDown(allowedDurationToNextStep: .seconds(1))]
       do {
         let result = try await Subprocess.run(
@@ -191,7 +191,7 @@ package final class SSHTunnel: Sendable {
     return Session(socket: pair[0], process: process)
   }
 
-  /// Reads up to the greeting one byte at a time, so as not to consume the manager's first frame.
+  /// Skips output until the greeting line. Reads byte by byte, so as not to consume the gRPC data that follows it.
   private static func awaitGreeting(on socket: Int32) -> String? {
     var tail: [UInt8] = []
     var byte: UInt8 = 0

@@ -1,7 +1,7 @@
 import Foundation
 import Subprocess
 
-/// The standard input of a command on another machine: a text, and then the content of a file.
+/// The standard input for a remote command: `text`, followed by the content of `file` if there is one.
 package struct ScriptInput: InputProtocol {
   var text = ""
   var file: String?
@@ -11,7 +11,7 @@ package struct ScriptInput: InputProtocol {
     self.file = file
   }
 
-  /// Writes the input. Failed writes are ignored: a command that exits early reports why through its status.
+  /// Writes the input. Write errors are ignored, because the remote command's exit status says more about the failure.
   func write(with writer: StandardInputWriter) async throws {
     if !text.isEmpty { _ = try? await writer.write(Array(text.utf8)) }
     guard let file else { return }

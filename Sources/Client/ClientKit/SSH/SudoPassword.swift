@@ -6,19 +6,19 @@ import Synchronization
 /// The sudo passwords of remote machines. They are kept only in this process's memory, and are sent as the first line
 /// of a remote command's standard input.
 package enum SudoPassword {
-  /// The sudo command that reads the password from standard input. `-k` makes it read even with cached credentials.
+  /// A sudo command that reads the password from stdin. `-k` ignores cached credentials, so the line is always read.
   static let command = "sudo -S -k --prompt="
   /// Whether the user may be prompted. False during shell completion.
   @TaskLocal static var mayAsk = true
 
   private static let accepted = Mutex<[SSHDestination: String]>([:])
 
-  /// Returns the password line for standard input, or nil if sudo has not accepted a password on the machine.
+  /// Returns the machine's verified sudo password with a trailing newline, or nil if none is known.
   static func line(for machine: SSHDestination) -> String? { accepted.withLock { $0[machine] }.map { $0 + "\n" } }
 
-  /// Finds sudo's password for a machine on which `sudo -n` may have failed. Passwords that worked on other machines
-  /// are tried before prompting, so that a shared password is typed only once.
-  /// - Returns: whether a password was accepted, so that the command is worth repeating with `line`.
+  /// Obtains the sudo password for a machine, if sudo needs one there. It tries the passwords of other machines before
+  /// it prompts, so that the user types a shared password only once.
+  /// - Returns: whether a working password was found. If so, the caller can retry its failed command.
   static func obtain(for machine: SSHDestination) async throws -> Bool {
     guard mayAsk, PasswordPrompt.hasTerminal, line(for: machine) == nil else { return false }
     let asks = "command -v sudo && ! sudo -n true"
@@ -33,8 +33,8 @@ package enum SudoPassword {
       .permissionDenied, "sudo on \(machine) did not accept the password; check it, and that the user may use sudo")
   }
 
-  /// Checks a password in a separate command. With the real command, sudo would respond to a wrong password by reading
-  /// the command's input as the next attempt.
+  /// Tests a password with `sudo true`. It is not tested with the real command, because after a wrong password sudo
+  /// would read that command's input as further password attempts.
   private static func tryPassword(_ password: String, on machine: SSHDestination) async throws -> Bool {
     let check = ["sh", "-c", "\(command) true"]
     guard try await machine.runAsUser(check, input: ScriptInput(text: password + "\n")).status.isSuccess else {
@@ -44,7 +44,7 @@ package enum SudoPassword {
     return true
   }
 
-  /// Prints how to avoid the password prompt, if any of these managers has needed a password.
+  /// If sudo asked for a password on any of these managers, prints advice on avoiding that prompt in future.
   package static func noteContext(of managers: [SSHDestination]) {
     let asking = managers.filter { line(for: $0) != nil }
     if asking.isEmpty { return }

@@ -7,7 +7,7 @@ import Synchronization
 package import WarrenAPI
 import WarrenProto
 
-/// Copies files out of the first task of a service, or into all of its tasks.
+/// Copies files between this machine and a service: a download reads its first task, and an upload writes to all tasks.
 package struct ContainerCopy: Sendable {
   package var service: String
   package var choice = TaskChoice.any
@@ -121,7 +121,7 @@ package struct ContainerCopy: Sendable {
       }
     }
     if localPath == "-" { return try await receive() }
-    // Trap interruptions, so that a partly written file is removed.
+    // Turn Ctrl-C into an error, so that the cleanup code runs and removes a partly written file.
     try await untilInterrupted(with: WarrenError(.cancelled, "the copy was interrupted; it is incomplete"), receive)
   }
 

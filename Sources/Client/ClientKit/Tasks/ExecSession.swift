@@ -38,8 +38,7 @@ package struct ExecSession: Sendable {
           try await writer.write(.with { $0.start = start })
           try await send(input, to: writer)
         } onResponse: { response in
-          // Receive on a separate thread: a slow reader of the output blocks writes, which must not stall the
-          // connection.
+          // Use a separate thread, because writing to a slow stdout blocks, and that must not stall the connection.
           try await BlockingExecutor.run { try await Self.receive(response) }
         }
       }

@@ -29,7 +29,7 @@ package struct LogPrinter: Sendable {
     }.run(request, options.streamOptions) { try await options.withClient($0) }
   }
 
-  /// Formats a log entry. In text output the container's bytes pass unchanged, since they need not be text.
+  /// Formats a log entry. Text output keeps the container's bytes unchanged, since they may not be valid UTF-8.
   func line(_ entry: Warren_V1_LogEntry) throws -> [UInt8] {
     guard format == .table else { return Array(try Output.renderItem(entry, text: "", format: format).utf8) }
     let task = entry.slot > 0 ? "\(entry.serviceName).\(entry.slot)" : "\(entry.serviceName).\(entry.nodeID)"

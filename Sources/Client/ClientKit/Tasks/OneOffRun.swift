@@ -5,11 +5,11 @@ import Manifests
 package import WarrenAPI
 package import WarrenProto
 
-/// Runs one task from a service's template, for `service run` and `compose run`. Strings are as the user typed them.
+/// Runs a one-off task of a service, for `service run` and `compose run`. Its string options are still unparsed.
 package struct OneOffRun {
   let service: String
   let options: ClientSettings
-  /// A deploy that supplies the run's template in place of the stored service. The deploy itself is not applied.
+  /// If set, the task is based on the service in this deploy request, not on the stored service. Nothing is deployed.
   package var declared: Warren_V1_ApplyServicesRequest?
   package var command: [String] = []
   package var entrypoint: String?
@@ -32,7 +32,7 @@ package struct OneOffRun {
     self.options = options
   }
 
-  /// - Returns: the command's exit status; 0 once a detached one has started.
+  /// - Returns: the command's exit status. With `--detach`, returns 0 as soon as the command has started.
   package func run(_ client: WarrenClient) async throws -> Int32 {
     var request = try request()
     let nodes = try await client.clusterNodes(options.callOptions)
@@ -96,7 +96,7 @@ package struct OneOffRun {
   }
 
   private func printNotes(about task: Warren_V1_Task, _ request: Warren_V1_StartRunRequest) {
-    // Compose users expect new anonymous volumes, so only `service run` prints this note.
+    // Omit the note about volumes for `compose run`, whose users already expect fresh anonymous volumes.
     if declared == nil, !task.volumeNote.isEmpty {
       Terminal.safeNote("note: \(task.displayName) \(task.volumeNote)")
     }
@@ -112,7 +112,7 @@ package struct OneOffRun {
   private func attach(_ watch: RunWatch) async throws -> Int32 {
     let attachment = RunAttachment(watch: watch, tty: tty, passesInput: passesInput)
     let code = try await attachment.run()
-    // Wait for the task to end, which frees its ports and data. If no manager answers, return the known exit code.
+    // Wait until the task has ended and released its ports and volumes. If the wait fails, still return the exit code.
     guard let task = try? await withDeadline(.seconds(30), { try await watch.wait(until: .complete) }) else {
       return code
     }
@@ -121,14 +121,14 @@ package struct OneOffRun {
 }
 
 extension Warren_V1_Task {
-  /// Returns the run's exit status, and reports why the run ended unless its command exited by itself.
-  /// - Parameter seen: the status that the attached client received.
+  /// Returns the exit status of a one-off task. If its command did not exit by itself, also prints the reason.
+  /// - Parameter seen: the exit status that this client received while it was attached, if any.
   fileprivate func exitStatus(seen: Int32?) throws -> Int32 {
     let reason = status.message.isEmpty ? "it was stopped" : status.message
     let cause = ExitStatus(wire: status.lastExit).cause
     guard let seen, cause != .couldNotStart else {
       let message = "\(displayName) could not start; \(reason)"
-      // Exit with 126 or 127, as a shell does. The patterns match the messages of runc and crun.
+      // Like a shell, exit with 127 for "not found" and 126 for "not executable". The patterns match runc and crun.
       guard reason.contains(/exec: "|executable file/) else { throw WarrenError(.failedPrecondition, message) }
       Terminal.safeNote("error: \(message)")
       return reason.contains(/not found|no such file/) ? 127 : 126

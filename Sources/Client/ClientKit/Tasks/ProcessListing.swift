@@ -22,7 +22,7 @@ package enum ProcessListing {
     }
   }
 
-  /// Prints the processes of each running task, and then throws if a node could not be asked.
+  /// Prints the processes of each running task. If a node was unreachable, throws after printing the other tasks.
   package static func show(
     of services: [String], format: OutputFormat = .table, quiet: Bool = false, client: WarrenClient,
     options: ClientSettings

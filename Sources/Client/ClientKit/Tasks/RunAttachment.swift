@@ -8,7 +8,7 @@ import UnixSignals
 import WarrenAPI
 import WarrenProto
 
-/// Connects this process's input, output and signals to a one-off run that is waiting for a client to attach.
+/// Attaches this process's input, output and signals to a one-off task, like `docker attach`.
 struct RunAttachment {
   let watch: RunWatch
   let tty: Bool
@@ -19,14 +19,13 @@ struct RunAttachment {
   func run() async throws -> Int32 {
     let raw = tty && passesInput ? RawTerminal() : nil
     defer { raw?.restore() }
-    // SIGHUP is not forwarded: it ends this process, and with it the run, except under nohup.
+    // SIGHUP is not forwarded. Unless nohup is used, it kills this client, and the disconnect stops the task.
     let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm, .sigquit, .sigusr1, .sigusr2)
     do {
       return try await withCancellation(when: { await forward(signals) }) {
         try await watch.client.stream { stub in
           try await stub.attachRun(options: watch.options.streamOptions, requestProducer: send) { response in
-            // Receive on a separate thread: a slow reader of the output blocks writes, which must not stall the
-            // connection.
+            // Use a separate thread, because writing to a slow stdout blocks, and that must not stall the connection.
             try await BlockingExecutor.run { try await receive(response) }
           }
         }
@@ -43,8 +42,8 @@ struct RunAttachment {
     }
   }
 
-  /// Forwards signals in separate calls, so that unread input cannot delay them. A container's process 1 ignores any
-  /// signal that it has no handler for, so the third SIGINT or SIGTERM makes this client abandon the run.
+  /// Forwards signals to the task, each in its own RPC so that it is not queued behind input. The third SIGINT or
+  /// SIGTERM makes this client give up, because PID 1 in a container ignores signals for which it has no handler.
   private func forward(_ signals: UnixSignalsSequence) async -> any Error {
     var interruptions = 0
     for await signal in signals {
@@ -96,8 +95,7 @@ struct RunAttachment {
   private func receive(_ response: StreamingClientResponse<Warren_V1_ExecResponse>) async throws -> Int32 {
     for try await message in response.messages {
       switch ExecOutput(wire: message) {
-      // Standard output was closed, which cuts the run short. Exit with 141, the status that a shell reports for
-      // SIGPIPE.
+      // If standard output was closed, stop and exit with 141, as a process killed by SIGPIPE would.
       case .stdout(let bytes): do { try Terminal.show(bytes: bytes) } catch { throw ExitCode(141) }
       case .stderr(let bytes): Terminal.write(bytes: bytes, to: .error)
       case .exit(let code): return code

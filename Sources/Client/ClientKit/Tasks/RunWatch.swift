@@ -4,7 +4,7 @@ import GRPCCore
 package import WarrenAPI
 package import WarrenProto
 
-/// Follows the task of one run.
+/// Watches the state of a one-off task.
 package struct RunWatch {
   let client: WarrenClient
   let options: ClientSettings
@@ -29,7 +29,7 @@ package struct RunWatch {
     }
   }
 
-  /// Asks the leader to end the run. Errors are ignored, because the node and the leader end it later anyway.
+  /// Asks the leader to stop the one-off task. Errors are ignored, because the cluster stops an abandoned task anyway.
   func end() async {
     let request = Warren_V1_EndRunRequest.with {
       $0.task = first.id

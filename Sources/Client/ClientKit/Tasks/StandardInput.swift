@@ -6,14 +6,14 @@ import Synchronization
 /// Standard input as a stream of chunks. Reading blocks, so it runs on a separate thread. The process exits without
 /// waiting for that thread.
 package final class StandardInput: Sendable {
-  /// Limits the chunks that were read but not yet sent. A disk is faster than the network, so a large file would
-  /// otherwise end up in memory.
+  /// Limits how many chunks may be read but not yet sent. Without a limit, a large file would pile up in memory,
+  /// because the disk is faster than the network.
   private let room = DispatchSemaphore(value: 0)
   /// The errno of the read that failed, or 0.
   private let failure = Atomic<Int32>(0)
 
   init(mostChunks: Int = 8) {
-    // The semaphore starts at 0, because libdispatch traps if one is freed with less than its initial value.
+    // Start at 0 and count up, because libdispatch crashes if a semaphore is freed while below its initial value.
     for _ in 0..<mostChunks { room.signal() }
   }
 
@@ -38,7 +38,7 @@ package final class StandardInput: Sendable {
     if let readError { throw readError }
   }
 
-  /// Whether the descriptor is a file or a pipe that has data for this process, or may get some. Consumes no input.
+  /// Whether input was redirected from a file with unread data, or from a pipe that may deliver data. Reads nothing.
   package static func isRedirected(_ descriptor: Int32 = 0) -> Bool {
     var own = stat()
     guard fstat(descriptor, &own) == 0 else { return false }
@@ -47,8 +47,8 @@ package final class StandardInput: Sendable {
     guard type == S_IFIFO else { return false }
     var state = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
     if poll(&state, 1, 0) > 0 { return state.revents & Int16(POLLIN) != 0 }
-    // An empty pipe counts as redirected, because its writer may be slow. The exception is a pipe that is also the
-    // parent's standard input, as under ssh or in CI.
+    // An empty pipe counts as redirected, because its writer may just be slow. It does not count if it was merely
+    // inherited from the parent process, as happens under ssh or in CI.
     var parent = stat()
     return stat("/proc/\(getppid())/fd/0", &parent) != 0 || parent.st_ino != own.st_ino
   }
@@ -60,13 +60,13 @@ package final class StandardInput: Sendable {
           room.wait()
           let chunk = [UInt8](unsafeUninitializedCapacity: 32 << 10) { buffer, count in
             var result = read(descriptor, buffer.baseAddress, buffer.count)
-            // Some parents leave a pipe non-blocking.
+            // The parent process may have made the pipe non-blocking, so on EAGAIN wait for data and read again.
             while result < 0, errno == EINTR || errno == EAGAIN {
               var readable = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
               poll(&readable, 1, -1)
               result = read(descriptor, buffer.baseAddress, buffer.count)
             }
-            // nohup leaves an unreadable descriptor (EBADF), which is treated as empty input.
+            // Treat EBADF as empty input, because nohup replaces standard input with an unreadable descriptor.
             if result < 0, errno != EBADF { failure.store(errno, ordering: .relaxed) }
             count = max(0, result)
           }

@@ -10,7 +10,7 @@ package enum TaskChoice: Sendable, Equatable {
   /// The task with this id or id prefix.
   case task(String)
 
-  /// Returns the chosen tasks, ordered by slot. The result can be empty only for `any`.
+  /// Returns the selected tasks, ordered by replica number. Throws if a specific replica or task is not found.
   func tasks(of service: String, client: WarrenClient, options: ClientSettings) async throws -> [Warren_V1_Task] {
     let call = options.callOptions
     let advice = "see: warren service ps \(service)"
@@ -23,8 +23,8 @@ package enum TaskChoice: Sendable, Equatable {
     }
     let tasks = try await client.allTasks(service: service, currentOnly: true, call).filter { !$0.hasRun }
     guard case .slot(let slot) = self else { return tasks }
-    // During an update a slot may have two tasks. A global service has no slots, so `slot` is then a position in the
-    // list of its tasks.
+    // A global service has no replica numbers, so `slot` is then a position in its task list. If an update has left two
+    // tasks for the same replica, prefer the running task.
     let matches = tasks.enumerated().filter { slot == ($1.slot == 0 ? $0 + 1 : Int($1.slot)) }.map(\.element)
     if let task = matches.first(where: { $0.status.state == .running }) ?? matches.first { return [task] }
     throw WarrenError(.notFound, "service \(service) has no replica \(slot); \(advice)")

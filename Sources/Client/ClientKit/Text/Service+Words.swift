@@ -5,8 +5,8 @@ import WarrenAPI
 package import WarrenProto
 
 extension Warren_V1_Service {
-  /// A text that says when a job runs next; nil if no run is scheduled. A run is overdue while it waits for the
-  /// previous run to end.
+  /// When a scheduled job runs next, such as `next run in 5m`; nil if no run is scheduled. The text is
+  /// `next run is due` while the next run waits for the previous run to end.
   package var nextRunWords: String? {
     guard scheduleState.hasNextRunAt else { return nil }
     let left = scheduleState.nextRunAt.seconds - TimeText.now().seconds

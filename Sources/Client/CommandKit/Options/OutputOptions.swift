@@ -12,7 +12,7 @@ package struct OutputOptions: ParsableArguments {
 
   package var output: OutputFormat { chosen ?? .table }
 
-  /// Whether standard output is for people, and not for JSON, YAML or ids.
+  /// Whether the output is human-readable text, as opposed to JSON, YAML or the ids of `--quiet`.
   package var isText: Bool { output == .table && !quiet }
 
   /// Renders a list, with a bold header on a terminal.
@@ -30,7 +30,7 @@ package struct OutputOptions: ParsableArguments {
     Terminal.write(try Output.render(messages, rows: rows, format: output, quiet: quiet))
   }
 
-  /// Prints one object for `inspect`; see `Details`.
+  /// Prints an object for an `inspect` command: the labelled values in `head`, then the whole object as YAML.
   package func print(_ message: some Message, id: String, head: [(String, String)]) throws {
     try print(message, id: id, text: isText ? Details.text(message, head: head) : "")
   }

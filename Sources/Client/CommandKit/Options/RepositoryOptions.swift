@@ -2,7 +2,7 @@ package import ArgumentParser
 package import ClusterModel
 import Manifests
 
-/// The files with the credentials of a backup repository.
+/// The options that name the files holding a backup repository's credentials.
 package struct RepositoryOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp("File with the repository's password, or - for standard input.", valueName: "file"),
@@ -44,7 +44,7 @@ package struct RepositoryOptions: ParsableArguments {
     return access
   }
 
-  /// Reads the files that were given, and leaves the other fields empty.
+  /// Returns the credentials from the files that the user named. A field is empty if its option was not given.
   package func given() throws -> BackupAccess {
     var access = BackupAccess(repository: "", password: try Self.text(of: passwordFile))
     access.sshKey = try Self.text(of: sshKey).replacing("\r\n", with: "\n")
@@ -54,7 +54,7 @@ package struct RepositoryOptions: ParsableArguments {
     return access
   }
 
-  /// Reads a file without its byte order mark and surrounding white space, as restic reads a password file.
+  /// Reads a file, and trims a byte order mark and surrounding white space, as restic does with a password file.
   private static func text(of path: String?) throws -> String {
     guard let path else { return "" }
     let bytes: [UInt8]

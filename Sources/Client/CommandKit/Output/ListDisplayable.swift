@@ -10,6 +10,6 @@ package protocol ListDisplayable: Sendable {
 }
 
 extension String {
-  /// The string, or `-` if it is empty, so that scripts can count a table's columns.
+  /// The string, or `-` if it is empty. An empty cell would shift the columns for scripts that split on white space.
   package var orDash: String { isEmpty ? "-" : self }
 }

@@ -31,10 +31,10 @@ package final class NewFile: Sendable {
     if lstat(path, &info) == 0 { throw Self.taken(path) }
     // Remove any temporary file that a killed process has left.
     unlink(temporary)
-    // Prefer an unnamed file, so that the keys in it cannot outlive this process, however it ends. Not every file
-    // system supports unnamed files.
+    // Prefer an unnamed file (O_TMPFILE), which vanishes if this process dies, so no partial file with keys is left.
+    // Not every file system supports unnamed files.
     var descriptor = open(ApplyFiles.directory(of: path), Self.nameless | O_DIRECTORY | O_WRONLY | O_CLOEXEC, 0o600)
-    // An unnamed file is linked through /proc, so without /proc fall back to a named one.
+    // Naming an O_TMPFILE file later requires /proc. If /proc is missing, use a named temporary file instead.
     if descriptor >= 0, access("\(openFiles)/\(descriptor)", F_OK) != 0 {
       Glibc.close(descriptor)
       descriptor = -1
@@ -68,7 +68,7 @@ package final class NewFile: Sendable {
       unlink(temporary)
     } else {
       if errno == EEXIST { throw Self.taken(path) }
-      // Without hard links, check and then rename. Another process is unlikely to create the file in between.
+      // The file system may lack hard links, so rename instead. The small race between check and rename is accepted.
       guard access(path, F_OK) != 0 else { throw Self.taken(path) }
       guard rename(temporary, path) == 0 else { throw Self.failure(path) }
     }

@@ -10,7 +10,7 @@ package enum Output {
   ) throws -> String {
     switch format {
     case .json: return PrettyJSON.format(try array(payload)) + "\n"
-    // Convert item by item, because Yams takes quadratic time for one long document.
+    // Convert each item separately, because the YAML library takes quadratic time in the length of a document.
     case .yaml: return try payload.isEmpty ? yaml("[]") : payload.map { try yaml(try array([$0])) }.joined()
     case .table where quiet: return rows.map { $0.identifier + "\n" }.joined()
     case .table where rows.isEmpty: return Row.emptyText + "\n"
@@ -37,7 +37,7 @@ package enum Output {
   }
 
   package static func json(_ message: some Message) throws -> String {
-    // SwiftProtobuf would print the fields in a random order, and 80 as 80.0, which Go does not read as an integer.
+    // Write a `Struct` by hand. SwiftProtobuf would shuffle its fields, and print 80 as 80.0, which Go programs reject.
     if let object = message as? Google_Protobuf_Struct {
       let fields = try object.fields.sorted { $0.key < $1.key }.map {
         "\(try json(Google_Protobuf_Value(stringValue: $0.key))):\(try json($0.value))"
@@ -59,9 +59,9 @@ package enum Output {
     "[" + (try messages.map(json).joined(separator: ",")) + "]"
   }
 
-  /// YAML is a superset of JSON, so the JSON form is read as YAML and written again in block style.
+  /// Converts JSON to block-style YAML. It parses the JSON as YAML, which works because YAML is a superset of JSON.
   package static func yaml(_ json: String) throws -> String {
-    // The output has no tags, so the basic resolver is enough.
+    // The basic resolver skips inferring each value's YAML type (tag). That is safe, because no tags are printed.
     guard let node = try Yams.compose(yaml: json, .basic) else { return "" }
     return SafeText.escaped(try Yams.serialize(node: blockStyle(node), width: -1, allowUnicode: true))
   }
@@ -92,8 +92,8 @@ package enum Output {
   }
 
   private static func isReadAsString(_ text: String) -> Bool {
-    // Avoid running the resolver's seven regular expressions where possible. A text that begins with a letter matches
-    // one of them only if it is a short word such as "yes", "null" or "false", with an optional final line break.
+    // Fast path that skips Yams's seven regular expressions. Text that starts with a letter is a string to YAML unless
+    // it is a short keyword such as "yes", "null" or "false", possibly followed by a line break.
     if let first = text.first, first.isLetter, text.count > 6 || !"fnotyFNOTY".contains(first) { return true }
     return Resolver.default.resolveTag(of: .scalar(.init(text, .implicit, .plain))) == .str
   }

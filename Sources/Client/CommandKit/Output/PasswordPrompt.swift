@@ -1,9 +1,8 @@
 package import ClusterModel
 import Glibc
 
-/// Asks for a password on the controlling terminal, also while standard input is a pipe.
-///
-/// It replaces getpass(3), at whose prompt Ctrl-C does nothing.
+/// Asks for a password on the controlling terminal, even if standard input is a pipe. getpass(3) is not used, because
+/// it ignores Ctrl-C.
 package enum PasswordPrompt {
   private static let interrupt: UInt8 = 3
 
@@ -20,7 +19,7 @@ package enum PasswordPrompt {
     guard tcgetattr(terminal, &saved) == 0 else {
       throw WarrenError(.failedPrecondition, "there is no terminal to ask for the password on; run this on one")
     }
-    // Make Ctrl-C end the input line instead of the process, so that this function can turn the echo back on.
+    // Make Ctrl-C end the input line instead of killing the process, so that this function can restore the echo.
     var silent = saved
     silent.c_lflag &= ~tcflag_t(ECHO | ISIG)
     withUnsafeMutableBytes(of: &silent.c_cc) { $0[Int(VEOL)] = interrupt }

@@ -1,7 +1,7 @@
 /// Pretty-prints compact JSON with a two-space indent, keeping the order of keys. The input must be valid JSON.
 package enum PrettyJSON {
   package static func format(_ compact: String) -> String {
-    // The output is a String, because a UnicodeScalarView copies itself whenever a sequence is appended.
+    // Build a String, not a UnicodeScalarView, which would be copied each time a sequence is appended to it.
     var output = ""
     var depth = 0
     var inString = false
@@ -9,7 +9,7 @@ package enum PrettyJSON {
     var previous: Unicode.Scalar = " "
     var isFirst: Bool { previous == "{" || previous == "[" }
     func newline() -> String { "\n" + String(repeating: "  ", count: depth) }
-    // Iterate over scalars: a quote followed by a combining accent is one Character, which does not equal a quote.
+    // Iterate over scalars, not Characters: a quote followed by a combining accent would not be seen as a quote.
     for scalar in compact.unicodeScalars {
       if inString {
         output.unicodeScalars.append(scalar)

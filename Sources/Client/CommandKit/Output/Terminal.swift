@@ -25,8 +25,8 @@ package enum Terminal {
   /// The errno of the first failed write to standard output, or 0.
   private static let failure = Atomic<Int32>(0)
 
-  /// Writes all of `text`. After a write to standard output has failed, further output to it is dropped silently, so
-  /// that a command does not abandon a change halfway because its reader has gone.
+  /// Writes all of `text`. If standard output fails, as with a closed pipe, further output to it is silently dropped.
+  /// That way a command still completes a change that it has begun.
   package static func write(_ text: String, to stream: Stream = .output) { write(bytes: Array(text.utf8), to: stream) }
 
   package static func write(bytes: [UInt8], to stream: Stream = .output) {
@@ -46,7 +46,7 @@ package enum Terminal {
     }
   }
 
-  /// Like `write`, for commands that only display data and so should stop when standard output fails.
+  /// Writes `bytes`, and ends the command if standard output has failed. Use it in commands that only display data.
   /// - Throws: `ExitCode.success` once a write to standard output has failed.
   package static func show(bytes: [UInt8], to stream: Stream = .output) throws(ExitCode) {
     write(bytes: bytes, to: stream)
@@ -55,8 +55,8 @@ package enum Terminal {
 
   package static func show(_ text: String) throws(ExitCode) { try show(bytes: Array(text.utf8)) }
 
-  /// Returns the process's exit status, given the command's `code`. Lost output is reported and counts as a failure,
-  /// unless the reader merely closed the pipe.
+  /// Returns the exit status to use for a command that ended with `code`. If writing to standard output failed for any
+  /// reason other than a closed pipe, prints that error and returns a failure status.
   package static func exitCode(after code: Int32) -> Int32 {
     let reason = failure.load(ordering: .relaxed)
     if reason == 0 || reason == EPIPE { return code }
@@ -66,14 +66,14 @@ package enum Terminal {
 
   package static func line(_ text: String, to stream: Stream = .output) { write(text + "\n", to: stream) }
 
-  /// Prints a line for people on standard error. Standard output is for what programs read.
+  /// Prints a message for the user on standard error, which keeps standard output free for machine-readable data.
   package static func note(_ text: String) { line(text, to: .error) }
 
-  /// Ends the process quietly as soon as standard output has no reader. A command that waits for events would otherwise
-  /// notice only at its next write.
+  /// Exits the process as soon as the pipe on standard output is closed, as by `| head`. Without this, a command that
+  /// waits for events would keep running until its next write.
   package static func endWithReader() {
     DispatchQueue(label: "stdout").async {
-      // No events are requested, because poll always reports POLLERR and POLLHUP.
+      // The event mask is empty, because poll always reports POLLERR and POLLHUP.
       var descriptor = pollfd(fd: Stream.output.rawValue, events: 0, revents: 0)
       while poll(&descriptor, 1, -1) < 0 { if errno != EINTR { return } }
       if descriptor.revents & Int16(POLLERR | POLLHUP) != 0 { exit(0) }

@@ -1,6 +1,6 @@
 import WarrenAPI
 
-/// Columns aligned by spaces. Cells are never cut: scripts read names and ids from them.
+/// Formats a table with space-aligned columns. Cells are never truncated, because scripts read names and ids from them.
 package enum TextTable {
   package static func render(header: [String], rows: [[String]], bold: Bool = false) -> String {
     let rows = rows.map { $0.map(singleLine) }

@@ -32,8 +32,8 @@ package enum TimeText {
     return Google_Protobuf_Timestamp(seconds: nanoseconds / 1_000_000_000, nanos: Int32(nanoseconds % 1_000_000_000))
   }
 
-  /// Like `parse`, but also accepts a date, or a time without a zone, as local time. A restore does not use this: a
-  /// date means the start of the day, which would select the previous day's backup.
+  /// Parses a time like `parse`, and also accepts a bare date or a time without a zone, both as local time. Do not use
+  /// it to select a backup: a bare date means midnight, which would pick the previous day's backup.
   package static func parseAllowingLocal(_ text: String) throws -> Google_Protobuf_Timestamp {
     let endings = ["Z", ":00Z", "T00:00:00Z"]
     guard var time = endings.compactMap({ try? parse(text + $0) }).first else { return try parse(text) }

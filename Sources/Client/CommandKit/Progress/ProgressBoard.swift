@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Shows several progress lines at once on a terminal, one for each wait. Any of the waits may redraw them.
+/// Shows several progress lines at once on a terminal. Concurrent tasks can each update their own line.
 package final class ProgressBoard: Sendable {
   private struct State {
     var lines: [String]

@@ -1,8 +1,8 @@
-/// Draws progress on standard error: one line that redraws itself on a terminal, a line per change elsewhere.
+/// Shows progress on standard error. On a terminal it redraws one line; otherwise it prints a line for each change.
 package struct ProgressPrinter {
   private let terminalWidth: Int?
   private let write: (String) -> Void
-  /// The board and the row that this printer draws on, if it shares the terminal with other printers.
+  /// The shared multi-line display and this printer's row in it; nil if this printer draws alone.
   private let lane: (board: ProgressBoard, index: Int)?
   private var drawn = ""
   private var lastCount = ""
@@ -13,7 +13,7 @@ package struct ProgressPrinter {
     lane = nil
   }
 
-  /// Draws one line of several.
+  /// Creates a printer that draws row `index` of a multi-line progress display.
   package init(on board: ProgressBoard, at index: Int) {
     terminalWidth = board.terminalWidth
     write = board.write
@@ -39,7 +39,7 @@ package struct ProgressPrinter {
     redraw(String(TextTable.singleLine(line).prefix(max(20, terminalWidth - 1))))
   }
 
-  /// Prints what happened to one task. On a terminal the bar is enough, so the text appears only if `matters` is set.
+  /// Prints a line about one task. On a terminal, which shows a progress bar, it is printed only if `matters` is true.
   package mutating func change(_ text: String, matters: Bool = false) {
     if terminalWidth == nil {
       write(TextTable.singleLine(text) + "\n")

@@ -1,7 +1,7 @@
 import ClusterModel
 import WarrenProto
 
-/// The progress of a backup that a button has started. `succeeded` is set only in the last event.
+/// Reports the progress of a backup started from the dashboard. `succeeded` is set only in the last event.
 struct BackupEvent: Encodable, Sendable {
   private var text = ""
   private var succeeded: Bool?

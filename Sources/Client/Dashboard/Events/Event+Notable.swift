@@ -2,9 +2,9 @@ import ClusterModel
 import WarrenProto
 
 extension Warren_V1_Event {
-  /// Whether a stack's timeline shows the event. It leaves out the routine steps of each task and each object.
+  /// Whether the event is important enough for a stack's timeline. Routine events, such as a task starting, are not.
   var isNotable: Bool {
-    // Hide the events of a drill's or a rehearsal's temporary stack. The operation reports its own result.
+    // Hide events of the temporary stacks used to test restores and updates. Those tests report their own results.
     if [id, name, stack].contains(where: Self.namesDrill) { return false }
     return switch kind {
     case .task: ["crashed", "memory-kill", "unhealthy", "failed", "rejected", "warning"].contains(action)
@@ -15,14 +15,14 @@ extension Warren_V1_Event {
     }
   }
 
-  /// Whether the text has a name that `Drill.stack(of:)` has made.
+  /// Whether `text` contains the name of a temporary stack that was created to test a restore or an update.
   private static func namesDrill(_ text: String) -> Bool {
     text.split { $0 == " " || $0 == "_" }.contains {
       $0.hasPrefix(Drill.stackPrefix) && $0.count == Drill.stackPrefix.count + 6
     }
   }
 
-  /// Whether the overview shows the event. For a stack it shows each deploy, and not the changes of single services.
+  /// Whether the overview page shows the event. A stack's deploy appears once, not once for each changed service.
   var isHeadline: Bool {
     let isPartOfDeploy = kind == .service && !stack.isEmpty && !["stopped", "started", "restarted"].contains(action)
     return isNotable && kind != .volume && !isPartOfDeploy

@@ -2,8 +2,8 @@ import FoundationEssentials
 import SwiftProtobuf
 import WarrenAPI
 
-// Encodes an event's data as one line of JSON. The order of keys is fixed, because a feed compares the texts to skip
-// unchanged parts.
+// Encodes dashboard events as single-line JSON. Keys are in a fixed order, so that unchanged data gives identical text
+// and is not sent again.
 
 extension Encodable {
   func json() throws -> String {

@@ -2,7 +2,7 @@ import ClusterModel
 import WarrenAPI
 import WarrenProto
 
-/// The recorded usage of a service or a stack, with the events that its charts mark.
+/// The resource usage history of a service or a stack, and the events to mark on its charts.
 struct HistoryEvent: Encodable {
   private static let mostMarks = 300
 

@@ -27,7 +27,7 @@ extension Warren_V1_Service {
 }
 
 extension Warren_V1_Task {
-  /// The task with only the fields that its tile shows.
+  /// A copy of the task with only the fields that the dashboard displays.
   fileprivate var summary: Self {
     .with {
       ($0.id, $0.serviceName, $0.slot, $0.nodeID) = (id, serviceName, slot, nodeID)

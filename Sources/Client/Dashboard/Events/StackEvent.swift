@@ -12,8 +12,7 @@ struct StackEvent: Encodable {
 
   /// Newest first.
   let deploys: [EncodableMessage]
-  /// For each service, the last failed exit that left log lines; newest first. A rollout may have replaced the task
-  /// since then.
+  /// Each service's most recent crash that has log output, newest first. The task may since have been replaced.
   let crashes: [Crash]
 
   init(deploys: [Warren_V1_StackDeploy], tasks: [Warren_V1_Task]) {

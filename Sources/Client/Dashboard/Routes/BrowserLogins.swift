@@ -9,13 +9,12 @@ import WarrenAPI
 import WarrenProto
 import X509
 
-/// Exchanges an invitation code for a token, and opens connections with the certificate of a token's user.
+/// Logs browsers in: exchanges an invitation code for a token, and connects to the manager as the token's user.
 ///
-/// A token is the browser's sealed context: its private key and certificate. Nothing is stored here, and every call is
-/// made with the user's own identity.
+/// A token holds the user's private key and certificate in encrypted form, so this server stores no sessions.
 ///
-/// All calls reach the manager from one address, and the manager limits unauthenticated callers by address. So invalid
-/// credentials are rejected here: forged ones fail to unseal, and those that the manager refused are remembered.
+/// The manager rate-limits failed authentication by address, and all browsers share this server's address. So bad
+/// tokens are rejected here: a forged token fails to decrypt, and a token that the manager refused is remembered.
 final class BrowserLogins: Sendable {
   private static let keyBytes = 32
   private static let call = CallOptions.limited(to: .seconds(25))
@@ -40,7 +39,7 @@ final class BrowserLogins: Sendable {
     self.now = now
   }
 
-  /// - Returns: the token.
+  /// Redeems a single-use invitation code, and returns a login token.
   func logIn(code: String) async throws -> String {
     guard open(code, for: .invitation) != nil else {
       throw WarrenError(
@@ -60,7 +59,7 @@ final class BrowserLogins: Sendable {
       let context = Array(key.rawRepresentation) + (answer.issued.chain.first ?? Data())
       return Hexadecimal.text(try keys.seal(context, for: .browserContext))
     } catch {
-      // The link may still work, for example once the cluster has a quorum again.
+      // Unless the manager rejected the code, let the user retry it, for example once the cluster has a quorum again.
       if (error as? WarrenError)?.code != .unauthenticated { refused.withLockedValue { _ = $0.remove(code) } }
       throw error
     }
@@ -84,7 +83,7 @@ final class BrowserLogins: Sendable {
     do {
       try await connect { client in _ = try await client.call { try await $0.logOut(.init(), options: Self.call) } }
     } catch {
-      // The revocation may cut the connection before the answer, so only the next call shows whether it happened.
+      // A successful logout may cut the connection before the response. Check whether the token still works.
       _ = try? await session(of: token)
       guard refused.withLockedValue({ $0.contains(token) }) else { throw error }
     }

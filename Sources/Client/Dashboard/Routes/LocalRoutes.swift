@@ -2,8 +2,8 @@ import ClusterModel
 package import HTTPTypes
 package import HummingbirdCore
 
-/// The routes of `warren dashboard`, on loopback. Every path begins with the token, because a cookie would also be sent
-/// to other ports of the same host.
+/// The HTTP routes of `warren dashboard`, served on loopback. Every URL path starts with a secret token. A cookie is
+/// not used for the token, because browsers would also send it to other ports of the same host.
 package struct LocalRoutes: Sendable {
   /// 128 random bits.
   package let token = (0..<32).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined()
@@ -18,7 +18,7 @@ package struct LocalRoutes: Sendable {
   package func respond(to request: HTTPRequest) async -> Response { await route(request).hardened }
 
   private func route(_ request: HTTPRequest) async -> Response {
-    // A non-loopback host name indicates DNS rebinding. Any port is accepted, since `ssh -L` may change it.
+    // Reject other host names, to prevent DNS rebinding attacks. Accept any port, since `ssh -L` may change it.
     guard let host = request.authority, Self.isLoopback(host) else {
       return .text(.forbidden, "Open the dashboard at 127.0.0.1 or localhost.")
     }

@@ -2,13 +2,13 @@ import ClusterModel
 import HTTPTypes
 import HummingbirdCore
 
-/// The routes of the dashboard that managers serve. The assets are public, and everything else needs a credential.
+/// The HTTP routes of the dashboard that managers host. Static files are public; everything else needs a login.
 ///
-/// The credential is in a header, which only the page's own scripts set. A cookie would also go to the applications on
-/// the host's other ports, and with requests that other sites make. Since no cookie is used, `Host` and `Origin` need
-/// no check, and a proxy may rewrite them.
+/// The page's scripts send the login token in a header. A cookie would be unsafe: browsers also send cookies to the
+/// host's other ports, and with cross-site requests. Without cookies there is no need to check `Host` or `Origin`, so a
+/// proxy may rewrite them.
 struct LoginRoutes: Sendable {
-  /// The header with the credential. It is not `Authorization`, which a reverse proxy may need for its own password.
+  /// The header that carries the login token. `Authorization` is left free for a reverse proxy's own authentication.
   private static let credentialHeader = HTTPField.Name("Warren-Login")
   /// https://www.w3.org/TR/fetch-metadata/#sec-fetch-site-header
   private static let siteHeader = HTTPField.Name("Sec-Fetch-Site")

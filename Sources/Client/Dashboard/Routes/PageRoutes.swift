@@ -4,7 +4,7 @@ import HTTPTypes
 import HummingbirdCore
 import NIOCore
 
-/// Serves `feeds/NAME` and `actions/NAME` to a caller that `LocalRoutes` or `LoginRoutes` has admitted.
+/// Serves the `feeds/NAME` and `actions/NAME` URLs. `LocalRoutes` or `LoginRoutes` has already authenticated the user.
 struct PageRoutes: Sendable {
   /// The interval between heartbeats. Proxies close a connection that is silent for a minute.
   private static let heartbeatInterval = Duration.seconds(20)
@@ -41,10 +41,10 @@ struct PageRoutes: Sendable {
     } catch { return .failure(error) }
   }
 
-  /// https://html.spec.whatwg.org/multipage/server-sent-events.html
+  /// Streams server-sent events: https://html.spec.whatwg.org/multipage/server-sent-events.html
   private func stream(_ produce: @escaping @Sendable (@escaping DashboardBackend.Send) async -> Void) -> Response {
     let body = ResponseBody { writer in
-      // The channel has no buffer, so a slow browser slows its feed down.
+      // The channel is unbuffered, so a slow browser applies backpressure to `produce`.
       let events = AsyncChannel<String>()
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {

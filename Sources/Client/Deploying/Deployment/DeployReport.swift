@@ -12,7 +12,7 @@ package struct DeployReport {
   let isText: Bool
   /// The command that undoes the deploy, if there is one.
   package var wayBack: String?
-  /// Whether the wait ends as soon as the containers have started. Rollouts are still waited for.
+  /// Whether to stop waiting once the containers have started. Rolling updates are still awaited to their end.
   package var untilStarted = false
   /// Whether the wait leaves out the monitor time of the last new tasks. The managers still watch them for that long.
   package var skipsMonitor = false
@@ -30,7 +30,7 @@ package struct DeployReport {
     for change in changes { Terminal.safeLine("✓ \(change.capitalizedFirst)") }
   }
 
-  /// Prints a line for each service. When waiting, a service with a rollout gets its line later, as the rollout ends.
+  /// Prints each service's result. If the command waits, a service that is rolling out is printed later, when done.
   package func printServices(_ results: [ApplyResult]) {
     guard isText else { return }
     for result in results where !waits || !result.isRolling {
@@ -39,8 +39,8 @@ package struct DeployReport {
     for line in results.flatMap(\.service.assignedPortLines) { Terminal.line(line) }
   }
 
-  /// Waits for the deployed services, for services of other stacks that the deploy updates, and for the prune.
-  /// - Parameter operation: the id of the prune; empty when there is none.
+  /// Waits for all services that the deploy affects, even in other stacks, and then for the removal of pruned objects.
+  /// - Parameter operation: the id of the operation that removes those objects; empty if nothing is pruned.
   package func finish(_ results: [ApplyResult], findings: [Finding], operation: String) async throws {
     var isAtRest = false
     if waits {
@@ -78,8 +78,8 @@ package struct DeployReport {
     for result in all where !untilStarted { result.service.printWhyIdle() }
   }
 
-  /// Prints the node of each port that is bound to a specific address, because such a port is reachable only on the
-  /// node where its task runs.
+  /// For each port that is published on a specific IP address, prints which node runs its task. Such a port is
+  /// reachable only on that node.
   private func noteAddressBoundPorts(of services: [Warren_V1_Service]) async throws {
     let bound = try services.map { try ServiceSpec(wire: $0.spec) }.filter { !$0.task.addressBoundPorts.isEmpty }
     if bound.isEmpty { return }
@@ -94,8 +94,8 @@ package struct DeployReport {
     }
   }
 
-  /// Whether all rollouts have completed. The prune runs only after that, which may take days if a rollout is staged or
-  /// has idle tasks.
+  /// Whether all rollouts of the deploy have completed. Pruning starts only then, which can take days if a rollout
+  /// waits for manual promotion or has idle tasks.
   private func haveEndedRollouts(_ results: [ApplyResult]) async throws -> Bool {
     let services = results.map(\.service)
     let ids = Set(services.map(\.id))

@@ -12,7 +12,7 @@ package struct Deployment {
   private let options: ClientSettings
   package let nodes: [ClusterNode]
 
-  /// - Throws: `failedPrecondition` naming the managers that are too old to decide a deploy.
+  /// - Throws: `failedPrecondition` if any manager is too old to process deploys. The error names those managers.
   package init(_ client: WarrenClient, _ options: ClientSettings) async throws {
     self.client = client
     self.options = options
@@ -20,15 +20,15 @@ package struct Deployment {
     try FeatureLevel.verification.require(ofManagersAmong: nodes)
   }
 
-  /// Returns the leader's findings from a dry run of the request, and prints nothing.
-  /// - Throws: the error with which the leader would refuse the request. A missing external object is only a finding.
+  /// Makes a dry run of the request, and returns the leader's notes and warnings without printing them.
+  /// - Throws: if the leader would refuse the request. A missing `external` object is returned as a finding instead.
   package func findings(about request: DeployRequest) async throws -> [Finding] {
     let paths = try await readPaths(of: request.documents)
     let wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
     return try await findings(about: wire)
   }
 
-  /// Returns the leader's findings from a dry run of services that have no files.
+  /// Makes a dry run of services that mount no local files, and returns the leader's notes and warnings.
   package func findings(about specs: [ServiceSpec]) async throws -> [Finding] {
     var request = Warren_V1_ApplyServicesRequest()
     request.intent.services = specs.map { spec in .with { $0.spec = spec.wire } }
@@ -64,11 +64,11 @@ package struct Deployment {
     return paths
   }
 
-  /// Sends the request, and prints the warnings about its files once the leader has accepted it.
+  /// Sends the request to the leader. If the leader accepts it, prints warnings about the services that it declares.
   private func submit(_ request: DeployRequest, _ paths: LocalPaths, isDryRun: Bool) async throws -> ApplyPlan {
     var wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
     if paths.set.stack != nil { wire.intent.commit = await GitCommit.of(directory: paths.set.sourceFiles.directory) }
-    // An older leader would store the fields that it does not know, but never act on them.
+    // Require recent managers. An older leader would store newer service fields, but never act on them.
     if paths.set.services.contains(where: { $0.spec.requiredFeatureLevel >= .resilience }) {
       try FeatureLevel.resilience.require(ofManagersAmong: nodes)
     }
@@ -88,7 +88,7 @@ package struct Deployment {
     return plan
   }
 
-  /// Reads the relative paths, and converts suitable ones to configs, except those that have data in the cluster.
+  /// Reads the project's relative mount paths. Small read-only ones become configs, unless the cluster has their data.
   private func readPaths(of documents: DocumentSet) async throws -> LocalPaths {
     var set = documents
     let local = nodes.first(where: \.runsTasksOnThisMachine)
@@ -100,7 +100,7 @@ package struct Deployment {
       let volumes = try await client.allVolumes(paths: true, project: project, options.callOptions).volumes
       records.origins = volumes.filter(\.hasOrigin).map { ClusterVolume.Origin(wire: $0.origin) }
       records.relative = try volumes.filter(\.hasOrigin).map(ClusterVolume.init(wire:))
-      // A record from 0.2.0 or from `volume import` has no origin, so only its name identifies its path.
+      // Volumes from 0.2.0 or `volume import` do not record their source path, so they can be matched only by name.
       records.names = Set(volumes.map(\.name) + records.origins.map(\.name))
       for spec in try await client.allServices(stack: set.stack, options.callOptions).map(\.spec) {
         records.configTargets[spec.name.lowercased()] = spec.task.container.configs.map(\.target)
@@ -144,8 +144,8 @@ package struct Deployment {
     return try finish(plan, with: await client.apply(plan.commit, isDryRun: false, options.callOptions))
   }
 
-  /// Rehearses the deploy, commits it, and returns once it has succeeded. If the deploy fails after the commit, the
-  /// managers roll it back even if this client has exited.
+  /// Tries the deploy on a temporary copy of the stack, then commits it and waits for its success. If it fails after
+  /// the commit, the managers roll it back even if this client has exited.
   private func rehearseAndCommit(_ plan: ApplyPlan) async throws -> Warren_V1_ApplyServicesResponse {
     let copies = Set(plan.preview.resolvedPaths.filter(\.volume.path.isEmpty).map(\.volume.origin.path)).sorted()
     Terminal.notes(copies.map { "local changes in \($0) are sent only after the rehearsal, and are not rolled back" })
@@ -162,7 +162,7 @@ package struct Deployment {
     return response
   }
 
-  /// Prints the findings, and returns the dry run's answer updated with the results of the commit.
+  /// Prints the leader's notes and warnings, and returns the dry run's response merged with the commit's results.
   private func finish(
     _ plan: ApplyPlan, with committed: Warren_V1_ApplyServicesResponse
   ) throws -> Warren_V1_ApplyServicesResponse {

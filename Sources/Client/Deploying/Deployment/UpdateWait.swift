@@ -4,7 +4,7 @@ import CommandKit
 package import WarrenAPI
 package import WarrenProto
 
-/// Starts and follows the operation of `stack update` or `--rehearse`. It prints only to standard error.
+/// Starts and follows the cluster operation behind `stack update` or `--rehearse`. Prints only to stderr.
 package struct UpdateWait {
   private let client: WarrenClient
   private let options: ClientSettings

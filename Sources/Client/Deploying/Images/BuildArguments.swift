@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// Passes build arguments to a builder. Docker and buildah 1.28 accept them only on the command line, which every user
-/// of the machine can read, or in the environment, which also configures the builder itself.
+/// Decides how to pass each build argument to Docker or buildah: in the environment, or on the command line.
 ///
-/// So a value goes through the environment, unless the builder or one of its child programs reads that variable.
+/// The environment is preferred, because every user of the machine can read a command line. The command line is used
+/// for names such as `PATH` or `DOCKER_HOST`, which as variables would change how the builder itself behaves.
 struct BuildArguments {
   private(set) var flags: [String] = []
   private(set) var environment: [String: String] = [:]
@@ -25,8 +25,8 @@ struct BuildArguments {
     "DOCKER_CLI_", "NETAVARK_", "CNI_",
   ]
 
-  /// - Parameter inherited: the environment that the builder gets anyway.
-  /// - Throws: `invalidArgument` for a credential that would configure the builder.
+  /// - Parameter inherited: the environment that the builder inherits from this process.
+  /// - Throws: `invalidArgument` if an argument holds a credential, but its name would force it onto the command line.
   init(_ values: [String: String], inherited: [String: String]) throws(WarrenError) {
     for (name, value) in values.sorted(on: \.key) {
       let key = name.uppercased()

@@ -3,6 +3,6 @@ package import Manifests
 
 extension DeclaredService {
   package var image: String { spec.task.container.image }
-  /// Whether the service has an `image` key, and not only `build`.
+  /// Whether the Compose file gives the service an `image` key, as opposed to only a `build` key.
   package var namesImage: Bool { image != build?.repository }
 }

@@ -23,7 +23,7 @@ package struct ImageBuilder {
 
   private static let tools = ["docker", "podman", "buildah"]
 
-  /// - Returns: the image of each service with `build`.
+  /// Builds the services that have a `build` key, and returns their image names by service name.
   package func build(_ services: [DeclaredService], _ nodes: [ClusterNode]) async throws -> [String: String] {
     let builds = services.compactMap { service in service.build.map { (service.spec.name, $0) } }
     if builds.isEmpty { return [:] }
@@ -37,7 +37,7 @@ package struct ImageBuilder {
     return images
   }
 
-  /// - Parameter name: makes the image's name from the first digits of its id.
+  /// - Parameter name: returns the name to give the image, from the first digits of the image's id.
   package func build(
     _ build: ImageBuild, of subject: String, _ nodes: [ClusterNode], name: (String) -> String
   ) async throws -> String {
@@ -62,8 +62,8 @@ package struct ImageBuilder {
     }
   }
 
-  /// Offers the archive to each node until one accepts it, and returns that node's architecture. The platform is hard
-  /// to predict: it depends on the Compose file, the builder's settings and the base image.
+  /// Tries to load the image on each node in turn, and returns the architecture of the first node that accepts it. The
+  /// image's platform is hard to know in advance: it depends on the Compose file, the builder and the base image.
   private func load(_ path: String, onOneOf nodes: [ClusterNode]) async throws -> String {
     var refusals: [String] = []
     for node in nodes {
@@ -95,8 +95,8 @@ package struct ImageBuilder {
       try await LocalProgram.writeOutput(tool, ["save", image], toFile: archive, to: what)
       return image
     }
-    // Use Docker's format, which keeps a HEALTHCHECK. Cache layers so that the same sources give the same id, but only
-    // without build arguments: buildah 1.28 reuses a cached ENV step even if an argument in that step has changed.
+    // Use Docker's image format, which preserves HEALTHCHECK. The layer cache keeps image ids stable, but is turned off
+    // if there are build arguments: buildah 1.28 reuses a cached ENV step even when an argument in it has changed.
     arguments += ["--iidfile=\(directory)/id", "--format=docker", "--layers=\(values.isEmpty)"]
     if let text = build.inlineDockerfile {
       try text.write(toFile: "\(directory)/Dockerfile", atomically: false, encoding: .utf8)
@@ -113,8 +113,8 @@ package struct ImageBuilder {
     return image
   }
 
-  /// Builds with Docker, and returns the image's name. No argument names a temporary file, because Docker's snap has a
-  /// `/tmp` of its own.
+  /// Builds with Docker, and returns the image's name. It passes no temporary files to Docker, because Docker's snap
+  /// package has a private `/tmp` and would not see them.
   private func buildWithDocker(
     _ build: ImageBuild, _ arguments: [String], _ environment: [String: String], to what: String,
     _ name: (String) -> String

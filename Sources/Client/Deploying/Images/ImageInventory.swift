@@ -18,12 +18,12 @@ package struct ImageInventory {
   /// Returns the name of the most recently built image in a service's repository.
   package func lastBuild(of repository: String, deployed: Warren_V1_Service? = nil) -> String? {
     var builds = images.filter { $0.reference.hasPrefix(repository + ":") && !$0.reference.contains("@") }
-    // Prefer the cluster's recorded times, since a worker can report any name and time. Older builds have no record.
+    // Prefer the build times in the cluster's store, since a worker could report false ones. Old builds have none.
     if builds.contains(where: \.hasRecordedAt) {
       builds = builds.filter(\.hasRecordedAt)
       for index in builds.indices { builds[index].createdAt = builds[index].recordedAt }
     }
-    // The deployed image may be on a node that is down, and an older build must not replace it.
+    // Count the deployed image even if no node reported it (its node may be down), so an older build is not chosen.
     if let deployed, copies(of: deployed.spec.task.container.image).isEmpty {
       var image = Warren_V1_Image()
       image.reference = deployed.spec.task.container.image
@@ -34,8 +34,8 @@ package struct ImageInventory {
       .max { Timestamp(wire: $0.createdAt) < Timestamp(wire: $1.createdAt) }?.reference
   }
 
-  /// Returns the image name for a build. An existing name keeps the time of its first load, so a build that reproduces
-  /// an older image gets a new name, such as `ID-2`, in order to count as the latest build.
+  /// Returns the name for a newly built image, normally `REPOSITORY:ID`. If an older build has that name, a suffix such
+  /// as `-2` is added. A reused name would keep its old timestamp, so the image would not count as the latest build.
   package func reference(forBuild id: String, of repository: String) -> String {
     let plain = "\(repository):\(id)"
     if let last = lastBuild(of: repository), last.hasPrefix(plain) { return last }
@@ -58,11 +58,11 @@ extension ImageInventory {
 }
 
 extension WarrenClient {
-  /// Removes each copy from its node, unless a task there uses it.
+  /// Removes the images from their nodes, except those that a task on the same node uses.
   package func removeImages(
     _ copies: [Warren_V1_Image], _ options: CallOptions
   ) async throws -> (removed: [String], inUse: [String]) {
-    // Refuse an older manager, which would remove all unused images instead of only these.
+    // Require a recent manager. An older one would remove all unused images instead of only these.
     try await require(.verification, options)
     var inUse: Set<String> = []
     for (node, images) in Dictionary(grouping: copies, by: \.nodeID) {

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The paths of a volume that no container sees, because other mounts cover them in every container. Pure.
+/// The paths in a volume that no container can see, because every container mounts something else over them.
 struct HiddenPaths {
   /// One mount of the volume. Paths are relative to the volume's root, with a leading slash; the root itself is empty.
   private struct View {
@@ -11,7 +11,7 @@ struct HiddenPaths {
 
   /// All hidden paths, each with a leading slash.
   let all: Set<String>
-  /// The hidden paths below a read-only mount, where the runtime cannot create a mount point.
+  /// The hidden paths inside a read-only mount. They must exist, since the runtime cannot create a mount point there.
   let readOnly: Set<String>
 
   init(of volume: String, in containers: [ContainerSpec]) {

@@ -1,8 +1,8 @@
 import ClusterModel
 
 extension LocalCopy {
-  /// Returns the warning for local changes that could not be sent.
-  /// - Throws: an error instead, if `--use-local` requires those changes.
+  /// Returns a warning that local file changes could not be uploaded to the volume.
+  /// - Throws: if the user demanded the upload with `--use-local`, which makes the failure fatal.
   func warning(for error: WarrenError, isDryRun: Bool) throws(WarrenError) -> String {
     let paths = roots.map(\.path.origin.path).joined(separator: ", ")
     let text = "\(paths): local changes \(isDryRun ? "would not be" : "were not") sent to volume \(volume.name)"
@@ -10,8 +10,8 @@ extension LocalCopy {
     throw WarrenError(error.code, "\(text), and --use-local requires them; no service was changed; \(error.message)")
   }
 
-  /// Throws if a `--use-local` path lies inside a conflicting directory. A database directory is sent only as a whole,
-  /// so `--use-local` cannot force just a part of it.
+  /// Throws if a `--use-local` path is inside a directory that has a sync conflict. Such a directory holds a database
+  /// and is uploaded only as a whole, so `--use-local` cannot overwrite just a part of it.
   func requireForcedParts(outside conflicts: [String]) throws(WarrenError) {
     for part in forcedParts {
       let above = part.subpath.treePaths

@@ -3,7 +3,7 @@ import Foundation
 import Manifests
 import WarrenProto
 
-/// A volume that holds a copy of paths on this machine, together with the mounts that use parts of the volume.
+/// A volume that holds a copy of local files. Each `Part` is a path within the volume that a service mounts.
 struct LocalCopy {
   struct Part {
     let path: RelativePath
@@ -17,10 +17,10 @@ struct LocalCopy {
   /// One part for each subpath, sorted by subpath.
   let parts: [Part]
   let hidden: HiddenPaths
-  /// Whether the copy replaces a directory on a node, because of `--use-local`.
+  /// Whether this volume takes the place of a host directory that the service mounted before, because of `--use-local`.
   var replacesDirectory = false
 
-  /// Returns the copies among the plan's resolved paths, including those for which this machine has no files.
+  /// Returns the volumes in which the deploy keeps copies of local paths, even if this machine has no files for them.
   static func all(in plan: ApplyPlan) -> [LocalCopy] {
     let paths = Dictionary(plan.paths.map { ([$0.serviceName.lowercased(), $0.mount.target], $0) }) { $1 }
     let resolved = plan.preview.resolvedPaths.filter(\.volume.path.isEmpty)
@@ -41,7 +41,7 @@ struct LocalCopy {
     }
   }
 
-  /// The parts that have content and are not inside another part.
+  /// The mounted paths that have local files, except those nested inside another mounted path.
   var roots: [Part] {
     let subpaths = Set(parts.map { $0.subpath.split(separator: "/") })
     return parts.filter { part in
@@ -50,12 +50,12 @@ struct LocalCopy {
     }
   }
 
-  /// The parts that `--use-local` requires to be sent.
+  /// The mounted paths whose local files must overwrite the cluster's files, because of `--use-local`.
   var forcedParts: [Part] { parts.filter { $0.useLocal && $0.hasContent } }
 
   func tree(of root: Part) -> LocalTree { LocalTree(root.path.mount.source, hiding: Set(leftOut(of: root).keys)) }
 
-  /// - Throws: a `DocumentError` if the local files are too large or cannot be read.
+  /// Checks the local files before their first upload. Throws a `DocumentError` if they are too large or unreadable.
   func checkFirstCopy() throws {
     for root in roots {
       guard let problem = tree(of: root).problem else { continue }
@@ -75,7 +75,7 @@ struct LocalCopy {
     let text =
       "it is too large to send (over \(limit)); "
       + "move away what no service needs, or hide such a directory behind an anonymous volume"
-    // Do not suggest an import here: the managers would not accept an imported volume in place of a directory.
+    // Suggest `volume import` only where it works: an imported volume cannot take the place of a host directory.
     if roots.isEmpty || replacesDirectory { return text }
     guard volume.hasData_p else { return "\(text); or import it first: \(importCommand)" }
     return "\(text); or replace the whole volume, which restarts its tasks and moves all that they wrote to the trash: "
@@ -89,7 +89,7 @@ struct LocalCopy {
     return "/" + first.path.mount.source.split(separator: "/").dropLast(depth).joined(separator: "/")
   }
 
-  /// Returns the arguments with which tar writes the first copy to `archive`, or to standard output for `-`.
+  /// Returns tar's arguments for packing the local files into `archive` (`-` for standard output) for the first upload.
   func tarArguments(writingTo archive: String) -> [String] {
     let members = roots.map { $0.path.isFile ? $0.subpath : $0.subpath.isEmpty ? "." : "\($0.subpath)/." }
     var arguments = ["-C", directory, "-cf", archive] + (roots.allSatisfy(\.path.isFile) ? ["--dereference"] : [])
@@ -102,15 +102,15 @@ struct LocalCopy {
     return arguments + ["--"] + members
   }
 
-  /// A shell command that imports the same files, whatever their size.
+  /// A shell command that the user can run to upload the local files with `volume import`, which has no size limit.
   var importCommand: String {
     let arguments = tarArguments(writingTo: "-").map(\.shellWord).joined(separator: " ")
     return "tar \(arguments) | warren volume import \(volume.name) -"
   }
 
-  /// Returns the hidden paths below `root` that exist locally, and whether each is a directory. A hidden directory is
-  /// sent empty, to serve as a mount point. A hidden file below a read-only mount is not listed: it must be sent,
-  /// because the runtime cannot create its mount point.
+  /// Returns the local paths below `root` to exclude from the upload because other mounts cover them. The value is true
+  /// for a directory, which is uploaded empty as a mount point. A covered file in a read-only mount is not excluded,
+  /// because the runtime could not create that mount point itself.
   private func leftOut(of root: Part) -> [String: Bool] {
     let top = root.subpath.isEmpty ? "" : "/\(root.subpath)"
     var paths: [String: Bool] = [:]

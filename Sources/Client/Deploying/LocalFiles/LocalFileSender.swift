@@ -5,8 +5,8 @@ import Manifests
 package import WarrenAPI
 import WarrenProto
 
-/// Sends this machine's files to the volumes that replace a project's relative paths. This happens between a deploy's
-/// dry run and its commit.
+/// Uploads the local files that a project mounts by relative path into volumes in the cluster. It runs after a deploy's
+/// dry run and before its commit.
 package struct LocalFileSender {
   let client: WarrenClient
   let options: ClientSettings
@@ -16,8 +16,8 @@ package struct LocalFileSender {
     self.options = options
   }
 
-  /// Prints what `send` would do.
-  /// - Parameter isText: false keeps standard output free for JSON or ids.
+  /// Prints which local files a deploy would upload.
+  /// - Parameter isText: if false, prints to standard error, because standard output is reserved for JSON or ids.
   func preview(_ plan: ApplyPlan, isText: Bool) async throws {
     for copy in try await copies(in: plan) {
       var notes: [String] = []
@@ -32,10 +32,10 @@ package struct LocalFileSender {
   }
 
   package func send(_ plan: ApplyPlan) async throws {
-    // A missing object or image will make the deploy fail, so send nothing: a failed deploy should create no volume.
+    // If an external object or an image is missing, the deploy will fail. Upload nothing, so as to leave no volumes.
     if plan.findings.contains(where: { [.missingExternal, .notBuilt].contains($0.kind) }) { return }
     let copies = try await self.copies(in: plan)
-    // Check all first copies now, so that an oversized one fails the deploy before anything is sent.
+    // Check the files for all new volumes first, so that an oversized upload fails before anything is sent.
     for copy in copies where !copy.volume.hasData_p { try copy.checkFirstCopy() }
     for copy in copies {
       if copy.volume.hasData_p {
@@ -43,14 +43,14 @@ package struct LocalFileSender {
       } else if !copy.roots.isEmpty {
         try await fill(copy)
         Terminal.notes(copy.roots.map { "\($0.path.origin.path) was copied to volume \(copy.volume.name)" })
-        // Record what was sent, as the base for later comparisons. If this call fails, the next deploy reports either
-        // conflicts or the cause of the failure.
+        // Record which files were uploaded, so that the next deploy can tell what has changed. If this call fails, the
+        // next deploy reports conflicts or the same error.
         _ = try? await client.syncFiles(LocalSnapshot(copy).sync, to: copy.volume.name, options.streamOptions)
       }
     }
   }
 
-  /// Returns the plan's copies, starting with those that `--use-local` forces, because their failure ends the deploy.
+  /// Returns the volumes to upload to. Those with `--use-local` come first, since a failure there aborts the deploy.
   private func copies(in plan: ApplyPlan) async throws -> [LocalCopy] {
     var copies = LocalCopy.all(in: plan)
     for (index, copy) in copies.enumerated() where try await replacesDirectory(copy) {
@@ -60,15 +60,15 @@ package struct LocalFileSender {
     return copies.filter { !$0.forcedParts.isEmpty } + copies.filter(\.forcedParts.isEmpty)
   }
 
-  /// Whether `--use-local` replaces a node's directory with this copy. The directory's record holds the volume name
-  /// until the commit, so the copy needs another name.
+  /// Whether `--use-local` replaces a mounted host directory with this volume. If so, the volume needs a different
+  /// name, because the directory stays registered under the usual name until the deploy is committed.
   private func replacesDirectory(_ copy: LocalCopy) async throws -> Bool {
     guard !copy.volume.hasData_p, copy.parts.contains(where: \.useLocal) else { return false }
     let records = try await client.allVolumes(paths: true, options.callOptions).volumes
     return records.contains { $0.name == copy.volume.name && !$0.path.isEmpty }
   }
 
-  /// Sends what has changed. When that is not possible, the deploy goes on with a warning, or fails with `--use-local`.
+  /// Uploads changed files to an existing volume. A failure is only a warning, unless `--use-local` was given.
   /// - Returns: the notes to print.
   private func update(_ copy: LocalCopy, isDryRun: Bool) async throws -> [String] {
     for part in copy.parts where part.useLocal && !part.hasContent {
@@ -76,7 +76,7 @@ package struct LocalFileSender {
         "\(part.path.origin.path) is missing or empty here, so --use-local leaves the cluster's files alone")
     }
     if copy.roots.isEmpty { return [] }
-    // After a failover the local files are a stale version of the data, so do not send them as changes.
+    // After a failover, this volume has the live data and the local files are out of date, so do not upload them.
     if copy.volume.labels["io.warren.path.promoted"] != nil, copy.forcedParts.isEmpty { return [] }
     do {
       let snapshot = try LocalSnapshot(copy)
@@ -99,7 +99,7 @@ package struct LocalFileSender {
     }
   }
 
-  /// Creates a volume with a copy of paths on this machine, before its first task can find it empty.
+  /// Creates the volume and uploads the local files into it, so that its first task does not see an empty volume.
   private func fill(_ copy: LocalCopy) async throws {
     let volume = copy.volume
     try await LocalProgram.withTemporaryDirectory { directory in

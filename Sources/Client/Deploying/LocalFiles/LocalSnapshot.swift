@@ -3,7 +3,7 @@ import Crypto
 import Foundation
 import Manifests
 
-/// This machine's files for one volume. Each file is read only once, so the content that is sent matches its digest.
+/// The local files for one volume, read into memory. Each file is read once, so the uploaded bytes match its digest.
 struct LocalSnapshot {
   private(set) var sync = FileSync()
   private var contents: [String: Data] = [:]
@@ -24,7 +24,7 @@ struct LocalSnapshot {
         do { try add(item, at: source + item.path, as: path) } catch { throw refusal(.unreadable(source + item.path)) }
       }
     }
-    // The limits apply to all roots together.
+    // Each mounted path was checked above, but the limits also apply to the volume's total.
     if sync.files.count > LocalTree.mostItems { throw refusal(.tooManyItems) }
     if contents.values.reduce(0, { $0 + $1.count }) > LocalTree.mostBytes { throw refusal(.tooManyBytes) }
     try sync.validate()

@@ -3,7 +3,7 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-/// Builds a deploy's messages about the local changes that it sent, or would send. Pure.
+/// Builds the notes and warnings about local file changes that a deploy uploaded, or that a dry run would upload.
 struct SyncMessages {
   private(set) var notes: [String] = []
   private(set) var warnings: [String] = []

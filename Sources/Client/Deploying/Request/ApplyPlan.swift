@@ -4,10 +4,10 @@ import Manifests
 import WarrenAPI
 package import WarrenProto
 
-/// A deploy request and the leader's answer: to the dry run, or to the commit if no dry run is needed. Pure.
+/// A deploy request together with the leader's response. The response is from the dry run, if there was one.
 package struct ApplyPlan {
   let request: Warren_V1_ApplyServicesRequest
-  /// The relative paths for which the leader chooses a volume or a node's directory.
+  /// The project's relative mount paths. For each, the leader chooses either a volume or a directory on a node.
   let paths: [RelativePath]
   package let preview: Warren_V1_ApplyServicesResponse
   let findings: [Finding]
@@ -24,8 +24,8 @@ package struct ApplyPlan {
     specs = try preview.services.map { try ServiceSpec(wire: $0.spec) }
   }
 
-  /// The request to commit after the files have been sent. The dry run may have decided to replace an empty copy with a
-  /// file. Once that file is sent the copy is no longer empty, so the commit sets `useLocal` to get the same decision.
+  /// The request to commit after the upload. The dry run may have let a local file replace an empty copy in a volume.
+  /// After the upload that copy is not empty, so this sets `useLocal` on file mounts to keep the leader's decision.
   package var commit: Warren_V1_ApplyServicesRequest {
     var request = request
     for path in preview.resolvedPaths where path.volume.path.isEmpty && path.volume.hasData_p && !path.subpath.isEmpty {

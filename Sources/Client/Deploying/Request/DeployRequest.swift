@@ -12,7 +12,7 @@ package struct DeployRequest {
   /// The `--use-local` paths, as the user wrote them. For these paths, this machine's files override the cluster's.
   var useLocal: [String] = []
   package var prunes = false
-  /// Whether the deploy is preceded by a backup and a rehearsal, and rolled back if it fails.
+  /// Whether to back up and try the deploy on a temporary stack first, and to roll back if the real deploy fails.
   package var rehearses = false
   package var reportsOrphans = true
   /// Whether to deploy even if Docker has the same project on this machine.
@@ -21,7 +21,7 @@ package struct DeployRequest {
   package var images: [String: String] = [:]
   /// The names of the services that are created stopped.
   package var stoppedServices: Set<String> = []
-  /// The deploy's intent without its services, which `wire` adds.
+  /// The settings of the deploy as a whole. The services are not included; `wire(_:paths:localNode:)` adds them.
   package var intent = Warren_V1_DeployIntent()
 
   package init(
@@ -38,8 +38,8 @@ package struct DeployRequest {
 
   private func sources(named text: String) throws(WarrenError) -> [String] {
     if let source = documents.source(named: text) { return [source] }
-    // A manager's error may suggest `--use-local` with the recorded directory, although the Compose file now mounts
-    // only paths below that directory. Accept the directory as naming those paths.
+    // Also accept a parent directory of mounted paths, and select all paths below it. A manager's error may suggest
+    // such a directory for `--use-local`, if an earlier deploy mounted it.
     let parts = documents.relativePaths.filter { text.contains("/") && $0.origin.path.hasPrefix("\(text)/") }
     if !parts.isEmpty { return parts.map(\.mount.source) }
     let paths = Set(documents.relativePaths.map(\.origin.path)).sorted()
@@ -69,8 +69,8 @@ package struct DeployRequest {
   }
 
   /// - Parameters:
-  ///   - set: the documents, in which small read-only paths have been converted to configs.
-  ///   - paths: the other relative paths.
+  ///   - set: the parsed project files, with small read-only mounts already converted to configs.
+  ///   - paths: the relative mount paths that were not converted to configs.
   func wire(_ set: DocumentSet, paths: [RelativePath], localNode: NodeID?) throws -> Warren_V1_ApplyServicesRequest {
     var request = Self.resources(of: set)
     request.stack = set.stack ?? ""

@@ -10,7 +10,7 @@ enum GitCommit {
   static func of(directory: String) async -> String {
     let ancestors = sequence(first: URL(filePath: directory)) { $0.path == "/" ? nil : $0.deletingLastPathComponent() }
     guard ancestors.contains(where: { FileManager.default.fileExists(atPath: "\($0.path)/.git") }) else { return "" }
-    // `--no-optional-locks` keeps git from writing: root would leave an index that the owner cannot change.
+    // `--no-optional-locks` stops git from rewriting the index, which under sudo would leave it owned by root.
     // https://git-scm.com/docs/git-status#_porcelain_format_version_2
     let arguments = [
       "-C", directory, "-c", "core.fsmonitor=false", "--no-optional-locks", "status", "--porcelain=v2", "--branch",
@@ -21,8 +21,8 @@ enum GitCommit {
     else { return "" }
     let isDirty = exit.output.split(separator: "\n").contains { line in
       guard line.hasPrefix("? ") else { return !line.hasPrefix("#") }
-      // Data directories are often untracked. So an untracked path counts as a change only if it is a YAML file, or is
-      // the project's directory itself.
+      // Ignore most untracked paths, which are often data directories. Only an untracked YAML file or an untracked
+      // project directory makes the commit dirty.
       return line.contains(/\.ya?ml"?$/) || line == "? ./" || "\(directory)/".hasSuffix("/\(line.dropFirst(2))")
     }
     return commit.prefix(length) + (isDirty ? "-dirty" : "")

@@ -4,8 +4,8 @@ import Manifests
 import WarrenProto
 
 extension SourceFiles {
-  /// The project's files, as many as fit the cluster's size limit. They are taken in the order in which they were read,
-  /// so Compose files and env files have priority.
+  /// The project's source files, to be stored with the deploy. Files beyond the size limit are dropped. Compose files
+  /// and env files are read first, so they are the last to be dropped.
   var wire: Warren_V1_ProjectFiles {
     var message = Warren_V1_ProjectFiles()
     message.composeFiles = composeFiles.prefix(32).map(name)

@@ -7,22 +7,22 @@ import WarrenProto
 
 package struct PreparedSpec {
   package let spec: ServiceSpec
-  /// The node on this machine, if the spec has a bind mount; else empty.
+  /// The id of the node that runs on this machine, if the spec has a bind mount; otherwise empty.
   package let localNodeID: String
 }
 
 extension WarrenClient {
-  /// Returns the spec as a manager would store it now, and prints warnings about it.
+  /// Returns the spec with its secrets resolved to their current versions, and prints any warnings about it.
   ///
-  /// Call this before sending a spec. It throws if a manager is too old for the spec, since that manager would store
-  /// the spec and start its containers without the fields that it does not know.
+  /// Call this before sending a spec. It throws if a manager is too old for the spec, because that manager would
+  /// silently ignore the newer fields when it starts the containers.
   /// - Parameter knownNodes: the cluster's nodes, if the caller has read them already.
   package func prepared(
     _ spec: ServiceSpec, knownNodes: [ClusterNode]? = nil, _ options: CallOptions
   ) async throws -> PreparedSpec {
     var nodes = knownNodes ?? []
     let hasPaths = spec.task.container.mounts.contains { $0.kind == .bind }
-    // Managers without data records do not notice when a new volume hides a node's data of the same name.
+    // Named volumes need recent managers. Older ones may let a new volume hide existing data of the same name.
     let level = max(spec.requiredFeatureLevel, spec.task.namedVolumes.isEmpty ? .base : .dataRecords)
     if knownNodes == nil, level > .secrets || hasPaths { nodes = try await clusterNodes(options) }
     try level.require(ofManagersAmong: nodes)

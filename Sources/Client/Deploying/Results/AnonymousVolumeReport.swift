@@ -3,13 +3,13 @@ import ClusterModel
 import WarrenAPI
 import WarrenProto
 
-/// Reports the paths that a service keeps in anonymous volumes, and the anonymous volumes that it no longer mounts.
-/// Only a node that has the image knows the image's `VOLUME`s, so the report is made once the service runs. Pure.
+/// Builds notes about a service's anonymous volumes: the paths that use one, and old volumes that are no longer used.
+/// It needs running tasks, because only a node that has the image knows the image's `VOLUME` paths.
 struct AnonymousVolumeReport {
   private let spec: Warren_V1_ServiceSpec
   private let paths: [String]
   private let hasStarted: Bool
-  /// Whether the service's tasks stay with their data, or fail over with it.
+  /// Whether the tasks keep their data when they are replaced, by staying on one node or by having a standby copy.
   private let isPinned: Bool
 
   /// - Parameter tasks: the service's current tasks.

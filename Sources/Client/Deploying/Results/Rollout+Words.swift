@@ -25,7 +25,7 @@ extension Warren_V1_Rollout {
 }
 
 extension Warren_V1_Service {
-  /// The next steps for a rollout that is staged or promoted; empty in any other state.
+  /// Tells the user which commands can follow in a staged or promoted rollout; empty in any other state.
   package var whatNext: String {
     let name = spec.name
     switch rollout.state {

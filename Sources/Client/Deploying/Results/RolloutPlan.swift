@@ -1,7 +1,7 @@
 package import ClusterModel
 import WarrenAPI
 
-/// Predicts an update for `--plan`, by applying it to a copy of the service. Pure.
+/// Predicts the effect of a service update for `--plan`, by applying the update to a copy of the service.
 package struct RolloutPlan {
   private let old: ClusterService
   /// The service as it would be after the update.
@@ -43,7 +43,7 @@ package struct RolloutPlan {
     return lines.map { $0 + "\n" }.joined()
   }
 
-  /// Describes how the tasks of `slots` slots would be replaced.
+  /// Describes how the update would replace the tasks, such as "3 tasks would be replaced, 1 at a time, stop-first:".
   private static func words(
     for slots: Int, _ service: ClusterService, replacing old: TaskSpec, tasks replaced: [ClusterTask]
   ) -> String {

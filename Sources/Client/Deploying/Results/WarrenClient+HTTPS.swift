@@ -5,8 +5,8 @@ package import WarrenAPI
 package import WarrenProto
 
 extension WarrenClient {
-  /// Prints the problems of the services' published host names. Call this once the tasks run and their ports are known.
-  /// - Parameter findings: the findings that were already shown, and are not repeated.
+  /// Prints any problems with the host names that the services publish. Call it once their tasks are running.
+  /// - Parameter findings: the warnings that were already printed, and must not be repeated.
   package func noteHTTPS(of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions) async {
     let warned = findings.filter { $0.kind == .notPublished }.map(\.object.name)
     let published = services.map(\.spec).filter { !$0.https.isEmpty || !$0.http.isEmpty }

@@ -4,7 +4,7 @@ package import GRPCCore
 package import WarrenAPI
 package import WarrenProto
 
-/// Reports what only the nodes know, once a service's tasks have started: anonymous volumes, and a missing journald.
+/// Prints notes that are known only once tasks have started: which paths got anonymous volumes, and missing journald.
 extension WarrenClient {
   package func reportStartedTasks(ofNew service: Warren_V1_Service, _ options: CallOptions) async throws {
     let tasks = try await allTasks(service: service.id, currentOnly: true, options)
@@ -12,7 +12,7 @@ extension WarrenClient {
     Terminal.warnings(tasks.journalWarnings)
   }
 
-  /// - Parameter findings: the findings already printed. A volume that they report as left behind is not repeated.
+  /// - Parameter findings: the warnings already printed, so that an abandoned volume is not reported twice.
   package func reportStartedTasks(
     of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions
   ) async throws {

@@ -13,12 +13,12 @@ struct DeletionProgress {
   var countText: String { "\(counted(count, "task")) left" }
   var isDone: Bool { isSynced && tasks.isEmpty }
 
-  /// The state of the first remaining task.
+  /// The name and state of the remaining task with the lowest slot.
   var reason: String? {
     tasks.values.min { ($0.slot, $0.id) < ($1.slot, $1.id) }.map { "\($0.displayName) \($0.status.words)" }
   }
 
-  /// Applies an event of the watch, and returns a line to print if a task has come closer to stopping.
+  /// Applies a watch event. Returns a line to print if a task that is not up has changed state.
   mutating func apply(_ change: Warren_V1_WatchTasksResponse) -> String? {
     let task = change.task
     switch change.kind {

@@ -38,7 +38,7 @@ private final class DeletionWait: Sendable {
     }
   }
 
-  /// Waits for the tasks to go, and then for the service's record. Only then is the service's name free again.
+  /// Waits until the tasks are gone, and then until the service is gone. Only then can its name be used again.
   private func follow() async throws {
     try await client.followTasks(ofService: service.id) { [self] in show($0) }
     while try await unlessMissing({ try await client.service(service.id, options.callOptions) }) != nil {

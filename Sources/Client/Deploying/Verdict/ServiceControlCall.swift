@@ -9,7 +9,7 @@ package import WarrenProto
 package struct ServiceControlCall {
   let client: WarrenClient
   let options: ClientSettings
-  /// Whether to wait until the containers have stopped, or are up as after a deploy.
+  /// Whether `run` waits for the action to take effect: until the containers have stopped, or are ready.
   var waits = true
   /// Whether the wait ends once the containers have started, healthy or not.
   var untilStarted = false
@@ -36,7 +36,7 @@ package struct ServiceControlCall {
     return services
   }
 
-  /// As in Docker, SIGKILL leaves the services stopped, and any other signal is only sent.
+  /// Signals the services' containers. As in Docker, only SIGKILL also marks the services as stopped.
   package func kill(_ names: [String], signal: String) async throws {
     if Self.isKill(signal) {
       try await run(.kill, on: names)

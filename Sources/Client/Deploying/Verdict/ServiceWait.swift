@@ -5,11 +5,11 @@ import GRPCCore
 package import WarrenAPI
 package import WarrenProto
 
-/// Waits for the leader's verdict on a change of one service. A command creates the wait before the change, so that it
-/// fails before anything is stored if the managers are too old to give a verdict.
+/// Waits until the leader reports whether a change to one service has succeeded. Create this before making the change:
+/// if the managers are too old to report, the initializer throws while nothing has been stored yet.
 ///
-/// A wait throws `failedPrecondition` with the verdict's failure, `notFound` if someone deletes the service,
-/// `deadlineExceeded`, or `cancelled` after Ctrl-C.
+/// A wait throws `failedPrecondition` if the change failed, `notFound` if someone deletes the service,
+/// `deadlineExceeded` on a timeout, or `cancelled` after Ctrl-C.
 package struct ServiceWait {
   private let client: WarrenClient
   private let options: ClientSettings
@@ -29,8 +29,8 @@ package struct ServiceWait {
     }
   }
 
-  /// Returns a note for each node that is down and has a task of the service, because scaling does not wait for such a
-  /// node. Call this before scaling: the managers immediately forget a surplus task on a down node.
+  /// Returns a note for each down node that has a task of the service, because scaling does not wait for down nodes.
+  /// Call this before scaling down, which immediately deletes the surplus tasks on those nodes from the store.
   package func notesOnDownNodes(ofService name: String) async throws -> [String] {
     let down = Set(nodes.filter { $0.state == .down }.map(\.id.rawValue))
     if down.isEmpty { return [] }
@@ -48,7 +48,7 @@ package struct ServiceWait {
     if service.control.stopped { return Terminal.note(service.stoppedNote) }
     var wait = VerdictWait(for: [service], client, options)
     wait.subject = .replicas(service)
-    // A scheduled job has no task between its runs, so its count would stay incomplete.
+    // Show no progress for a scheduled job: it has no task between runs, so the bar would never fill.
     wait.showsProgress = !service.spec.hasSchedule
     wait.request.watch.lenient = true
     wait.request.watch.onlyReplicas = true

@@ -1,9 +1,9 @@
 import CommandKit
 import WarrenProto
 
-/// Draws the progress from the leader's verdicts, with one bar for each service that was not ready at once.
+/// Draws the progress bars of a `VerdictWait`: one for each service that is not ready at the first poll.
 struct VerdictDisplay {
-  /// Whether the wait is for a single service. That service always gets a bar, which shows why the wait continues.
+  /// Whether the wait is for a single service. If so, its bar is always drawn, and shows what is delaying it.
   private let isForOneService: Bool
   private let makeBoard: (_ count: Int) -> ProgressBoard
   private var printers: [String: ProgressPrinter] = [:]

@@ -1,7 +1,7 @@
 import ClusterModel
 import WarrenProto
 
-/// The change that a `VerdictWait` waits for. Each kind has its own errors for a wait that ends without a verdict.
+/// The change that a `VerdictWait` waits for. It determines the error text for a timeout or an interruption.
 enum VerdictSubject {
   case deploy
   case replicas(Warren_V1_Service)

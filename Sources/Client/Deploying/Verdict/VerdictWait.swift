@@ -16,8 +16,8 @@ package struct VerdictWait {
   private let client: WarrenClient
   private let options: ClientSettings
   private let rolling: [ApplyResult]
-  /// An older leader ignores this request's `watch`, so a command that sets it must require
-  /// `FeatureLevel.verification`.
+  /// The request that each poll sends. Older leaders ignore its `watch` field, so a command that sets the field must
+  /// require `FeatureLevel.verification`.
   package var request = Warren_V1_CheckDeployRequest()
   /// Whether SIGINT and SIGTERM end the wait. Set this to false if the caller handles them.
   package var endsOnSignal = true
@@ -72,8 +72,8 @@ package struct VerdictWait {
     var printedLogLines: Set<String> = []
   }
 
-  /// Prints the log lines of the problems. For a deploy, lines that were already shown are printed again, because
-  /// output about other services has followed them.
+  /// Prints the log lines of the problems. A deploy repeats lines that it has already shown, because the output of
+  /// other services has buried them.
   private func printLogs(of problems: [Warren_V1_DeployProblem], after seen: Seen) {
     for line in problems.flatMap(\.logLines) where subject.service == nil || !seen.printedLogLines.contains(line) {
       Terminal.note(line)

@@ -90,7 +90,7 @@ struct ComposeDown: AsyncParsableCommand {
     } catch  where ErrorKind(error) == .notFound { return Terminal.notes(["project \(project.name) is not deployed"]) }
     for started in operations {
       let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: started)
-      // Skip the report if the volumes are deleted in a later step, because it would wrongly list them as kept.
+      // Skip the cleanup report if a later step deletes the volumes: the report would list them as kept.
       if withVolumes == volumes { operation.printCleanup(isText: false) }
       try operation.requireSuccess()
     }

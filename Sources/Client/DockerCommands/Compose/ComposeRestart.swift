@@ -22,7 +22,7 @@ struct ComposeRestart: AsyncParsableCommand {
     let keys = noDeps ? services : project.restarting(with: services)
     try await project.options.withClient { client in
       let deployed = try await project.deployed(keys, client).filter { !$0.wasNeverStarted }
-        // Skip an active scheduled job unless it is named: a restart ends its run, which is not repeated.
+        // Skip an enabled scheduled job unless the user named it: a restart would end its current run for good.
         .filter { !$0.spec.hasSchedule || $0.control.stopped || services.contains(project.key($0.spec.name)) }
       let replaced = try await files.map { CopyRefresh(files: $0, client: client) }?.run(for: deployed) ?? []
       try await project.control(.restart, deployed.filter { !replaced.contains($0.id) }, grace: stopping.grace, client)

@@ -6,7 +6,7 @@ import WarrenProto
 
 /// All tasks of the cluster, presented as Docker containers.
 struct ContainerIndex {
-  /// The label of a service that has no replicas, and exists only for one run.
+  /// The label that marks a service without replicas, created only to hold a one-off run.
   static let oneOffLabel = "io.warren.one-off"
 
   let client: WarrenClient
@@ -33,7 +33,7 @@ struct ContainerIndex {
     }.sorted { ($1.task.meta.createdAt, $0.name) < ($0.task.meta.createdAt, $1.name) }
   }
 
-  /// Returns stand-in tasks for a service that was created stopped, since Docker would list its containers already.
+  /// Returns placeholder tasks for a service that has never started, because Docker lists created containers too.
   private static func placeholders(for service: Warren_V1_Service) throws -> [ClusterTask] {
     guard service.wasNeverStarted, !service.deleting, !service.spec.hasSchedule else { return [] }
     let stored = try ClusterService(wire: service)
@@ -61,7 +61,7 @@ struct ContainerIndex {
       { !name.isEmpty && $0.task.id.rawValue.hasPrefix(name) },
     ]
     guard let found = tests.map({ containers.filter($0) }).first(where: { !$0.isEmpty }) else { return nil }
-    // During an update a slot has two tasks.
+    // Several matches are not ambiguous if they are the same replica, which has two tasks during an update.
     if Set(found.map { "\($0.task.serviceID) \($0.name)" }).count == 1 {
       return found.first { $0.state == .running } ?? found.first
     }
@@ -83,7 +83,7 @@ struct ContainerIndex {
     throw WarrenError(.notFound, "No such container: \(text); see 'warren docker ps -a'")
   }
 
-  /// Frees a name that an exited container of `run --rm -d` still holds. Throws if another container has the name.
+  /// Removes an exited `run --rm -d` container that has this name. Throws if any other container has the name.
   func freeName(_ name: String) async throws {
     let isAlive = containers.contains { $0.name == name && $0.state != .exited }
     if !isAlive, let service = services.first(where: { $0.spec.name == name && $0.isRemovedOnExit }) {
@@ -137,7 +137,7 @@ struct ContainerIndex {
     try await project.delete(leaving.filter { !$0.isRemovedOnExit }, withAnonymousVolumes: withAnonymousVolumes, client)
   }
 
-  /// Deletes the services that `run --rm -d` created, with their anonymous volumes, and skips all others.
+  /// Deletes each of `services` that `run --rm -d` created, along with its anonymous volumes.
   func removeAfterExit(_ services: [Warren_V1_Service]) async throws {
     for service in services where service.isRemovedOnExit {
       do { try await project.delete([service], withAnonymousVolumes: true, client) } catch {

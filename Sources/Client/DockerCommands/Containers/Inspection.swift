@@ -55,7 +55,7 @@ struct Inspection {
     return nil
   }
 
-  /// Returns a volume's directory. Empty for a volume on another machine, so that no script uses a wrong directory.
+  /// Returns the directory of a volume on this machine. Otherwise returns "", so that scripts never get a wrong path.
   func mountpoint(ofData dataID: String, on node: String?) -> String {
     index.nodes.first { $0.id.rawValue == node && $0.runsTasksOnThisMachine }?.description.mountpoint(ofData: dataID)
       ?? ""

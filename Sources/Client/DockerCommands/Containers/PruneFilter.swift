@@ -8,7 +8,7 @@ struct PruneFilter {
   private var requiredLabels: [String] = []
   private var protectingLabels: [String] = []
 
-  /// - Throws: `invalidArgument` for a filter that one of the kinds lacks, since ignoring it would remove too much.
+  /// - Throws: `invalidArgument` if any of `kinds` does not support a filter. Ignoring it would remove too much.
   init(_ texts: [String], for kinds: [Pruning.Kind]) throws {
     for (key, value) in texts.map(\.keyAndValue) {
       if let kind = kinds.first(where: { !$0.filters.contains(key) }) {

@@ -59,13 +59,13 @@ struct Pruning {
     if kinds != [.networks] { Terminal.line("Total reclaimed space: \(ByteCount.text(freedBytes))") }
   }
 
-  /// Returns the containers that a prune removes. A service is removed only if all of its containers can be.
+  /// Returns the containers to prune. A `docker run` service is pruned only if all of its containers are removable.
   static func exited(
     among containers: [ProjectContainer], of services: [Warren_V1_Service], _ filter: PruneFilter
   ) -> [ProjectContainer] {
     func isRemovable(_ container: ProjectContainer) -> Bool {
-      // Keep a run that belongs to a drill or to `run --rm`. Its owner still has to read the result, and then removes
-      // the run.
+      // Keep the container of a restore drill or of `run --rm`. The drill or the command still has to read its result,
+      // and removes the container afterwards.
       if container.labels[Drill.label] != nil || container.task.run?.isRemovedAfterwards == true { return false }
       // An orphaned task may still run on its lost node.
       return container.state == .exited && container.task.status.state != .orphaned
@@ -134,7 +134,7 @@ struct Pruning {
     return names.sorted()
   }
 
-  /// Deletes the objects, and returns those deleted. An object that is gone or in use by now is skipped with a note.
+  /// Deletes the objects, and returns the deleted ones. Prints a note for an object that is already gone or in use.
   private func remove<Object>(_ objects: [Object], _ delete: (Object) async throws -> Void) async throws -> [Object] {
     var removed: [Object] = []
     for object in objects {

@@ -4,7 +4,7 @@ import Manifests
 
 /// `docker run --volumes-from`: gives a new container the volumes and paths that another one has.
 enum VolumeSharing {
-  /// Mounts the source's volumes by name, including anonymous ones. Targets that `spec` already mounts are left alone.
+  /// Adds the volumes of `source`, even anonymous ones, to `spec`. Skips any target path that `spec` already mounts.
   static func share(from source: ProjectContainer, as request: VolumesFrom, with spec: inout TaskSpec) throws {
     let task = source.task
     let container = task.spec.container

@@ -48,7 +48,7 @@ struct DockerBuild: AsyncParsableCommand {
         let build = ImageBuild(repository: "localhost/build", context: context)
         _ = try await builder.build(build, of: name, index.nodes) { _ in full }
         Terminal.safeNote("✓ Image built: \(name)")
-        // Further tags must name the same image, so their builds use the cache.
+        // All tags must name the same image, so let the builds for the remaining tags use the cache.
         builder.flags.removeAll { $0 == "--no-cache" || $0 == "--pull" }
       }
     }

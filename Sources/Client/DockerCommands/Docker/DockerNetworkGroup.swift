@@ -21,7 +21,7 @@ struct DockerNetworkCreate: AsyncParsableCommand {
     commandName: "create", abstract: "Create a network.",
     discussion: example("warren docker network create proxy"))
 
-  /// The network drivers. macvlan and ipvlan are listed only so that their refusal can name an alternative.
+  /// The network drivers. macvlan and ipvlan are unsupported, but are parsed so that the error can give advice.
   enum Driver: String, Choice { case bridge, overlay, macvlan, ipvlan }
 
   @Argument(help: "Its name.") var name: String

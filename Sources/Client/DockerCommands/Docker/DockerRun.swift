@@ -141,8 +141,8 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
     throw ExitCode(status)
   }
 
-  /// Replaces network ids with names. Also binds the published ports to the `host_binding_ipv4` of the network that
-  /// Docker would publish them on.
+  /// Replaces network ids with names. Also binds the published ports to the `host_binding_ipv4` address, if any, of the
+  /// task's first non-internal network by name, as Docker does.
   static func resolveNetworks(of task: inout TaskSpec, among networks: [Warren_V1_Network]) {
     for (index, attachment) in task.networks.enumerated() {
       task.networks[index].name = networks.find(attachment.name)?.name ?? attachment.name

@@ -42,15 +42,15 @@ struct DockerTag: AsyncParsableCommand {
     }
   }
 
-  /// Builds an archive that contains only an index, which gives the new name to a digest that the node already has. The
-  /// size -1 tells the node to look up the real descriptor, and makes an older node refuse the archive.
+  /// Builds an image archive that adds the tag `name` to an image that the node already has. The archive holds only an
+  /// index. Its descriptor has size -1, so the node looks up the real descriptor; an older node refuses the archive.
   static func archive(naming image: Warren_V1_Image, _ name: String) throws -> [UInt8] {
     let digest = try Digest(image.digest)
     var entry = Descriptor(mediaType: MediaType.ociManifest, digest: digest, size: -1)
     entry.annotations = ["io.containerd.image.name": name]
     let index = Array(try JSONEncoder().encode(Index(manifests: [entry])))
     let file = TarMember(file: "index.json", size: index.count)
-    // The leader takes this size as the limit for copies to other nodes.
+    // Declare the image's size, which the leader uses as the size limit when it copies the image to other nodes.
     let content = OmittedLayer(digest: digest, size: image.sizeBytes, head: [])
     let link = TarMember(hardLink: "blobs/sha256/\(digest.hex)", to: content.link)
     return [file.header, index, file.padding, link.header, TarMember.endOfArchive].flatMap(\.self)

@@ -2,7 +2,7 @@ import ArgumentParser
 import ClusterModel
 import Foundation
 
-/// The options of a command, read by the rules of Go's pflag as Compose does: `-n5`, `--tail -1`, `--rm=false`.
+/// Parses a command's options as Compose does, by the rules of Go's pflag: `-n5`, `--tail -1`, `--rm=false`.
 struct FlagTable {
   private struct Entry {
     let name: String
@@ -36,7 +36,7 @@ struct FlagTable {
       guard let name = spellings.first(where: { $0.hasPrefix("--") }) else { continue }
       for spelling in spellings { entries[spelling] = Entry(name: name, takesValue: argument.kind == "option") }
     }
-    // Compose's global short options apply unless the command uses the same letters.
+    // `-f` and `-p` mean `--file` and `--project-name`, unless the command defines them itself.
     for (short, long) in [("-f", "--file"), ("-p", "--project-name")] {
       entries[short] = entries[short] ?? entries[long]
     }

@@ -21,7 +21,7 @@ struct ProcessOptions: ParsableArguments {
   var usesTerminal: Bool { !noTty && Terminal.isInteractive }
 
   func validate() throws {
-    // Checked here because ArgumentParser would print a value that a transform refuses, and it may be a secret.
+    // Validate here, not in a `transform`: ArgumentParser would print the rejected value, which may be a secret.
     do { _ = try ShellVariables.assignments(env).map(KeyValue.parseEnvironment) } catch {
       throw ValidationError("\(error)")
     }

@@ -16,7 +16,7 @@ struct ProjectOptions: ParsableArguments {
   var projectDirectory: String?
   @OptionGroup var compose: ComposeOptions
 
-  // `GlobalOptions` is not used here, because `--timeout` means something else in Compose.
+  // `GlobalOptions` is not used here, because its `--timeout` clashes with Compose's option of that name.
   @Option(help: ArgumentHelp("Unix socket of the daemon (also WARREN_SOCKET).", valueName: "path")) var socket: String?
   @Option(help: ArgumentHelp("API address of a manager (also WARREN_MANAGER).", valueName: "host:port"))
   var manager: String?

@@ -67,7 +67,7 @@ struct AttachedUp: Sendable {
       && (named.isEmpty || named.contains(key) || attaching.attachDependencies)
   }
 
-  /// Reports exits, and returns the first one that aborts the run, or nil once all containers have exited.
+  /// Prints container exits. Returns the first exit that aborts `up`, or nil if all containers exit without an abort.
   private func watch(_ watched: [Warren_V1_Service], among services: [Warren_V1_Service]) async throws -> Exit? {
     let jobs = Set(services.flatMap(\.spec.startsAfterCompletion))
     var exits = earlierExits

@@ -6,8 +6,8 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-/// Sends changed files in read-only relative paths for `compose restart`, so that a task on another node sees the same
-/// files as a task that mounts the originals. A task's copy is immutable, so a service with changed files gets new
+/// Lets `compose restart` pick up edits to files that are mounted read-only from a relative path. A task on another
+/// node mounts an immutable copy instead of the originals, so the edited files are uploaded and the service gets new
 /// tasks.
 struct CopyRefresh {
   let files: ProjectFiles
@@ -71,7 +71,7 @@ struct CopyRefresh {
         })
     }
     request.stack = project.name
-    // List all services as inactive, so that none becomes an orphan, gets another image, or is started.
+    // Mark all services inactive, so that the deploy does not orphan them, change their images or start them.
     request.inactiveServices = try await project.deployed(withOrphans: true, client).map(\.spec.name)
     addConfigs(unsent, of: paths.set, to: &request)
     return request
@@ -105,7 +105,7 @@ struct CopyRefresh {
     }
     let written = declared.relativePaths.filter { !$0.mount.readOnly }.map(\.mount.source)
     for path in declared.relativePaths where path.hasContent {
-      // Skip paths that a service writes to. They hold data, and the local files are not their source.
+      // Skip paths that a service writes to: their contents come from the service, not from the local files.
       guard !written.contains(where: { $0.overlaps(path: path.mount.source) }),
         let service = users.first(where: { $0.spec.name == path.serviceName }),
         let mount = service.spec.task.container.mount(at: path.mount.target), mount.kind != .tmpfs
@@ -138,8 +138,8 @@ struct CopyRefresh {
     return Set(references.filter { names.contains($0.name) }.map { "\($0.name) (\($0.target))" }).sorted()
   }
 
-  /// Whether the service can run only on the node that has its original files. Such a service never reads a copy, so it
-  /// needs no new containers.
+  /// Whether the service can run only on the node that has the original files. It then mounts those files directly, and
+  /// sees edits without new containers.
   private func staysWithOriginals(_ service: ClusterService, among nodes: [ClusterNode]) async throws -> Bool {
     guard let home = service.spec.task.container.options.livePaths.first?.nodeID else { return false }
     if nodes.filter(\.isWorker).map(\.id) == [home] { return true }

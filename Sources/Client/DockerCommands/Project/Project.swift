@@ -7,15 +7,15 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-/// A Compose project, located as Compose locates it. A "key" is a service's name in the Compose file.
+/// A Compose project, found by Compose's own rules. A "key" is a service's name in the Compose file.
 struct Project: Sendable {
   let name: String
-  /// The outline of the Compose files, or nil if only the name is known. The deployed services then form the project.
+  /// The outline of the Compose files. If nil, only the name is known, and the project is its deployed services.
   let outline: ComposeOutline?
   let options: ClientSettings
   var waitTimeout: Duration?
 
-  /// The settings for waits. `--wait-timeout` limits only the wait for services, not a pull or a build.
+  /// The client settings with `--wait-timeout` applied. Used to wait for services, but not for a pull or a build.
   var waitOptions: ClientSettings {
     var options = options
     options.timeout = waitTimeout
@@ -41,7 +41,7 @@ struct Project: Sendable {
     return Self.closure(of: named) { withDependencies ? entry($0)?.dependencies.filter(enabled.contains) ?? [] : [] }
   }
 
-  /// Returns `keys` and the services that restart with them, directly or indirectly.
+  /// Returns `keys`, plus every service that must restart when they do, directly or indirectly.
   func restarting(with keys: [String]) -> [String] {
     let enabled = outline?.services.filter(\.isEnabled) ?? []
     return Self.closure(of: keys.map(resolved)) { key in enabled.filter { $0.restartsWith.contains(key) }.map(\.key) }

@@ -41,7 +41,7 @@ struct ProjectContainer: Sendable {
     return hasExitedOnce ? .restarting : .created
   }
 
-  /// Whether the container has run and exited. A last attempt that could not start does not count.
+  /// Whether the container has run and exited. False if its last recorded exit was a failure to start.
   var hasExitedOnce: Bool { task.status.lastExit.map { $0.cause != .couldNotStart } ?? false }
   var exitCode: Int32 { state == .running ? 0 : task.status.lastExit?.code ?? 0 }
   var ports: [PublishedPort] { state == .running ? task.spec.ports : [] }

@@ -32,8 +32,8 @@ struct ProjectDeploy {
 
   /// Reads and checks the files.
   /// - Parameters:
-  ///   - replicas: replica counts by service key, which override the file's.
-  ///   - runsOnce: the key of a service whose first exit is the result, so that a failure is not restarted.
+  ///   - replicas: replica counts by service key, which override the counts in the file.
+  ///   - runsOnce: the key of a service that must not be restarted, because its first exit status is the result.
   static func request(
     for files: ProjectFiles, replicas: [String: Int] = [:], _ preparing: PreparationOptions, runsOnce: String? = nil,
     isDryRun: Bool = false
@@ -55,7 +55,7 @@ struct ProjectDeploy {
     request.reportsOrphans = try !files.isOn("COMPOSE_IGNORE_ORPHANS")
     request.intent.builds = !preparing.noBuild
     request.intent.startExited = true
-    // Pull only missing images, so that `down` and `up` do not upgrade a database. Only an explicit pull moves a tag.
+    // Pull only missing images. Otherwise `down` followed by `up` could upgrade a database by accident.
     request.intent.pullMissing = true
     request.ignoresDocker = preparing.ignoreDocker
     try request.check()

@@ -25,13 +25,13 @@ struct ProjectImages {
     inventory = await ImageInventory(of: nodes, client)
   }
 
-  /// Returns the service whose `build` makes this service's image: the service itself, or a sibling with that image.
+  /// Returns the service that builds the image of `service`: either `service` itself, or another with the same image.
   func builder(of service: DeclaredService) -> DeclaredService? {
     service.build != nil ? service : declared.services.first { $0.build != nil && $0.image == service.image }
   }
 
-  /// Pulls and builds what the policies ask for. Nodes pull other missing images themselves.
-  /// - Parameter isDryRun: only looks up earlier builds.
+  /// Pulls and builds images as the services' pull policies require. Nodes pull any other missing image themselves.
+  /// - Parameter isDryRun: if true, only looks up earlier builds.
   /// - Returns: the built images, by service.
   func prepare(_ names: Set<String>, _ preparing: PreparationOptions, isDryRun: Bool) async throws -> [String: String] {
     var images: [String: String] = [:]
@@ -50,7 +50,7 @@ struct ProjectImages {
     return images.merging(try await builder.build(builds, nodes)) { $1 }
   }
 
-  /// Pulls the image if the policy says so, and returns whether to build it. As in Compose, a pull is tried first.
+  /// Returns whether the image must be built. As in Compose, first tries to pull it if the pull policy allows.
   private func needsBuild(_ service: DeclaredService, wasBuilt: Bool, _ preparing: PreparationOptions) async throws
     -> Bool
   {

@@ -22,7 +22,7 @@ struct ProjectLogs: Sendable {
     let times = Mutex<[String: Timestamp]>([:])
   }
 
-  /// Prints the logs of all services, and only then throws if a node was unreachable.
+  /// Prints the logs of all services. An error, such as an unreachable node, is thrown only at the end.
   func print() async throws {
     var failure: (any Error)?
     for service in services {

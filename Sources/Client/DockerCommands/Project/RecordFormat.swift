@@ -5,10 +5,10 @@ import SwiftProtobuf
 /// The `--format` option of Compose and Docker. The supported Go templates are `{{.Field.Field}}`, `{{index .Field
 /// "key"}}`, `{{index .Field 0}}`, `{{.Label "key"}}` and `{{.}}`, each optionally after `json`.
 enum RecordFormat {
-  /// The formats of the commands that take no template.
+  /// The `--format` values of commands that do not accept a template.
   enum Plain: String, Choice { case table, pretty, json }
 
-  /// - Parameter titles: the titles of the columns that are not named after their fields.
+  /// - Parameter titles: column titles by field name. Any other column is titled with its field name in upper case.
   static func render(
     _ records: [Google_Protobuf_Struct], template: String, titles: [String: String] = ["RunningFor": "CREATED"]
   ) throws -> String {

@@ -4,7 +4,7 @@ import WarrenProto
 /// The volumes that `down --volumes` deletes. As in Compose, a volume that is no longer in the file is kept. Pure.
 struct VolumeChoice {
   let stack: String
-  /// Whether all volumes are chosen, because the whole project is deleted without a Compose file.
+  /// Whether to delete all of the stack's volumes. True when the whole project is taken down without a Compose file.
   let takesAll: Bool
   var externals: Set<String> = []
   private var names: Set<String> = []

@@ -1,7 +1,7 @@
 /// A command that is written as one string, split into words as Docker Compose does. No shell runs it.
 struct ComposeCommand {
   private(set) var words: [String] = []
-  /// The unquoted shell operator at which the command ends.
+  /// The first unquoted shell operator, such as `|`. The text after it is dropped.
   private(set) var cutAt: Unicode.Scalar?
 
   /// Reads `command`, `entrypoint` or the command of a hook.
@@ -19,7 +19,7 @@ struct ComposeCommand {
     var rest = line.unicodeScalars[...]
     var word: String?
     var quote: Unicode.Scalar?
-    // The character that closes the open `…` or $(…). A substitution stays in one word, with its quotes.
+    // The character that ends the current `…` or $(…) substitution, which is kept as one word with its quotes.
     var substitutionEnd: Unicode.Scalar?
     func append(_ scalar: Unicode.Scalar) {
       if word == nil { word = "" }
@@ -41,7 +41,7 @@ struct ComposeCommand {
         if let word { words.append(word) }
         word = nil
       case ";", "&", "|", "<", ">":
-        // The 2 of 2>file belongs to the redirection.
+        // In `2>file`, the 2 is part of the redirection, so drop it too.
         if scalar == ">", word.flatMap({ UInt($0) }) != nil { word = nil }
         cutAt = scalar
       default:

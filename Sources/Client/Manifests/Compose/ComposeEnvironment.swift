@@ -2,7 +2,7 @@
 struct ComposeEnvironment {
   /// The variables as `KEY=VALUE`, with each key once.
   let variables: [String]
-  /// The keys listed in `environment` without a value, which the project's environment does not set either.
+  /// The keys that have no value in either `environment` or the project's environment.
   let unset: [String]
 
   init(of service: DocumentValue, _ reading: ComposeReading) throws {
@@ -29,8 +29,8 @@ struct ComposeEnvironment {
     }
   }
 
-  /// Reads `env_file` or `label_file`. A `$VAR` in a file comes from the project's environment, else from `stated`,
-  /// else from the lines and files before it.
+  /// Reads `env_file` or `label_file`. A `$VAR` in a file is looked up in the project's environment, then in `stated`,
+  /// then in earlier lines and files.
   static func variables(inFiles files: DocumentValue, stated: [String: String] = [:]) throws -> [String] {
     var result: [String] = []
     var earlier: [String: String] = [:]

@@ -87,8 +87,8 @@ struct ComposeFile {
       declared.statedPullPolicy = try entries[service.key]?.field("pull_policy")?.text()
       declared.spec.imageUpdates = try ComposeUpdate.policy(of: entries[service.key], in: root, reading)
       declared.spec.labels.merge(reading.set.labels) { $1 }
-      // Put the stack label on the container too. A worker adds it to a task's metrics, and sees only tasks, not
-      // services.
+      // Put the stack label on the container too. The worker needs the label for a task's metrics, but cannot see the
+      // labels of services.
       declared.spec.task.container.labels.merge(reading.set.labels) { $1 }
       if reading.set.stack == nil, let statedName { declared.spec.labels[ServiceSpec.projectLabel] = statedName }
       declared.spec.expandLabelTemplates()

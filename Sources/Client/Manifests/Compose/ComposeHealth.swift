@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// Reads `healthcheck` as both a readiness and a liveness check, like an image's own, with Docker's default timings.
+/// Reads `healthcheck` as both a readiness and a liveness check. Timings that are not given use Docker's defaults.
 enum ComposeHealth {
   static func set(_ task: inout TaskSpec, _ value: DocumentValue, _ reading: ComposeReading) throws {
     var timings = HealthTimings()

@@ -4,10 +4,9 @@ final class ComposeLoader {
   private struct Services {
     let file: String
     let entries: [String: DocumentValue.Entry]
-    /// The scope of a file that `extends` refers to. It is stored here because such a file's entries are parsed without
-    /// one.
+    /// The scope to apply to `entries`. Set for a file that `extends` names, because it is parsed without a scope.
     var scope: ComposeScope?
-    /// The services that the file includes. They are resolved already.
+    /// The services of the files that this file includes, already resolved.
     var included: [String: [DocumentValue.Entry]] = [:]
   }
 

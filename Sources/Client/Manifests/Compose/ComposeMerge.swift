@@ -8,9 +8,9 @@ enum ComposeMerge {
   ]
   private static let listsOrOne: Set = ["env_file", "label_file", "dns", "dns_search", "dns_opt", "tmpfs"]
 
-  /// Merges all values in one pass: merging them two at a time would copy the growing result for each.
+  /// Merges all values in one pass. Merging them pairwise would copy the growing result at every step.
   /// - Parameters:
-  ///   - overrides: each takes precedence over those before it.
+  ///   - overrides: later values take precedence over earlier values.
   ///   - path: the keys that lead to the values.
   static func merge(
     _ base: DocumentValue, _ overrides: some Sequence<DocumentValue>, at path: [String] = []
@@ -47,7 +47,7 @@ enum ComposeMerge {
     return top.replaced(by: .entries(merged))
   }
 
-  /// Whether `logging` changes the log driver. The earlier options are then dropped, as they were for another driver.
+  /// Whether `logging` changes the log driver. If so, the merge drops the options of the previous driver.
   private static func changesDriver(_ logging: DocumentValue, from layers: [DocumentValue]) throws -> Bool {
     guard let new = try logging.field("driver"), let old = try layers.compactMap({ try $0.field("driver") }).last
     else { return false }

@@ -3,7 +3,7 @@ import ClusterModel
 /// The settings of a top-level network.
 struct ComposeNetwork {
   private(set) var isInternal = false
-  /// False for a driver such as macvlan, whose addresses are those of the LAN.
+  /// False for a driver such as macvlan, which gives containers addresses on the LAN.
   private(set) var isSupported = true
   /// The host address for published ports that specify no address. Empty means all addresses.
   private(set) var hostAddress = ""

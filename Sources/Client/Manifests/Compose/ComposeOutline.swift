@@ -1,4 +1,4 @@
-/// The names in a Compose project. They can be read even if files that the services refer to are missing.
+/// The names in a Compose project. An outline can be read even if the services refer to missing files.
 package struct ComposeOutline: Sendable {
   package struct Service: Sendable {
     package let key: String

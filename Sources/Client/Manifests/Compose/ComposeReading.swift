@@ -14,7 +14,7 @@ final class ComposeReading {
     self.sources = Dictionary(sources.map { ($0.name, $0) }) { $1 }
   }
 
-  /// Whether the files are read as a stack, which they are not under `warren apply`.
+  /// Whether the files are read as a stack. False for `warren apply`.
   var isStack: Bool { self.set.stack != nil }
 
   func explainingErrors<Result>(_ body: () throws -> Result) throws -> Result {

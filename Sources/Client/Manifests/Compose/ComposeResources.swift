@@ -4,7 +4,7 @@ import ClusterModel
 final class ComposeResources {
   let reading: ComposeReading
   private let root: DocumentValue
-  /// The cluster's name of each resource that has been read, by kind and key.
+  /// The name in the cluster of each resource read so far, by kind and by key in the file.
   private var names: [ExternalObject.Kind: [String: String]] = [:]
   /// The top-level sections that have been read, by key.
   private var sections: [ExternalObject.Kind: [String: DocumentValue.Entry]] = [:]
@@ -13,10 +13,10 @@ final class ComposeResources {
 
   init(_ root: DocumentValue, _ reading: ComposeReading) { (self.root, self.reading) = (root, reading) }
 
-  /// The cluster's name for a key of the file.
+  /// Returns the name that a resource has in the cluster: its key, prefixed with the stack's name if there is a stack.
   func scoped(_ key: String) -> String { reading.set.stack.map { "\($0)_\(key)" } ?? key }
 
-  /// Returns the cluster's name of a resource that a service refers to, and declares the resource on first use.
+  /// Returns the name that a referenced resource has in the cluster, and declares the resource on first use.
   func name(of kind: ExternalObject.Kind, _ key: String, at place: Place) throws -> String {
     if let name = names[kind]?[key] { return name }
     let entry = try section(of: kind)[key]

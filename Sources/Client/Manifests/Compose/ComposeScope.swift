@@ -4,7 +4,7 @@ struct ComposeScope {
   var variables: ComposeVariables
   let reading: ComposeReading
 
-  /// Returns this scope with `others` as defaults for the variables that it does not set.
+  /// Returns a copy of this scope that looks up unset variables in `others`.
   func fallingBack(on others: [String: String]) -> ComposeScope {
     var scope = self
     scope.variables = ComposeVariables(budget: variables.budget) { variables.lookup($0) ?? others[$0] }

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension ComposeService {
-  /// The `x-warren` settings, for which Compose has no key.
+  /// The service settings that go under `x-warren`, because Compose has no keys for them.
   private static let extensionFields =
     ServiceField.schedule + ServiceField.ingress + ServiceField.health.filter { $0.name != "image-healthcheck" }
     + [ServiceField.dockerLogs]
@@ -24,7 +24,7 @@ extension ComposeService {
       } catch let error as FieldError {
         throw DocumentError(entry.keyPlace, error.message(key))
       }
-      // An unset variable must not turn a nightly job into a service that runs at once.
+      // Refuse an empty schedule, or an unset variable would turn a nightly job into a service that starts at once.
       if spec.schedule == nil, ServiceField.schedule.contains(where: { $0.name == field.name }) {
         throw entry.value.error("the schedule is empty; give one, or leave the key out")
       }

@@ -38,8 +38,8 @@ extension ComposeService {
       attachments == [NetworkAttachment(name: ClusterNetwork.default.name)] ? [] : attachments.keepingLast { $0.name }
   }
 
-  /// Docker publishes ports through only one network: the non-internal network with the highest `gw_priority`, with
-  /// ties broken by name.
+  /// Takes the default host address for published ports from one network. As in Docker, that is the non-internal
+  /// network with the highest `gw_priority`, with ties broken by name.
   private mutating func setHostAddress(_ networks: [String], priorities: [Int], _ value: DocumentValue?) {
     let routed = zip(networks, priorities).filter { name, _ in resources.networks[name]?.isInternal != true }
     let highest = routed.map { _, priority in priority }.max()
@@ -79,7 +79,7 @@ extension ComposeService {
   private func attachment(_ entry: DocumentValue.Entry) throws -> NetworkAttachment {
     var attachment = NetworkAttachment(name: try resources.name(of: .network, entry.key, at: entry.keyPlace))
     let addresses = ["ipv6_address", "link_local_ips", "mac_address"]
-    // Priorities do not affect an attachment: a task has one interface, however many networks it is in.
+    // Ignore priorities here: a task has only one interface, no matter how many networks it joins.
     let moot = ["priority", "gw_priority"]
     for field in try entry.value.fields() {
       switch field.key {
@@ -97,7 +97,7 @@ extension ComposeService {
     return attachment
   }
 
-  /// Returns the names by which other services reach this one, besides its own name.
+  /// Returns the additional names by which other services can reach this service.
   func aliases(among siblings: ComposeSiblings) -> [String] {
     guard spec.task.network == .bridge else { return [] }
     // Use the host name as an alias only in a stack. Outside a stack all services share one network, where an alias

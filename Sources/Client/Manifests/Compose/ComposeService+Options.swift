@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Reads the keys that set a container's privileges and its view of the node, and the keys that have no effect.
+/// Reads the keys for a container's privileges and isolation. Also lists the keys that have no effect in Warren.
 extension ComposeService {
   static let optionSetters: [String: Setter] = [
     "read_only": { $0.spec.task.container.readOnly = try $1.flag() },
@@ -72,7 +72,7 @@ extension ComposeService {
   enum KeyRule {
     case accepted
     case noted(String)
-    /// The key is refused with a hint at an alternative, unless its value is one of `harmless`.
+    /// The key is refused unless its value is in `harmless`. The string suggests an alternative to the user.
     case unsupported(String, harmless: [String] = ["", "false"])
   }
 

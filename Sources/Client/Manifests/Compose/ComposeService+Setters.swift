@@ -18,7 +18,7 @@ extension ComposeService {
       let ports = try value.list().flatMap {
         try ComposePort($0).ports(in: service.spec.task.network, defaultAddress: service.hostAddress, service.reading)
       }
-      // Files often publish a port on both 0.0.0.0 and [::]. Keep only the latter, which serves both.
+      // Files often publish a port on both 0.0.0.0 and [::]. Keep only [::], which also serves IPv4.
       let both = ports.filter { $0.hostIP == "::" }
       let needed = ports.filter { port in port.hostIP != "0.0.0.0" || !both.contains(where: port.conflicts) }
       service.spec.task.ports = needed.keepingLast {
@@ -164,7 +164,7 @@ extension ComposeService {
     return hook
   }
 
-  /// Reads labels, and skips any without a key, which is what an unset `- ${OPTIONAL_LABEL}` becomes.
+  /// Reads labels. Skips empty keys, which `- ${OPTIONAL_LABEL}` produces when the variable is unset.
   static func labels(_ value: DocumentValue) throws -> [String: String] {
     Dictionary(try value.pairs().filter { !$0.key.isEmpty }.map { ($0.key, $0.value ?? "") }) { $1 }
   }

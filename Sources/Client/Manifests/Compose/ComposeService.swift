@@ -78,7 +78,8 @@ struct ComposeService {
     }
   }
 
-  /// Replaces docker.sock with Warren's API. The real socket grants root on the node, and shows nothing of the cluster.
+  /// Replaces a mount of docker.sock with Warren's read-only Docker API. The real socket would give the container root
+  /// access to the node, and would not list the cluster's containers.
   private mutating func replaceDockerSocket(in service: DocumentValue) throws {
     let isSocket = { (volume: ComposeVolume) in
       volume.mount.kind == .bind && ["/var/run/docker.sock", "/run/docker.sock"].contains(volume.mount.source)
@@ -116,7 +117,7 @@ struct ComposeService {
     }
   }
 
-  /// Returns the start order that `links` imply in Compose. Swarm ignores links, so its files may link in a cycle.
+  /// Returns the dependencies that `links` imply, or none if they form a cycle. Swarm files may have such cycles.
   private func linkDependencies(among siblings: ComposeSiblings) -> [Dependency] {
     guard followsCompose, !siblings.linksFormCycle else { return [] }
     let names = Set(links.map(\.service)).subtracting(dependencies.map(\.name))
@@ -156,11 +157,11 @@ struct ComposeService {
       spec.task.networkOf = owner
     }
     if followsCompose, spec.task.container.hostname.isEmpty {
-      // As in Docker, a container that shares a network takes the host name of that network's owner.
+      // As in Docker, a container that shares the network of the host or of a service also gets its host name.
       spec.task.container.hostname =
         spec.task.network == .host ? "{{.Node.Hostname}}" : siblings.hostnames[spec.task.networkOf] ?? ""
     }
-    // Docker keeps a capability that is both added and dropped, unless all are added.
+    // As in Docker, `cap_add` overrides `cap_drop` for a capability in both lists, unless `cap_add` includes ALL.
     let added = spec.task.container.capAdd
     if reading.isStack, !added.contains("ALL") { spec.task.container.capDrop.removeAll(where: added.contains) }
     if isJob || siblings.awaitedJobs.contains(key) {

@@ -1,6 +1,6 @@
 /// Indexes the references between a Compose file's services, so that no service has to search the others.
 struct ComposeSiblings {
-  /// The cluster's name of each enabled service, by its key.
+  /// The name that each enabled service has in the cluster, by the service's key in the file.
   private(set) var namesByKey: [String: String] = [:]
   private(set) var namesByContainerName: [String: String] = [:]
   /// The `hostname` of each service, by the service's name in the cluster.

@@ -8,7 +8,7 @@ enum ComposeUpdate {
   static func policy(of service: DocumentValue?, in root: DocumentValue, _ reading: ComposeReading) throws
     -> ImageUpdatePolicy?
   {
-    // Earlier releases ignore the top-level `x-warren`, so existing files may keep anything there, such as anchors.
+    // Tolerate any top-level `x-warren`. Earlier releases ignored it, so existing files may use it for YAML anchors.
     let settings = try [service, root].compactMap { try $0?.entriesByKey()["x-warren"]?.value }.filter(\.isMapping)
     guard let value = try settings.compactMap({ try $0.field(key) }).first else { return nil }
     guard reading.isStack else { throw value.error("only a stack is updated; use 'warren stack deploy'") }

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// An item of `volumes` or `tmpfs`. An unsupported mount is an error, so `--ignore-unsupported` never drops one.
+/// An item of `volumes` or `tmpfs`. An unsupported mount is always an error, even with `--ignore-unsupported`.
 struct ComposeVolume {
   private(set) var mount = Mount(kind: .volume, target: "")
   /// Whether the source is a path on this machine.
@@ -36,8 +36,8 @@ struct ComposeVolume {
       isLocal = !mount.source.hasPrefix("/")
       if mount.source.hasPrefix("~/") { homePath = "~" + String(mount.source.dropFirst()).normalisedPath }
       mount.source = resources.reading.reader.absolute(value.scope?.path(mount.source) ?? mount.source)
-      // Never create a directory in place of a missing socket or device. The directory would keep the owning program
-      // from creating the real file, and such a path holds no data.
+      // Never create a directory in place of a missing socket or device. The directory would block the later creation
+      // of the real socket or device, and such a path holds no data.
       let isSystem = ["/run/", "/var/run/", "/dev/", "/sys/", "/proc/"].contains { "\(mount.source)/".hasPrefix($0) }
       if isSystem || mount.source.hasSuffix(".sock") { mount.createsSource = false }
     case .tmpfs: mount.source = ""
@@ -48,7 +48,7 @@ struct ComposeVolume {
     }
   }
 
-  /// This volume as another service gets it through `volumes_from`.
+  /// Returns the copy of this volume that another service receives through `volumes_from`.
   func shared(by request: VolumesFrom) -> ComposeVolume {
     var volume = self
     volume.mount = request.shared(mount)

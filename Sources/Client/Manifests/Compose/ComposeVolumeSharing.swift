@@ -89,7 +89,7 @@ struct ComposeVolumeSharing {
     if !item.namesContainer, !service.dependencies.contains(where: { $0.name == source.key }) {
       service.dependencies.append(.init(name: source.key, place: item.value.place))
     }
-    // The image's volumes are known only to a node that has the image.
+    // Only a node that has the image knows the image's VOLUMEs, so they cannot be shared from here.
     service.reading.warn(
       item.value, "shares only the mounts that this file gives \(source.key), not other VOLUMEs of its image")
     return service

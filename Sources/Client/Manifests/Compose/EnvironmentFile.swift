@@ -1,10 +1,10 @@
 /// Parses `.env` and the files of `env_file`: `KEY=VALUE` lines, with `#` comments, an optional `export`, and quotes.
 /// https://docs.docker.com/compose/how-tos/environment-variables/variable-interpolation/#env-file-syntax
 package enum EnvironmentFile {
-  /// A variable. The value is nil for a key alone on its line, which takes its value from the environment.
+  /// A variable. The value is nil if the line has only a key; such a variable is taken from the environment.
   typealias Entry = (key: String, value: String?)
 
-  /// - Parameter expand: expands a value that is not in single quotes, given the variables before it in the file.
+  /// - Parameter expand: expands the variables in a value, given the earlier entries. Not called for 'quoted' values.
   static func parse(
     _ text: String, file: String, warn: (DocumentError) -> Void = { _ in },
     expand: (String, [String: String], Place) throws -> String
@@ -43,7 +43,7 @@ package enum EnvironmentFile {
     return entries
   }
 
-  /// Parses a file of credentials without expanding variables. A key alone has an empty value.
+  /// Parses a file of credentials without expanding variables. A line with only a key gives an empty value.
   package static func literalValues(_ text: String, file: String) throws -> [String: String] {
     let entries = try parse(text, file: file, expand: { value, _, _ in value })
     return Dictionary(entries.map { ($0.key, $0.value ?? "") }) { $1 }

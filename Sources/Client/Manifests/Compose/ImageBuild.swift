@@ -1,12 +1,12 @@
-/// A service's `build`, as the options that docker, podman and buildah share:
+/// A service's `build` section, converted to command-line options that docker, podman and buildah all accept:
 /// https://github.com/compose-spec/compose-spec/blob/main/build.md
 package struct ImageBuild: Sendable {
-  /// The image's name without a tag. The tag is the image's id, so a changed image changes the service.
+  /// The image's name without a tag. Each build is tagged with its image id, so a new image changes the service's spec.
   package internal(set) var repository = ""
   /// The build context: an absolute path or a URL.
   package let context: String
   package internal(set) var arguments: [String] = []
-  /// The build arguments, which may be secret and so stay out of `arguments`.
+  /// The `--build-arg` values. They may be secret, so they are kept out of the command line in `arguments`.
   package private(set) var variables: [String: String] = [:]
   package private(set) var inlineDockerfile: String?
 

@@ -1,10 +1,10 @@
 package import ClusterModel
 
 extension LocalPaths {
-  /// Updates a deployed service's copies of relative paths from the current local files. Nothing else is taken from the
-  /// Compose file, which may have changed too.
+  /// Updates the configs in `spec` that are copies of local files to match those files. Other changes to the Compose
+  /// file are not applied.
   /// - Parameter declared: the documents from which these paths were read.
-  /// - Returns: the paths that cannot be sent from here, each with the reason.
+  /// - Returns: a message for each path that cannot be sent from this machine.
   package func refreshCopies(in spec: inout ServiceSpec, from declared: DocumentSet) -> [String] {
     guard let index = declared.services.firstIndex(where: { $0.spec.name == spec.name }) else { return [] }
     let own = declared.services[index].spec.task.container

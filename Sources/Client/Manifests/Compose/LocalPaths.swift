@@ -1,7 +1,7 @@
 package import ClusterModel
 import Foundation
 
-/// Turns the small read-only relative paths of Compose files into configs: docs/reference/data.md has the rules.
+/// Converts small read-only bind mounts of relative paths into configs. See docs/reference/data.md for the rules.
 package struct LocalPaths {
   /// The size limit for all secrets and configs of a deploy together, since a deploy is one transaction.
   private static let mostConfigBytes = 1 << 20
@@ -27,12 +27,12 @@ package struct LocalPaths {
     }
   }
 
-  /// The cluster's state that affects how relative paths are handled.
+  /// The cluster's existing volumes and configs, which determine whether a relative path may become configs.
   package struct Records {
-    /// The names of the cluster's data records, including the names derived from their origins.
+    /// The names of the cluster's volumes and recorded paths, plus the `name` of each item of `origins`.
     package var names: Set<String> = []
     package var origins: [ClusterVolume.Origin] = []
-    /// The records of all projects' relative paths.
+    /// The cluster's records of relative paths, from every project.
     package var relative: [ClusterVolume] = []
     /// The targets of each deployed service's configs, by the service's name in lower case.
     package var configTargets: [String: [String]] = [:]
@@ -57,7 +57,7 @@ package struct LocalPaths {
         $0.isPath && $0.origin == origin && $0.nodeID != home?.node
       }
       let enclosing = path.mount.source.enclosingPaths
-      // A path that overlaps a writable mount is not converted to configs, so that its readers see the writes.
+      // Do not copy a path into configs if it overlaps a writable mount: a copy would not show later writes.
       let isWritten = aboveWritten.contains(path.mount.source) || enclosing.contains(where: written.contains)
       let isForeign = records.relative.contains {
         $0.overlap(with: path.origin, source: path.mount.source, on: home?.node) != nil
@@ -66,8 +66,8 @@ package struct LocalPaths {
     }
   }
 
-  /// Returns the path in the form `~/x`, which is the same from any checkout. Returns nil if the path already has a
-  /// record in the naming of 0.2.0, which is relative to the project's directory.
+  /// Returns the path as `~/x`, which does not depend on where the project is checked out. Returns nil if the cluster
+  /// already knows the path by its 0.2.0 name, which is relative to the project's directory.
   private static func homePath(of path: RelativePath, in set: DocumentSet, _ records: Records) -> String? {
     var named = path
     named.homePath = set.services[path.service].homePaths[path.mount.target]
@@ -75,8 +75,8 @@ package struct LocalPaths {
     return isNew || records.origins.contains(named.origin) ? named.homePath : nil
   }
 
-  /// Whether the cluster has data at, above or below the path. This machine's files must not hide such data, even if
-  /// the service that wrote it is disabled or gone. A path that is already deployed as configs does not count.
+  /// Whether the cluster has data at this path, or in a parent or child of it. Local files must not hide that data,
+  /// even if the service that wrote it is disabled or deleted. False if the path is already deployed as configs.
   private static func isRecorded(_ path: RelativePath, _ records: Records) -> Bool {
     let targets = records.configTargets[path.serviceName.lowercased()] ?? []
     if targets.contains(where: { $0.isWithin(path.mount.target) }), path.hasContent { return false }
@@ -106,7 +106,7 @@ package struct LocalPaths {
       secretBytes += data.count
     }
     if tree.items.isEmpty { set.warnings.append(use.remark("does not exist; an empty directory is mounted")) }
-    // Read-only tmpfs mounts hide what the image has at the target, as the bind mount would.
+    // Cover the target with read-only tmpfs mounts to hide the image's files there, as the bind mount would have.
     let parents = Set(tree.items.dropFirst().map { $0.path[..<($0.path.lastIndex(of: "/") ?? $0.path.startIndex)] })
     let leaves = tree.items.filter { $0.isDirectory && !parents.contains($0.path[...]) }.map(\.path)
     let directories = tree.items.first?.isFile == true ? [] : ([""] + leaves).keepingLast { $0 }
@@ -120,8 +120,8 @@ package struct LocalPaths {
       let mode = file.status.st_mode
       var reference = SecretReference(
         name: name(file), target: use.mount.target + file.path, mode: mode & 0o100 == 0 ? 0o444 : 0o555)
-      // Keep the file's owner and mode only if the file is not world-readable. For a world-readable file, they merely
-      // reflect how it was checked out.
+      // Keep the owner and mode only for a file that is not world-readable. Otherwise they are merely a side effect of
+      // the checkout.
       if mode & 0o004 == 0 {
         (reference.uid, reference.gid, reference.mode) = (file.status.st_uid, file.status.st_gid, mode & 0o550)
       }
@@ -134,8 +134,8 @@ package struct LocalPaths {
     return true
   }
 
-  /// Makes the node on this machine mount the original path, and adds a note for the user wherever a copy is used
-  /// instead.
+  /// Makes tasks on this machine's node mount the original path instead of the copy. If any task may still get the
+  /// copy, tells the user that later edits need another deploy.
   /// - Parameter covering: the targets of the other mounts inside the path.
   private mutating func addOriginal(of use: RelativePath, top: LocalTree.Item, copies: [String], covering: [String]) {
     let asCopy = "is sent as a copy, so later edits need another deploy"

@@ -36,7 +36,7 @@ package struct LocalTree {
     var pending = [""]
     while let path = pending.popLast(), !isPartial {
       var status = stat()
-      // As with a bind mount, only a link at the top is followed.
+      // As with a bind mount, follow a symbolic link only if it is the root itself.
       guard (path.isEmpty ? stat(root, &status) : lstat(root + path, &status)) == 0 else {
         if errno != ENOENT { problem = .unreadable(root + path) }
         continue

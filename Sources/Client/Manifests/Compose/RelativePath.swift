@@ -10,9 +10,9 @@ package struct RelativePath {
   package let mount: Mount
   let place: Place
   let project: ComposeProject?
-  /// The source as written, if it begins with `~/` and the path is identified by that form.
+  /// The source as written, such as `~/x`, if the cluster identifies the path by that spelling; otherwise nil.
   var homePath: String?
-  /// Whether the cluster records the path as a directory on a node other than this machine's node.
+  /// Whether the cluster's record places this directory on a node other than this machine.
   var isOnOtherNode = false
 
   package var origin: ClusterVolume.Origin {
@@ -32,7 +32,7 @@ package struct RelativePath {
   /// Whether the path is a file or a non-empty directory. An unreadable directory counts as non-empty, because it often
   /// holds a container's data.
   package var hasContent: Bool {
-    // Git stores no empty directories, so a checkout may have only a placeholder where the node has the data.
+    // If the data is on another node, ignore placeholder files, which only keep the empty directory in Git.
     let placeholders: Set = isOnOtherNode ? [".gitkeep", ".keep", ".gitignore"] : []
     do {
       return try isFile || !placeholders.isSuperset(of: FileManager.default.contentsOfDirectory(atPath: mount.source))
@@ -65,8 +65,8 @@ extension DocumentSet {
     }
   }
 
-  /// Returns the absolute source of the relative path that the user named. The name may be written as in the Compose
-  /// file, or relative to the working directory.
+  /// Finds the bind mount whose source is `text`, and returns that source as an absolute path. `text` may be spelled as
+  /// in the Compose file, or relative to the working directory.
   package func source(named text: String, _ reader: DocumentReader = .system) -> String? {
     let paths = relativePaths
     let inProject = paths.first { reader.absolute("\($0.project?.directory ?? "")/\(text)") == $0.mount.source }

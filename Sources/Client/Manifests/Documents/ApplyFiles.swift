@@ -67,7 +67,7 @@ package enum ApplyFiles {
     return DocumentSource(name: name, directory: directory(of: path), text: try text(bytes, of: name))
   }
 
-  /// Returns the path itself or, for a directory, its YAML and JSON files by name, without hidden ones.
+  /// Returns the path itself or, for a directory, its non-hidden YAML and JSON files, sorted by name.
   private static func files(at path: String) throws(WarrenError) -> [String] {
     guard path != "-", isDirectory(path) else { return [path] }
     let names: [String]

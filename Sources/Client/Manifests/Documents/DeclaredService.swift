@@ -11,7 +11,7 @@ package struct DeclaredService {
   package var localTargets: Set<String> = []
   /// The project of the service's Compose file; nil for a native file.
   var project: ComposeProject?
-  /// The mount sources that begin with `~/`, as written, by target.
+  /// Maps a mount's target to its source as written, for each source that begins with `~/`.
   var homePaths: [String: String] = [:]
 
   /// The service's position in its file, such as `compose.yaml:3:5`.
@@ -20,7 +20,7 @@ package struct DeclaredService {
 }
 
 struct ComposeProject {
-  /// The stack's name, or the one that Compose would use.
+  /// The stack's name or, outside a stack, the project name that Compose would use.
   let name: String
   /// The absolute path of the project's directory.
   let directory: String

@@ -15,7 +15,7 @@ package struct DocumentReader {
   package var profiles: [String] = []
   /// Services that a command names. Their profiles are selected too.
   package var namedServices: [String] = []
-  /// If set, the services with other keys are left unread, as if their profiles were not selected.
+  /// If set, only the services with these keys are read. The others are treated as disabled.
   package var onlyServices: Set<String>?
   /// The project's directory, which defaults to that of the stack's first file.
   package var projectDirectory: String?
@@ -94,7 +94,7 @@ package struct DocumentReader {
     }
   }
 
-  /// Returns the files that Compose would read here. If there are none, the error suggests `hint`.
+  /// Returns the Compose files that `docker compose` would use by default. If none exists, throws an error with `hint`.
   /// https://docs.docker.com/compose/how-tos/environment-variables/envvars/#compose_file
   package func defaultComposeFiles(hint: String = "name a file with -c") throws -> [String] {
     if let list = try setting("COMPOSE_FILE") {
@@ -120,7 +120,7 @@ package struct DocumentReader {
     return scope.variables.lookup(name).flatMap { $0.isEmpty ? nil : $0 }
   }
 
-  /// The variables of a file as `docker run --env-file` reads it.
+  /// Reads an env file by the rules of `docker run --env-file`.
   package func variables(inRawFile path: String) throws -> [String] {
     guard let bytes = try readFile(path) else {
       throw WarrenError(.invalidArgument, "the env file \(path) does not exist; check the path")

@@ -14,7 +14,7 @@ package struct DocumentSet {
   package var explicitVolumeNames: [String] = []
   package var secrets: [DeclaredSecret] = []
   package var externals: [ExternalObject] = []
-  /// The keys in the file of the networks, volumes, secrets and configs that services use.
+  /// The networks, volumes, secrets and configs that services use, listed by their keys in the file.
   package var resourceKeys: [ExternalObject.Kind: [String]] = [:]
   /// The settings that Warren does not support, and whose omission would change behaviour.
   package var unsupported: [DocumentError] = []

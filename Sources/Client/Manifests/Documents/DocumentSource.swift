@@ -20,7 +20,7 @@ package struct DocumentSource {
   func documents() throws -> [DocumentValue] {
     try YAMLLimits.check(self)
     do {
-      // Scalars are read as text. The default resolver would try seven regular expressions on each key.
+      // Use the basic resolver, since all scalars are read as text. The default tries seven regexes on each key.
       let parser = try Parser(yaml: text, resolver: .basic, encoding: .utf8)
       var documents: [DocumentValue] = []
       while let node = try parser.nextRoot() { documents.append(DocumentValue(node: node, file: name, name: "")) }
@@ -30,7 +30,7 @@ package struct DocumentSource {
     } catch { throw DocumentError(Place(file: name), "\(error)") }
   }
 
-  /// Extends an error with the invisible character that may have caused it, such as a no-break space from a web page.
+  /// Adds a hint to the error if an invisible character, such as a no-break space, may have caused it.
   func explaining(_ error: DocumentError) -> DocumentError {
     let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" || $0 == "\r" }
     for (number, line) in zip(1..., lines) {

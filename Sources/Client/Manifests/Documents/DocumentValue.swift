@@ -9,7 +9,7 @@ struct DocumentValue {
     let value: DocumentValue
   }
 
-  /// The content that a merge has substituted for the node's own.
+  /// The result of a merge, which replaces the content of the YAML node.
   enum Content {
     case entries([Entry])
     case items([DocumentValue])
@@ -24,7 +24,7 @@ struct DocumentValue {
   /// The scope for variables and paths; nil in a native file, which has no variables.
   var scope: ComposeScope?
   var content: Content?
-  /// The limit of keys in one mapping. A file with more is mistaken or malicious.
+  /// The maximum number of keys in one mapping. Only a broken or malicious file has more.
   private static let mostKeys = 10_000
 
   var place: Place { Place(file: file, node.mark) }
@@ -54,7 +54,7 @@ struct DocumentValue {
     return try scope?.expand(scalar.string, at: place) ?? scalar.string
   }
 
-  /// Parses the scalar with the parser of the matching command-line option.
+  /// Parses the scalar with `parse`, and adds the key and its position to any error.
   func text<Value>(_ parse: (String) throws -> Value) throws -> Value {
     let text = try text()
     do { return try parse(text) } catch { throw self.error("'\(name)' is not valid; \(error)") }
@@ -108,7 +108,7 @@ struct DocumentValue {
     try listOrOne().map { value in try value.text(parse) }
   }
 
-  /// Reads a list of `KEY=VALUE`, or a mapping. The value is nil for a key without one.
+  /// Reads a list of `KEY=VALUE`, or a mapping. A key without a value yields nil.
   func pairs() throws -> [(key: String, value: String?, place: Place)] {
     if !isList {
       return try entries().map { entry in (entry.key, entry.value.isNull ? nil : try entry.value.text(), entry.keyPlace)

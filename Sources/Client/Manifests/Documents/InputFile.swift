@@ -8,7 +8,7 @@ package enum InputFile {
     package var reason: String { String(cString: strerror(code)) }
   }
 
-  /// Reads a file, which may be endless, and stops once it has `limit` bytes or more.
+  /// Reads a file until its end, or until at least `limit` bytes have been read, since the input may never end.
   /// - Parameter path: nil for standard input.
   package static func read(_ path: String?, upTo limit: Int) throws(Failure) -> [UInt8] {
     let descriptor = path.map { open($0, O_RDONLY | O_CLOEXEC) } ?? STDIN_FILENO

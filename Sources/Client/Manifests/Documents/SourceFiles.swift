@@ -2,9 +2,9 @@
 package struct SourceFiles {
   /// The absolute path of the project's directory.
   package var directory = "/"
-  /// The absolute paths of the Compose files that were named, in their order.
+  /// The absolute paths of the top-level Compose files, in merge order.
   package var composeFiles: [String] = []
-  /// The absolute paths of the env files that were named in place of `.env`.
+  /// The absolute paths of the env files that were read instead of the default `.env`.
   package var environmentFiles: [String] = []
   package var profiles: [String] = []
   /// The contents of the files by absolute path, in the order in which they were read.

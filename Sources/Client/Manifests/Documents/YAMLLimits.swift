@@ -1,9 +1,9 @@
 import CYaml
 
-/// Measures a YAML text as if every alias were written out, before Yams builds any node.
+/// Limits the size that a YAML text would have with all aliases expanded. The check runs before Yams builds nodes.
 ///
-/// Yams hashes keys and frees nodes recursively, through aliases, and has no limits of its own. So this type reads the
-/// events of the libyaml inside Yams: https://pyyaml.org/wiki/LibYAML
+/// Yams has no limits of its own, and follows aliases recursively when it hashes keys and frees nodes. This type
+/// therefore uses the event parser of libyaml, which Yams bundles: https://pyyaml.org/wiki/LibYAML
 struct YAMLLimits {
   private struct Size {
     var nodes = 1
@@ -53,7 +53,7 @@ struct YAMLLimits {
     return nil
   }
 
-  /// Counts one parser event, and returns the problem if that breaks a limit.
+  /// Adds one parser event to the totals. Returns an error message if a limit is exceeded.
   private mutating func take(_ event: yaml_event_t) -> String? {
     func name(_ anchor: UnsafeMutablePointer<yaml_char_t>?) -> String? { anchor.map { String(cString: $0) } }
     switch event.type {

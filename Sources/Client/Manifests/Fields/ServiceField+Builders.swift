@@ -43,10 +43,10 @@ extension ServiceField {
 
   /// A field that may be given several times.
   /// - Parameters:
-  ///   - identity: the key by which `service update` replaces and removes an element.
-  ///   - parseIdentity: reads the identity from the value of `--NAME-rm`.
-  ///   - alias: another text by which `--NAME-rm` finds an element.
-  ///   - opposite: a list from which an update removes the element, since the two would contradict each other.
+  ///   - identity: returns the key that `service update` uses to find the element to replace or remove.
+  ///   - parseIdentity: reads that key from the value of `--NAME-rm`.
+  ///   - alias: returns a second key that `--NAME-rm` also accepts for an element.
+  ///   - opposite: a list with the opposite meaning. An update that adds an element here removes it there.
   static func list<Element: Sendable>(
     _ name: String, _ valueName: String, _ help: String, _ path: Path<[Element]>,
     _ parse: @escaping @Sendable (String) throws -> Element, identityName: String? = nil,
@@ -62,7 +62,7 @@ extension ServiceField {
       let element = try parse(text)
       let isSame: @Sendable (Element) -> Bool = { identity($0) == identity(element) }
       return { spec in
-        // Keep the element's position, so that repeating a value replaces no task.
+        // Keep the element's position, so that adding an existing value changes nothing and replaces no tasks.
         let position = spec[keyPath: path].firstIndex(where: isSame) ?? spec[keyPath: path].count
         spec[keyPath: path].removeAll(where: isSame)
         spec[keyPath: path].insert(element, at: position)

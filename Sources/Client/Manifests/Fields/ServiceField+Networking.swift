@@ -49,7 +49,7 @@ extension ServiceField {
     "bridge": .bridge, "host": .host, "none": .none,
   ]
 
-  /// - Parameter keepsDefault: whether a service that named no network stays in `default` too.
+  /// - Parameter keepsDefault: whether a service that is only implicitly in the `default` network remains in it.
   private static func join(_ name: String, keepsDefault: Bool) throws -> Change {
     if let mode = modes.first(where: { $0.key == name })?.value {
       return { ($0.task.network, $0.task.networkOf) = (mode, "") }
@@ -68,7 +68,7 @@ extension ServiceField {
     }
   }
 
-  /// Removes the service from a network or a network mode. After leaving its last network, it is in `default`.
+  /// Removes the service from a network or a network mode. A service with no networks left joins `default`.
   @Sendable private static func leave(_ name: String) -> Change {
     { spec in
       if name == "service:\(spec.task.networkOf)"

@@ -79,7 +79,7 @@ extension ServiceField {
 }
 
 extension ServiceSpec {
-  /// `startsAfterCompletion`, with a setter that also keeps each of its names in `startsAfter`.
+  /// The same as `startsAfterCompletion`, but the setter also adds and removes the names in `startsAfter`.
   fileprivate var jobs: [String] {
     get { startsAfterCompletion }
     set {

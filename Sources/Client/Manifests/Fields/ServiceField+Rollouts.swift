@@ -16,8 +16,7 @@ extension ServiceField {
         "canary": .canary(weights: [10]),
       ]
     ) { spec, strategy in
-      // If the strategy is unchanged, keep its current parameters (canary weights or keep time) instead of the
-      // defaults.
+      // Selecting the current strategy again must not reset its parameters, such as canary weights.
       if spec.update.strategy.word != strategy.word { spec.update.strategy = strategy }
     },
     value(
@@ -72,7 +71,7 @@ extension ServiceField {
 }
 
 extension ServiceSpec {
-  /// Sets a parameter of the update strategy, and throws unless that strategy is already selected.
+  /// Replaces the parameters of the update strategy. Throws if `strategy` is not of the kind already selected.
   fileprivate mutating func refine(_ strategy: UpdatePolicy.Strategy, by field: String) throws {
     let current = update.strategy.word
     guard current == strategy.word else {

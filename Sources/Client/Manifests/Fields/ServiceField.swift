@@ -52,9 +52,9 @@ package struct ServiceField: Sendable {
   package var completion: Completion?
   /// The field's key in a native file, such as `update.delay`.
   var key: String
-  /// Parses a list in a file, for a field that takes a single value on the command line.
+  /// Parses the YAML list form of a field that is a single value on the command line.
   var parseList: (@Sendable ([String]) throws -> Change)?
-  /// The noun for one `KEY=VALUE` element, for errors. If this is set, a file may give the elements as a mapping.
+  /// What error messages call one `KEY=VALUE` element. If set, a file may also write the elements as a mapping.
   var pairName: String?
 
   init(_ name: String, _ valueName: String, _ help: String, _ shape: Shape) {
@@ -65,7 +65,7 @@ package struct ServiceField: Sendable {
     key = name
   }
 
-  /// All fields, in the order in which their values are applied, so a field may depend on an earlier one.
+  /// All fields, in the order in which they are applied. A field may depend on the fields before it.
   package static let all = Section.allCases.flatMap(\.fields)
 
   /// The groups of a command's help, by title.

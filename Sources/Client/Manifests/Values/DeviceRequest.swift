@@ -5,7 +5,7 @@ package import ClusterModel
 /// https://github.com/compose-spec/compose-spec/blob/main/deploy.md#devices
 struct DeviceRequest {
   static let drivers = ["", "nvidia", "nvidia.cdi", "nvidia.runtime-hook", "amd", "cdi"]
-  /// The capabilities for which Docker chooses NVIDIA's driver if none is named.
+  /// The capabilities that make Docker choose the NVIDIA driver when the request names no driver.
   static let gpuCapabilities = ["gpu", "nvidia", "compute", "compat32", "graphics", "utility", "video", "display"]
 
   var driver = ""
@@ -17,7 +17,7 @@ struct DeviceRequest {
   static func parse(_ text: String) throws -> [String] {
     var request = DeviceRequest()
     var key = "count"
-    // A field without a key continues the previous key's list, so Docker's quotes around a list are not needed.
+    // A field without `=` adds a value to the previous key, so `device=0,1` works without Docker's extra quotes.
     for field in text.filter({ $0 != "\"" }).fields(separator: ",").map(String.init) {
       var value = field
       if field.contains("="), !CDIName.isValid(field) { (key, value) = field.keyAndValue }

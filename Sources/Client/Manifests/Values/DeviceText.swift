@@ -6,7 +6,7 @@ enum DeviceText {
     if CDIName.isValid(text) { return text }
     let usage = "use /dev/HOST[:/dev/CONTAINER[:rwm]], or a CDI name such as nvidia.com/gpu=0"
     let parts = text.fields(separator: ":")
-    // Docker's short form has the access mode in place of the container's path.
+    // Docker also accepts `/dev/HOST:rwm`, which omits the path in the container.
     if parts.count == 2, text.hasPrefix("/"), !parts[1].isEmpty, parts[1].allSatisfy("rwm".contains) {
       return try parse("\(parts[0]):\(text)")
     }

@@ -2,8 +2,8 @@
 package enum KeyValue {
   /// Validates an environment variable, and returns it unchanged.
   package static func parseEnvironment(_ text: String) throws -> String {
-    // Errors quote only the variable's name, because the rest may be a secret. The name also ends at ':' or a space, in
-    // case the '=' was mistyped.
+    // Errors quote only the variable's name, because the value may be a secret. Cut the name at ':' or a space too, so
+    // that a mistyped '=' does not expose the value.
     let name = String(text.prefix { $0 != "=" && $0 != ":" && !$0.isWhitespace })
     let (key, _) = try split(text, shown: name, what: "an environment variable", example: "LOG_LEVEL=info")
     guard !key.contains(where: \.isWhitespace) else {
@@ -23,7 +23,7 @@ package enum KeyValue {
     return pair
   }
 
-  /// - Parameter shown: the text that errors quote, if they must not quote all of `text`.
+  /// - Parameter shown: what an error message quotes instead of `text`, which may contain a secret.
   static func split(_ text: String, shown: String? = nil, what: String, example: String) throws -> (
     key: String, value: String
   ) {

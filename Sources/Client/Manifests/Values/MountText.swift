@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Parses `--mount SOURCE:/TARGET[:OPTIONS]`, where the source is a volume's name or a path of the node; `--mount
-/// type=…,target=…`; and `--tmpfs /TARGET[:size=64MiB]`.
+/// Parses `--mount SOURCE:/TARGET[:OPTIONS]`, `--mount type=…,target=…` and `--tmpfs /TARGET[:size=64MiB]`.
+/// SOURCE is a volume name, or a path on the node.
 enum MountText {
   private static let usage =
     "use VOLUME:/CONTAINER[:ro], /HOST:/CONTAINER[:ro], or type=volume|bind|tmpfs,source=…,target=/CONTAINER[,readonly]"

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The effect in Warren of an option of Docker's network drivers, from `driver_opts` or `docker network create --opt`.
+/// How Warren treats a Docker network driver option from `driver_opts` or `docker network create --opt`.
 package enum NetworkDriverOption: Equatable {
   /// The host address for published ports that specify no address. Empty means all addresses.
   case hostAddress(String)

@@ -1,4 +1,4 @@
-/// Refuses an empty path, which usually comes from a script's unset variable and would mean the working directory.
+/// Parses a path. Refuses an empty path, which usually comes from an unset variable and would be read as `.`.
 package enum PathText {
   package static func parse(_ text: String) throws -> String {
     guard !text.isEmpty, !text.contains("\0") else {

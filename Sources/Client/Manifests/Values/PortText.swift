@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Parses `--publish [[IP:]HOST:]CONTAINER[/tcp|/udp][,mode=mesh|host]`; an IPv6 address goes in brackets. Without a
-/// host port, or with 0, a manager assigns one.
+/// Parses `--publish [[IP:]HOST:]CONTAINER[/tcp|/udp][,mode=mesh|host]`. An IPv6 address goes in brackets. If the host
+/// port is omitted or 0, a manager assigns a port.
 package enum PortText {
   package static func parse(_ text: String) throws -> PublishedPort {
     let parts = text.fields(separator: ",")

@@ -10,8 +10,8 @@ package enum RunText {
     let source = String(text.prefix { $0 != ":" })
     if source == text, text.hasPrefix("/") { return Mount(kind: .volume, target: text) }
     var mount = try MountText.parse(source.hasPrefix(".") ? absolute(source) + text.dropFirst(source.count) : text)
-    // Never create the missing source of a read-only mount: an empty directory would hide the fact that the file is on
-    // another machine.
+    // Do not create a missing source for a read-only mount. The file may be on another machine, and an empty directory
+    // would hide that mistake.
     mount.createsSource = mount.kind == .bind && !mount.readOnly
     return mount
   }

@@ -10,7 +10,7 @@ enum SecretText {
   static func parseEnvironment(_ text: String) throws -> SecretReference {
     let (variable, name) = try KeyValue.split(
       text, what: "a variable and a secret's name", example: "DB_PASSWORD=db-password")
-    // The error does not quote the name, in case the user put the password itself there.
+    // The error does not quote `name`, in case the user typed the secret's value instead of its name.
     guard (try? ClusterSecret.Kind.secret.validate(name: name)) != nil else {
       throw ValueError("what follows '\(variable)=' must be the name of a secret; make one with 'warren secret create'")
     }

@@ -14,8 +14,8 @@ package struct VolumesFrom: Sendable {
     isReadOnly = match.2 == "ro"
   }
 
-  /// Converts a mount of the source container for the new one. As in Docker, `rw` does not make a read-only mount
-  /// writable, and only the source container's image fills an empty volume.
+  /// Returns the mount that the new container inherits. As in Docker, `rw` cannot make a read-only mount writable, and
+  /// the new container never copies its image's files into an empty volume.
   package func shared(_ mount: Mount) -> Mount {
     var mount = mount
     mount.readOnly = mount.readOnly || isReadOnly
