@@ -1,8 +1,8 @@
 package import ClusterModel
 package import ClusterStore
 
-/// Counts the audit records that this manager could not store, and stores one record of the gap when it can again. The
-/// calls are still served, because an owner needs `exec` most when the disk is full.
+/// Counts the audit records that this manager failed to store, and later stores one record with that count. A failure
+/// does not block the call, because an administrator needs `exec` most when the disk is full.
 package actor AuditGap {
   private static let retryDelay = Duration.seconds(5)
 
@@ -10,7 +10,7 @@ package actor AuditGap {
   private let store: ClusterStore
   private let clock: any Clock<Duration>
   private var missing: Set<AuditRecord.ID> = []
-  /// The number of missing records beyond the first `AuditRecord.mostKept`. The ids of these records are not kept.
+  /// The number of missing records whose ids did not fit in `missing`, which holds `AuditRecord.mostKept` ids.
   private var further = 0
   private var isRetrying = false
 
@@ -24,7 +24,7 @@ package actor AuditGap {
     if missing.count < AuditRecord.mostKept { missing.insert(record) } else { further += 1 }
     if isRetrying { return }
     isRetrying = true
-    // Detached, so that the retry task does not inherit the transaction reviewer of the call whose record failed.
+    // Detach, so that the retry task does not inherit the current call's `TransactionReviewer`.
     Task.detached { [weak self, clock] in
       while (try? await clock.sleep(for: Self.retryDelay)) != nil, await self?.record() == false {}
     }

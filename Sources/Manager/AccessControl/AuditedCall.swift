@@ -4,14 +4,14 @@ package import Logging
 import ManagerCore
 import NIOConcurrencyHelpers
 
-/// Writes the audit record of one call: to the store once every manager can read it, and always to this manager's log.
+/// Writes one call's audit record to this manager's log, and to the store if all managers support audit records.
 package final class AuditedCall: TransactionReviewer {
   private struct State {
     var record: AuditRecord
     /// Whether the record has been logged. It is also in the store, unless that write failed.
     var isRecorded = false
     var reviewed: AuditRecord?
-    /// Whether the call has ended. A task that the call started may outlive it, and is then no longer reviewed.
+    /// Whether the call has ended. If a Swift task outlives the call, its later transactions are not reviewed.
     var hasEnded = false
   }
 
@@ -49,7 +49,7 @@ package final class AuditedCall: TransactionReviewer {
     try disks?.review(transaction)
     guard recordsChanges, !current.isRecorded else { return }
     var record = current.record
-    // The request does not name a new context or certificate, so take the name from the transaction.
+    // The request does not contain the name of a new context or certificate, so take it from the transaction.
     if record.object.isEmpty { record.object = Self.createdObjects(in: transaction) }
     if transaction.view.supports(.verification), transaction.view.auditRecords[record.id] == nil {
       try transaction.put(record)
@@ -66,10 +66,10 @@ package final class AuditedCall: TransactionReviewer {
     log(record)
   }
 
-  /// Records a call that acts outside the store, before it starts, so that a crash cannot hide the call.
+  /// Records a call before it acts outside the store, so that a crash cannot leave the action unrecorded.
   package func begin() async { await write { $0.result = .started } }
 
-  /// Sets the record's object, for calls in which only the handler learns that object, such as the images in an
+  /// Sets the object that the record names. Used when only the handler can find out, as with the images in an uploaded
   /// archive.
   package func name(object: String) { state.withLockedValue { $0.record.object = object.clipped(toBytes: 200) } }
 
@@ -84,7 +84,7 @@ package final class AuditedCall: TransactionReviewer {
       $0 as? WarrenError ?? WarrenError($0 is CancellationError ? .cancelled : .internalError, "")
     }
     if let failure, failure.code == .permissionDenied {
-      // A refusal gets a record of its own, because the audit log has a separate limit for the number of refusals.
+      // Write a refusal as a separate record, because the audit log limits refusals separately from other records.
       if last.isRecorded { await write { $0.result = .failed } }
       return await write {
         if last.isRecorded { $0 = Self.copy(of: $0) }
@@ -108,7 +108,7 @@ package final class AuditedCall: TransactionReviewer {
     }
     log(record)
     guard store.view.supports(.verification) else { return }
-    // Detached, because the caller may have left, and this transaction needs no review.
+    // Detach, so that the write survives the call's cancellation and is not itself reviewed.
     let update = Task.detached { [store] in
       try await withDeadline(Self.writeTimeout) {
         try await store.update { transaction in

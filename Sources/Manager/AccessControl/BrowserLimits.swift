@@ -1,10 +1,10 @@
 package import ClusterModel
 import WarrenProto
 
-/// Further restricts a browser's context within the calls that `RPCPolicy` allows. The limits apply to every role,
-/// because a login is easier to steal than a context file.
+/// Restricts dashboard logins beyond what `RPCPolicy` allows. The limits apply to every role, because a browser login
+/// is easier to steal than a context file.
 package enum BrowserLimits {
-  /// A browser gets the same answers as a viewer, without variable values or commands.
+  /// Responses to a browser are filtered as for a viewer, which hides commands and the values of variables.
   package static let answerRole = IssuedContext.Role.viewer
 
   /// Refuses a request that carries a spec, or sets a field that is for administrators.

@@ -28,9 +28,9 @@ package struct CallSubject: Sendable {
 
   private(set) var targets: [Target] = []
   private(set) var command: [String] = []
-  /// An action for the audit log that is more precise than the RPC's name.
+  /// The action to write to the audit log instead of the RPC's name, if there is a more precise one.
   private var action: String?
-  /// The service or volume that the call concerns within its stack.
+  /// The service or volume that the call affects, recorded in the audit log in addition to the targets.
   private var part: String?
   /// Whether the call neither changes anything nor reads data.
   package private(set) var isHarmless = false

@@ -1,10 +1,10 @@
 package import ClusterModel
 package import ClusterStore
 
-/// Refuses the changes that add to the cluster's state while the managers' disks are full.
+/// Refuses changes that would grow the cluster's state while the managers' disks are full.
 ///
-/// With full disks, the Raft log uses its disk reserve, which lasts as long as the state does not grow. So callers may
-/// still stop and delete, and the cluster still stores reports and alerts.
+/// On a full disk the Raft log uses preallocated space, which is enough as long as the state does not grow. So callers
+/// may still stop and delete, and the cluster still stores reports and alerts.
 package struct DiskAdmission: Sendable {
   private let node: NodeID
   private let isOwnDiskFull: @Sendable () -> Bool

@@ -8,7 +8,7 @@ extension ClusterStore {
     }
   }
 
-  /// Like `follow`, but returns true as soon as `isSo` returns true.
+  /// Calls `isSo` whenever `follow` would call its body, until `isSo` returns true.
   /// - Returns: false if the task was cancelled first.
   package func until(_ filter: StoreFilter, _ isSo: (StoreView) async -> Bool) async -> Bool {
     while !Task.isCancelled {

@@ -99,8 +99,8 @@ package final class ClusterStore: Sendable {
     )
   }
 
-  /// A queued retry can still conflict with first attempts, but only once with each of them, so this limit is rarely
-  /// reached.
+  /// The most retries of one transaction. Retries run one at a time, so a retry can conflict only with the first
+  /// attempts of other transactions, once with each. This limit is therefore rarely reached.
   private static let retryLimit = 256
 
   /// Runs the transaction and proposes its changes. Returns nil after a conflict.
@@ -144,12 +144,12 @@ package final class ClusterStore: Sendable {
     return (outcome, transaction.command(at: now()), transaction.base.index)
   }
 
-  /// Whether the outcome may stem from a stale view, and must be confirmed after a read barrier.
+  /// Whether the outcome may come from a stale view, and must be confirmed after a read barrier.
   ///
   /// A transaction with changes needs no barrier, because its versions are checked when it is applied. A transaction
   /// that throws or changes nothing never reaches the log, so it needs a barrier: even a manager that considers itself
-  /// the leader may lack acknowledged writes. The exception is a leader's background work (`term` is set) that finds
-  /// nothing to do: it runs again when the state changes, so a stale result is harmless.
+  /// the leader may lack acknowledged writes. The barrier is skipped when the leader's background work (`term` is set)
+  /// changes nothing, because that work runs again on the next change of state.
   private func mayBeBehind(_ outcome: Swift.Result<some Any, any Error>, _ command: StoreCommand, in term: UInt64?)
     -> Bool
   {

@@ -1,6 +1,6 @@
 import HashTreeCollections
 
-/// The order in which objects were first stored, so that the oldest can be evicted.
+/// Tracks the order in which objects were first stored, so that the oldest can be evicted.
 struct StoreAges<ID: Hashable & Sendable>: Sendable {
   private var byNumber: TreeDictionary<UInt64, ID> = [:]
   private var first: UInt64 = 0

@@ -33,7 +33,7 @@ struct StoreCensus: Sendable, Equatable {
     task.map { $0.status.state == .running && !$0.status.isUp ? 1 : 0 } ?? 0
   }
 
-  /// Moves one object between two counts. A count of zero is removed, so that the result equals a fresh count.
+  /// Decrements the count for `old` and increments it for `new`. Zero counts are removed, to match a full recount.
   private static func move<State>(_ counts: inout [State: Int], from old: State?, to new: State?) {
     if old == new { return }
     if let new { counts[new, default: 0] += 1 }

@@ -1,9 +1,9 @@
 package import ClusterModel
 package import Raft
 
-/// One object added (`old` nil), changed, or removed (`new` nil).
+/// A change to one object: an addition (`old` is nil), an update, or a removal (`new` is nil).
 ///
-/// The enum is indirect because otherwise every element of an array would be as large as two of the largest objects.
+/// The enum is indirect, because otherwise every value would take the space of two objects of the largest kind.
 package indirect enum StoreChange: Sendable, Equatable {
   case cluster(old: Cluster?, new: Cluster?)
   case node(old: ClusterNode?, new: ClusterNode?)

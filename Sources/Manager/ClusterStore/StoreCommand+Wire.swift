@@ -31,8 +31,8 @@ extension StoreCommand {
     return try message.serializedBytes()
   }
 
-  /// Encodes the command, decodes it again, and returns both results. This keeps an undecodable command out of the log,
-  /// where it would stop every manager each time the manager starts.
+  /// Encodes the command and checks that it can be decoded. Returns the bytes and the decoded command. An undecodable
+  /// command in the log would stop every manager, and would do so again after each restart.
   func proven() throws -> (bytes: [UInt8], read: StoreCommand) {
     let bytes = try serialized()
     do { return (bytes, try StoreCommand(serialized: bytes, index: 0)) } catch {

@@ -13,7 +13,7 @@ package struct StoreCommand: Sendable {
 }
 
 extension StoreTransaction {
-  /// Returns the command to propose. It is empty if nothing changed, because checks alone are not worth a log entry.
+  /// Returns the command to propose. It is empty if nothing changed, since version checks alone need no log entry.
   func command(at now: Timestamp) -> StoreCommand {
     var command = StoreCommand(proposedAt: now)
     var changed = false
@@ -35,7 +35,7 @@ extension StoreObject {
     switch view[keyPath: table][ID(id)] {
     case let new? where new != old: return .put(new, expected: expected)
     case nil where old != nil: return .remove(key, expected: expected)
-    // An object that was put unchanged is checked too, because the other changes may depend on it.
+    // Check the version of an unchanged object too, because the transaction's other changes may depend on it.
     case .some: return .check(key, expected: expected)
     case nil: return nil
     }

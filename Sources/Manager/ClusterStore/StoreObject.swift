@@ -63,9 +63,9 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
   /// Updates the kind's secondary indexes after an object was added (`old` nil), changed or removed (`new` nil).
   static func reindex(_ view: inout StoreView, old: Self?, new: Self?)
 
-  // The operations on an object whose type is known only at run time. All kinds share one implementation, but as
-  // protocol requirements they are specialized for each kind. Unspecialized code would look up at run time how to copy
-  // an object.
+  // The following requirements serve code that knows an object's type only at run time. All kinds share one
+  // implementation, but making them protocol requirements lets the compiler specialize it for each kind. Unspecialized
+  // code would have to look up how to copy an object at run time.
 
   /// Returns the stored object's version; 0 if it does not exist.
   static func version(of id: String, in view: StoreView) -> UInt64
@@ -73,7 +73,7 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
   func owner(of key: String, in view: StoreView) -> StoreObjectKey?
   static func drop(_ id: String, from view: inout StoreView) -> StoreChange?
   func store(in view: inout StoreView, at now: Timestamp) -> StoreChange
-  /// Returns the change that turns the object in `base` into the one in `view`; nil if it is in neither.
+  /// Returns the difference in one object from `base` to `view`, or nil if neither view has the object.
   static func change(of id: String, from base: StoreView, to view: StoreView) -> StoreCommand.Change?
 }
 
@@ -260,8 +260,8 @@ extension ClusterOperation: StoreObject {
     default: .operations
     }
   }
-  /// An operation's unique keys make concurrent starts of the same operation conflict. The losing call retries, and
-  /// finds the operation that the other call started.
+  /// Keys that make two concurrent starts of the same operation conflict. The call that loses retries, and then finds
+  /// the operation that the other call started.
   package var uniqueKeys: [String] {
     switch work {
     case _ where isFinished: []

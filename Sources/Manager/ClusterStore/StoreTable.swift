@@ -5,18 +5,18 @@ package import HashTreeCollections
 ///
 /// The table is a persistent hash tree: a copy is free, and a later change copies only the path to the changed leaf.
 ///
-/// The trees' types do not mention `Object`. Other modules call the table without specializing it, and a generic tree
-/// would then look up its types' metadata at every step.
+/// The underlying dictionaries are deliberately not generic over `Object`. Other modules call the table without
+/// specialization, so generic dictionaries would look up type metadata at every step.
 package struct StoreTable<Object: StoreObject>: Sendable {
-  /// Boxes an object. A change copies up to 32 siblings on each level of the tree, and boxing makes each copy a
-  /// reference instead of a whole object.
+  /// Stores an object by reference. A change copies up to 32 entries on each level of the tree, and copying a reference
+  /// is cheaper than copying an object.
   private final class Row: Sendable {
     let object: Object
 
     init(_ object: Object) { self.object = object }
   }
 
-  /// Every value is a `Row`.
+  /// The rows by object ID. The values are type-erased, but each is a `Row`.
   package typealias Rows = TreeDictionary<String, any AnyObject & Sendable>
 
   private var rows: Rows = [:]

@@ -17,8 +17,8 @@ package struct StoreTransaction {
     view = base
   }
 
-  /// Adds an object (its `meta.version` is 0) or replaces it (its `meta.version` is the one in the view). Putting an
-  /// unchanged object writes nothing.
+  /// Adds or replaces an object. Its `meta.version` must be 0 to add it, or must match the stored version to replace
+  /// it. Putting an unchanged object writes nothing.
   ///
   /// The store sets the version and the timestamps.
   /// - Throws: `WarrenError` `.conflict` if the caller's copy is stale or the object is gone; `.alreadyExists` if its
@@ -38,8 +38,8 @@ package struct StoreTransaction {
     view.set(object)
   }
 
-  /// Raises the cluster's feature level, or throws if a manager does not support `level`. Every `put` calls this, so it
-  /// also covers the leader's own writes.
+  /// Raises the cluster's feature level, or throws if a manager does not support `level`. Every `put` calls this, so
+  /// the check applies to the leader's own writes as well as to API requests.
   package mutating func raiseFeatureLevel(to level: FeatureLevel) throws {
     guard level > .base, var cluster = view.cluster, cluster.featureLevel < level else { return }
     try level.require(ofManagersAmong: view.nodes)
@@ -50,7 +50,7 @@ package struct StoreTransaction {
     try put(cluster)
   }
 
-  /// Removes an object; it must exist and the caller's copy must be the newest.
+  /// Removes an object. Throws if the object does not exist, or if the version of `object` is stale.
   package mutating func remove<Object: StoreObject>(_ object: Object) throws {
     guard let current = view[keyPath: Object.table][object.id] else { throw Self.gone(object) }
     try checkVersion(of: object, current: current)

@@ -2,17 +2,17 @@ package import ClusterModel
 import Raft
 
 extension StoreView {
-  /// The number of request records that are kept regardless of their age.
+  /// The number of `RequestRecord`s that are always kept, however old they are.
   package static let requestLimit = 4096
-  /// Records beyond `requestLimit` are kept until they reach this age, which is twice as long as clients keep retrying
-  /// a request.
+  /// How long a request record is kept once there are more than `requestLimit`. This is twice as long as a client keeps
+  /// retrying a request.
   package static let requestAge: Duration = .seconds(10)
-  /// The hard limit on request records, so that calls cannot fill the memory. It allows 1,600 a second for
-  /// `requestAge`.
+  /// The hard limit on request records, which bounds their memory use. At up to 1,600 requests per second, each record
+  /// is still kept for `requestAge`.
   package static let youngRequestLimit = 16_384
 
   /// Applies one command. The result depends only on the view and the command, so every manager reaches the same state.
-  /// - Throws: if an expected version or a unique key conflicts. Only `index` changes then.
+  /// - Throws: if an expected version or a unique key conflicts. The view is then unchanged, except for `index`.
   mutating func apply(_ command: StoreCommand, index newIndex: LogIndex) throws(StoreRejection) -> [StoreChange] {
     index = newIndex
     // Run all checks first, so that a rejection needs no rollback and thus no copy of the view.
@@ -34,8 +34,8 @@ extension StoreView {
     return changes
   }
 
-  /// The audit record to evict, if there are too many. Records are evicted when a command is applied, not in the
-  /// transaction, because concurrent calls would all conflict over the oldest record.
+  /// The audit record to evict, if there are too many. Eviction happens when a command is applied. If transactions did
+  /// it, concurrent calls would all try to remove the same oldest record, and conflict.
   private var surplusAuditRecord: AuditRecord.ID? {
     if auditAges.count > AuditRecord.mostKept { return auditAges.oldest }
     return refusalAges.count > AuditRecord.mostRefusals ? refusalAges.oldest : nil

@@ -6,8 +6,8 @@ import WarrenProto
 
 /// The encoding of snapshots: `warren.v1.StoreSnapshot`. Equal views encode to equal bytes.
 extension StoreView {
-  /// The snapshot's format number, which rises with the cluster's feature level. A release below that level then
-  /// refuses the snapshot or backup instead of ignoring unknown fields. Each format only adds to the one before.
+  /// The snapshot format number rises with the cluster's feature level, so that an older release rejects a newer
+  /// snapshot or backup instead of ignoring its unknown fields. Each format is a superset of the previous format.
   private static func format(at level: FeatureLevel) -> UInt32 { 1 + level.rawValue }
 
   package func encodeSnapshot() throws -> [UInt8] {

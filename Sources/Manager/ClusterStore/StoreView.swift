@@ -64,7 +64,7 @@ extension StoreView {
   package func tasksAndRuns(ofService id: ServiceID) -> [ClusterTask] {
     tasksByService[id].compactMap { tasks[$0] }
   }
-  /// Returns the tasks that fill the service's slots, without its runs.
+  /// Returns the tasks that fill the service's slots. One-off commands and scheduled job runs are excluded.
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { tasksAndRuns(ofService: id).filter { $0.run == nil } }
   package func runs(ofService id: ServiceID) -> [ClusterTask] { tasksAndRuns(ofService: id).filter { $0.run != nil } }
   /// Every task placed on the node, whatever its state.

@@ -1,8 +1,8 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// The stream of the events that follow the view returned by the same `ClusterStore.watch` call. Each event that
-/// matches the filter arrives once, in order. A watch has one reader.
+/// A stream of store events, for a single reader. `ClusterStore.watch` returns a view and a watch. The watch delivers
+/// each later event that matches the filter, once and in order.
 ///
 /// A reader that leaves more than `limit` changes unread gets an error, and must start over with a new view and watch.
 package final class StoreWatch: AsyncSequence, Sendable {
@@ -52,7 +52,7 @@ package final class StoreWatch: AsyncSequence, Sendable {
     }
   }
 
-  /// Delivers an event if it matches the filter. Returns false if the watch has ended, and the store can drop it.
+  /// Delivers an event if it matches the filter. Returns false if the watch has ended, so the store can drop the watch.
   func deliver(_ event: StoreEvent) -> Bool {
     let isWanted = event.changes.contains(where: filter.matches)
     let (reader, batch, open): (CheckedContinuation<[StoreEvent], any Error>?, [StoreEvent], Bool) =

@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// A hook that sees every transaction of one API call before it is proposed, whichever code runs the transaction.
+/// A hook that inspects every transaction made during an API call, before the transaction is proposed to Raft.
 package protocol TransactionReviewer: Sendable {
   /// See `StoreTransaction.caller`.
   var caller: String { get }
 
-  /// Called for each attempt that changes something. It may add to the transaction, or throw to refuse it.
+  /// Called for each attempt of a transaction that has changes. The reviewer may add changes, or throw to refuse them.
   func review(_ transaction: inout StoreTransaction) throws
-  /// Called when the transaction that was reviewed last has been stored.
+  /// Called after the most recently reviewed transaction has been stored.
   func committed()
 }
 

@@ -14,8 +14,8 @@ package import Protection
 import ServiceLifecycle
 import Stacks
 
-/// Runs the leader's work: dispatching to workers, the control loops and Raft membership. Everything is created anew
-/// for each leadership, so that no state carries over from an earlier one.
+/// Runs the leader's work: dispatching to workers, the control loops and Raft membership. All of it is recreated each
+/// time this manager becomes the leader, so that no state carries over from an earlier term.
 package final class LeaderDuties: Service {
   private let store: ClusterStore
   private let log: RaftMember
@@ -55,7 +55,7 @@ package final class LeaderDuties: Service {
   /// Nil while this manager does not lead.
   package var activeDispatcher: Dispatcher? { current.withLockedValue { $0 } }
 
-  /// Waits until this manager has started the duties of its new leadership.
+  /// Waits until this manager, having become the leader, has started the leader's work.
   /// - Throws: `unavailable` if that takes too long, or the leadership has ended.
   package func begun() async throws {
     let deadline = ContinuousClock.now + .seconds(2)
@@ -75,15 +75,14 @@ package final class LeaderDuties: Service {
     await cancelWhenGracefulShutdown {
       var duties: Task<Void, Never>?
       for await leadership in self.log.leadershipChanges() {
-        // The duties of an earlier term must end before the next term's begin.
+        // Stop the previous term's work, and wait for it to end, before starting the next term's work.
         duties?.cancel()
         await duties?.value
         duties = leadership.isLeader ? Task { await self.serve(leadership) } : nil
       }
       duties?.cancel()
       await duties?.value
-      // Wait for the shutdown. If the log has failed, an early return from this service would be reported instead of
-      // the log's error.
+      // Wait for the shutdown. If the Raft log has failed, an early return would be reported and hide that error.
       try? await gracefulShutdown()
     }
   }
@@ -92,7 +91,7 @@ package final class LeaderDuties: Service {
     logger.notice("leadership.begun", metadata: ["term": "\(leadership.term)"])
     let grantor = LeaderGrantor(store: store) { [log] in
       _ = try await log.readBarrier()
-      // A barrier also succeeds on a follower, so check the leadership too.
+      // A read barrier also succeeds on a follower, so check that this manager still leads.
       let now = log.leadership
       guard now.isLeader, now.term == leadership.term else {
         throw WarrenError(.unavailable, "the leader changed; retry the request")
@@ -149,7 +148,7 @@ package final class LeaderDuties: Service {
         group.addTask { await BackupLoops(context: backups, loops: loops).run() }
       }
       group.addTask { [store] in
-        // This update also waits until the view has everything that earlier leaders committed.
+        // Release the volume locks of earlier terms. This also waits until the view has all earlier commits.
         await LeaderLoop("unlock-volumes", in: loops, retryDelay: .seconds(1)).run {
           try await store.update { try $0.unlockVolumes { $0.term != leadership.term } }
           return .done

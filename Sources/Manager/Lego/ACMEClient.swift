@@ -19,7 +19,6 @@ extension ACMEClient {
 /// The result of an order. All keys and certificates are in PEM format.
 package enum OrderResult: Sendable {
   case issued(chain: String, key: String)
-  /// The server did not know the account key, so lego registered a new key. The order must be repeated with the new
-  /// key.
+  /// The server did not know the account key, so lego registered a new key. Repeat the order with that key.
   case registered(accountKey: String)
 }

@@ -5,8 +5,8 @@ import SystemPackage
 
 /// Runs lego 4.9 or later, unprivileged, in an in-memory directory that exists for the duration of one order.
 package struct Lego: ACMEClient {
-  /// The user that lego runs as. Debian reserves this ID, so no other process runs under it and can read lego's
-  /// environment. That would not hold for `nobody`.
+  /// The user ID that lego runs as. Other processes with the same ID could read lego's environment, so this is an ID
+  /// that Debian reserves, rather than `nobody`.
   private static let user: UInt32 = 65533
   private static let mostBytes = 64 << 10
   private let clock = ContinuousClock()

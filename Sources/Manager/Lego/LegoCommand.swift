@@ -17,8 +17,7 @@ struct LegoCommand {
   var register: [String] { ["accounts", "register"] + common }
 
   private var challenge: [String] {
-    // With a web root, lego does not open a port. Nothing serves that directory, because every node computes the
-    // challenge response itself.
+    // The web root only keeps lego from opening a port. It is never served: each node computes the response itself.
     guard let dns = order.dns else { return ["--http", "--http.webroot=."] }
     let options = ["--dns=\(dns.provider)"] + dns.resolvers.map { "--dns.resolvers=\($0)" }
     guard dns.skipsPropagationCheck else { return options }

@@ -39,7 +39,8 @@ package struct OrderError: Error, Equatable {
     let start = lines.lastIndex { $0.prefixMatch(of: time) != nil } ?? 0
     var text = String(lines[start...].joined(separator: " ").trimmingPrefix(time))
     let cause = Self.cause(of: text.lowercased(), usesDNS: order.dns != nil)
-    // Providers quote their requests, so redact the variables. URLs encode values, so drop URL logins and queries too.
+    // DNS providers' errors quote their requests, so redact the secret variables. A URL may contain them in encoded
+    // form, so also remove the login and query of each URL.
     for (name, value) in order.variables.sorted(by: { $0.value.count > $1.value.count }) where value.count > 3 {
       text.replace(value, with: "$\(name)")
     }

@@ -3,8 +3,8 @@ package import ClusterModel
 import Foundation
 
 /// Asks an ACME server when it wants a certificate renewed: https://www.rfc-editor.org/rfc/rfc9773
-///
-/// lego asks only during a renewal, and Debian's lego never does. The request needs no account.
+/// Warren makes this request itself, because lego asks only during a renewal, and Debian's lego never asks. The request
+/// needs no account.
 package struct RenewalQuery: Sendable {
   private struct Answer: Decodable {
     struct Window: Decodable {
@@ -20,7 +20,7 @@ package struct RenewalQuery: Sendable {
 
   package init(authorityKeyID: [UInt8], serial: [UInt8]) {
     self.authorityKeyID = authorityKeyID
-    // As in DER, a zero byte is prepended if a leading 1 bit would make the serial negative.
+    // As in DER, prepend a zero byte if the top bit is set, so that the serial number is not read as negative.
     self.serial = (serial.first ?? 0 >= 0x80 ? [0] : []) + serial
   }
 

@@ -24,7 +24,7 @@ package struct APIServer: Service {
   package struct Network: Sendable {
     package let listener: TCPListener
     package let gate: ConnectionGate
-    /// The listener on the usual API port, if `listener` is on the second port.
+    /// Listens on the default API port and forwards to `listener`. Set only if `listener` uses the alternative port.
     package let firstPort: YieldingListener?
 
     package init(listener: TCPListener, firstPort: YieldingListener? = nil, gate: ConnectionGate) {
@@ -37,11 +37,11 @@ package struct APIServer: Service {
   /// An upper bound on the time for an accepted connection to reach its server, even on a busy machine.
   private static let timeToBeTaken = Duration.milliseconds(300)
 
-  /// The one event loop for all connections, which saves a thread wake-up for each part of a call. `CallObserver` moves
-  /// calls that may take long off this loop, so that they do not delay the others.
+  /// All connections share one event loop, which avoids waking another thread for each step of a call. `CallObserver`
+  /// moves potentially slow calls off this loop, so that they do not delay other calls.
   private static let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
-  /// The stream limit of a connection: enough for all the operations that a worker may run at once, and its session.
+  /// The HTTP/2 stream limit per connection: enough for a worker's session plus all its concurrent operations.
   static let mostStreams = OperationKind.allCases.map(\.limit).reduce(16, +)
 
   /// How long a shutdown waits for cancelled calls to end.
@@ -107,9 +107,8 @@ package struct APIServer: Service {
     let address = network?.firstPort?.name ?? network?.listener.name ?? "none"
     logger.info("api.serving", metadata: ["socket": "\(listener.path)", "address": "\(address)"])
     let (stops, stop) = AsyncStream.makeStream(of: Void.self)
-    // The servers run in unstructured tasks, because a server that stops drops the connection that it is accepting, and
-    // NIO then crashes (swift-nio 3481). So a shutdown first refuses new connections, then stops the servers, and only
-    // then cancels the server tasks.
+    // NIO crashes if a server stops while accepting a connection (swift-nio 3481). So the servers run in unstructured
+    // tasks, and a shutdown first refuses new connections, then stops the servers, and only then cancels the tasks.
     let executor = EventLoopExecutor(Self.loop.next())
     let serving = servers.map { server in Task(executorPreference: executor) { try await server.serve() } }
     // Yields each server's result, or nil when the shutdown gives up on the remaining calls.
@@ -168,11 +167,10 @@ package struct APIServer: Service {
     HTTP2ServerTransport.Posix(
       listeningSocketDescriptor: Int(descriptor), transportSecurity: .plaintext,
       config: .defaults { config in
-        // gRPC closes the stream of a larger request without a status, so our clients check the size first.
+        // gRPC rejects a larger request by closing the stream without a status, so our clients check the size first.
         config.rpc.maxRequestPayloadSize = RequestLimit.mostBytes
         config.http2.maxConcurrentStreams = mostStreams
-        // Only authenticated peers can fill this window: `ConnectionGate` limits the bytes that unauthenticated peers
-        // may send.
+        // Unauthenticated peers cannot fill this window, because `ConnectionGate` limits how much they may send.
         config.http2.targetWindowSize = ManagerReach.windowSize
         config.connection.flushCoalescing = nil
         config.channelDebuggingCallbacks.onAcceptHTTP2Stream = { stream in

@@ -5,8 +5,8 @@ import Metrics
 import NIOConcurrencyHelpers
 import WarrenAPI
 
-/// The outermost interceptor. It moves every call except brief ones off the connection's event loop, converts errors to
-/// gRPC statuses, and records metrics.
+/// The outermost interceptor. It moves potentially slow calls off the connection's event loop, converts errors to gRPC
+/// statuses, and records metrics.
 struct CallObserver: ServerInterceptor {
   let logger: Logger
   /// Whether calls are being ended because the server stops.
@@ -78,7 +78,7 @@ struct CallObserver: ServerInterceptor {
       }
     }
 
-    /// Logs an internal error in full, since its details may be confidential, and returns a reference to the log line.
+    /// Logs an internal error, and returns an id for the log line. The caller gets no details, as they may be secret.
     private func logged(_ error: any Error) -> String {
       let reference = Identifier<Call>.random().rawValue
       observer.logger.error(

@@ -1,10 +1,10 @@
 import NIOCore
 import NIOHTTP2
 
-/// Flushes a connection's HTTP/2 handler before the handler learns that the socket is writable again.
+/// Flushes the HTTP/2 handler just before it is told that the socket is writable again.
 ///
-/// grpc-swift defers flushes during a read, so control frames can be buffered and not yet flushed at that moment.
-/// swift-nio-http2 1.46 then sends data frames ahead of them, and asserts in a debug build.
+/// grpc-swift defers flushes during a read, so control frames may still be buffered at that point. swift-nio-http2 1.46
+/// would then send data frames ahead of the control frames, and fail an assertion in a debug build.
 final class ControlFrameFlush: ChannelInboundHandler {
   typealias InboundIn = NIOAny
 

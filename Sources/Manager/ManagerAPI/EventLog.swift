@@ -19,7 +19,7 @@ package struct EventLog: Service {
   private let directory: String
   private let now: @Sendable () -> Timestamp
   private let updates = AsyncStream<ClusterStore.Update>.makeStream()
-  /// How many updates `take` has accepted, and how many of those have been written.
+  /// How many updates `take` has queued, and how many of them have been written.
   private let counts = NIOLockedValueBox((taken: 0, written: 0))
   private let incidents = NIOLockedValueBox(RecentIncidents())
   /// The last Raft entry that was recorded before this process started, and how many of its events were written.
@@ -37,7 +37,7 @@ package struct EventLog: Service {
 
   /// Queues a store update for writing. The store calls this as its observer.
   @Sendable package func take(_ update: ClusterStore.Update) {
-    // Skip replayed entries. Indexes restart lower after a restore, so compare times too, allowing for clock skew.
+    // Skip replayed entries. A restore resets indexes, so also compare timestamps, allowing 5 s of clock skew.
     if case .applied(let event) = update, let last, event.index < last.index, event.at - last.at < .seconds(5) {
       return
     }
@@ -65,7 +65,7 @@ package struct EventLog: Service {
     }
   }
 
-  /// Waits until all queued updates are written, so that a command sees the events of the previous command.
+  /// Waits until all queued updates are written, so that a reader sees the events that the last command caused.
   func catchUp() async throws {
     let taken = counts.withLockedValue(\.taken)
     // Give up after five seconds, since a disk may hang.

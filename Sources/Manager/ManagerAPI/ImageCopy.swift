@@ -1,7 +1,7 @@
 import ClusterModel
 import ImageArchives
 
-/// Copies a loaded image to a node, from the first source whose copy matches the image's record.
+/// Copies an image that a user loaded to another node, from the first node that has the recorded version.
 struct ImageCopy: Sendable {
   private struct Offer: Sendable {
     let node: NodeID
@@ -12,11 +12,10 @@ struct ImageCopy: Sendable {
   let record: ImageRecord?
   let sources: [NodeID: any NodeOperations]
 
-  /// The number of attempts is small, because each may transfer the whole image, and the fault may lie with the
-  /// destination.
+  /// Few attempts are made, because each may transfer the whole image, and the destination may be at fault.
   private static let mostAttempts = 3
 
-  /// A copy that fails is repeated from another source, so that one node cannot withhold an image.
+  /// Copies the image. After a failure it tries another source node, so that one bad node cannot block the copy.
   /// - Returns: false when no source offers the image.
   func run(to destination: any NodeOperations, onStart: (NodeID) async throws -> Void) async throws -> Bool {
     var failed: Set<NodeID> = []

@@ -3,7 +3,7 @@ import ClusterSecurity
 import WarrenAPI
 import WarrenProto
 
-/// Refuses a joining machine whose API version or clock does not fit the cluster, before anything is stored about it.
+/// Refuses a joining machine with an incompatible API version or a wrong clock, before anything about it is stored.
 enum JoinerCheck {
   static func check(
     _ request: Warren_V1_JoinClusterRequest, of node: ClusterNode, by manager: ManagerAPI.Identity, now: Timestamp

@@ -12,8 +12,8 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Forwards to the leader the calls that only it can answer: those that need the workers' sessions or the leader's view
-/// of the other managers. Other reads and writes are served locally, since Raft carries them to the leader.
+/// Forwards calls to the leader if they need the workers' sessions or the leader's view of the other managers. All
+/// other calls are handled locally, because Raft itself forwards their reads and writes to the leader.
 package struct LeaderForwarding: ServerInterceptor {
   private let store: ClusterStore
   private let log: RaftMember
@@ -101,7 +101,7 @@ package struct LeaderForwarding: ServerInterceptor {
     _ request: StreamingServerRequest<Input>, _ method: MethodDescriptor, _ writer: RPCWriter<Output>,
     _ dial: ManagerDial
   ) async throws -> Metadata {
-    // Errors are returned as a result, so that `dial` does not retry: the caller's messages are already consumed.
+    // Return errors in a `Result`, so that `dial` does not retry. The request stream has already been consumed.
     let outcome: Swift.Result<Metadata, any Error>
     do {
       outcome = try await dial.call { client, options in
@@ -127,15 +127,14 @@ package struct LeaderForwarding: ServerInterceptor {
         throw WarrenError(
           .unavailable, "the connection to the leader was lost in the middle; it may have ended; try again")
       }
-      // Rebuild the error without its metadata: the headers of the leader's connection would break the caller's
-      // connection.
+      // Drop the error's metadata: headers from the leader's connection would break the caller's connection.
       throw RPCError(WarrenError(error))
     }
   }
 }
 
 extension StoreView {
-  /// Whether this request's handler must query the nodes. True if the request names a service that this view lacks.
+  /// Whether handling the request requires querying the nodes. Assumes so if the request names an unknown service.
   fileprivate func concernsData(_ message: some Sendable) -> Bool {
     func asks(_ specs: [Warren_V1_ServiceSpec]) -> Bool {
       let specs = specs.compactMap { try? ServiceSpec(wire: $0) }

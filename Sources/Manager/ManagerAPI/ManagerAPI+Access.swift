@@ -42,8 +42,8 @@ extension ManagerAPI {
         try ContextRules.add(record, issuedWith: call?.serial, now: store.now(), in: &transaction)
       }
     } catch  where role == .admin && call?.caller == .local && request.stacks.isEmpty {
-      // Root on a manager must be able to get a context even if the store is unwritable. The context is then recorded
-      // on its first use.
+      // Ignore the error: root on a manager must be able to get a client certificate even if the store is unwritable.
+      // The certificate is then recorded on its first use.
     }
     return try .with {
       $0.issued = try issued.wire

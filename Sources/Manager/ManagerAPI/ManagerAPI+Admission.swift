@@ -48,7 +48,7 @@ extension ManagerAPI {
     return try .with {
       $0.issued = try issued.wire
       $0.sealingKeys = issued.sealingKeys?.text ?? ""
-      // The list includes the joining node, if it is a manager.
+      // If the joining node is a manager, `joinManagers` already includes it.
       $0.managers = joinManagers
       $0.clusterID = view.cluster?.id.rawValue ?? ""
       $0.version = identity.version

@@ -16,8 +16,8 @@ extension ManagerAPI {
     request: Warren_V1_GetStatusRequest, context: ServerContext
   ) async throws -> Warren_V1_GetStatusResponse {
     var draft = StoreTransaction(base: try await currentView())
-    // A context exported by an older version has no record. Add a record to this draft transaction, which is never
-    // committed.
+    // The store has no record of a client context that an older version exported. Add one to the draft transaction,
+    // which is never committed, so that the conditions also cover the caller's certificate.
     if let caller = AuthorizedCall.current?.certificate, !caller.identity.role.isNode {
       try NodeReports.record(context: caller.identity.node.rawValue, caller.certificate, in: &draft)
     }

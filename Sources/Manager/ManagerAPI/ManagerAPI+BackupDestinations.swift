@@ -57,7 +57,7 @@ extension ManagerAPI {
     request: Warren_V1_BackupSelection, response: RPCWriter<Warren_V1_BackupSnapshot>, context: ServerContext
   ) async throws {
     let destinations = try await currentView().findBackupDestinations(request.destination)
-    // Fall back to the given name, because the volume may have been deleted.
+    // A deleted volume may still have backups, so use the requested name as it is if no volume matches.
     let name = request.volume.isEmpty ? "" : try store.view.volumeIfAny(request.volume)?.backupName ?? request.volume
     try await context.whileConnected {
       for destination in destinations {

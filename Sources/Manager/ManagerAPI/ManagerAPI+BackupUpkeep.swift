@@ -8,7 +8,6 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// The calls that check, repair and prune backups, and run drills.
 extension ManagerAPI {
   package func checkBackups(
     request: Warren_V1_CheckBackupsRequest, response: RPCWriter<Warren_V1_BackupProgress>, context: ServerContext

@@ -57,9 +57,9 @@ extension ManagerAPI {
     return Warren_V1_SignalTaskResponse()
   }
 
-  /// Runs `body` against the task's node. The node, not the manager, checks the task's state, because the node learns
-  /// of changes first.
-  /// - Parameter text: the request's free text. Its size is limited, because a large message would end the session.
+  /// Runs `body` with the operations of the task's node. Checking the task's state is left to that node, which sees
+  /// state changes before the manager does.
+  /// - Parameter text: the request's path or signal. Its size is limited, since a large message would end the session.
   private func onNode<Result: Sendable>(
     of id: String, naming text: String = "", _ context: ServerContext,
     _ body: @escaping @Sendable (any NodeOperations, TaskID) async throws -> Result

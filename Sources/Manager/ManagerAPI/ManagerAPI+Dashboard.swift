@@ -18,7 +18,6 @@ package protocol DashboardServing: Sendable {
   func waitUntilServing() async throws
 }
 
-/// The dashboard, and the logins of browsers.
 extension ManagerAPI {
   /// Needs no request id: a repeated call changes nothing.
   package func enableDashboard(

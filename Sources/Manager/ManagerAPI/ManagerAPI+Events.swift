@@ -32,7 +32,7 @@ extension ManagerAPI {
   ) async throws {
     let view = try await currentView()
     try await eventLog.catchUp()
-    // For the time before the event log begins, events can be reconstructed only from objects that still exist.
+    // Events from before the log's oldest entry are reconstructed from the objects that are still in the store.
     let oldest = try await eventLog.oldestTime() ?? store.now()
     let earlier = view.rememberedEvents.filter { event in
       let time = Timestamp(wire: event.at)

@@ -18,7 +18,7 @@ extension ManagerAPI {
       let command = try Self.command(start)
       let task = try target(of: start, in: try await currentView())
       if command.isDetached, let node = task.nodeID { try requireCurrentVersion(of: node, to: "detach a command") }
-      // A misplaced `start` message ends the input, as if the client had closed it.
+      // A second `start` message is treated as the end of the client's input.
       let input = AsyncStream<ExecInput> {
         while let message = try? await requests.next() {
           if let input = try? ExecInput(wire: message) { return input }
@@ -33,8 +33,8 @@ extension ManagerAPI {
     }
   }
 
-  /// Refuses a node whose worker is too old: that worker would ignore a new field of the request, and so perform the
-  /// wrong action.
+  /// Throws if the node runs an older version of Warren. Such a node would ignore the newer fields of the request, and
+  /// so perform the wrong action.
   func requireCurrentVersion(of node: NodeID, to action: String) throws(WarrenError) {
     if store.view.featureLevel(of: node) >= .verification { return }
     throw WarrenError(.failedPrecondition, "node \(node) is too old to \(action); upgrade Warren there")

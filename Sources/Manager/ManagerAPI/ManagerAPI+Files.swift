@@ -15,7 +15,7 @@ extension ManagerAPI {
     let first = try await requests.next() ?? .init()
     let sync = try FileSync(wire: first.sync)
     try sync.validate()
-    // Receive everything first, so that a slow client cannot keep the volume's users stopped.
+    // Receive all files first, so that a slow upload cannot keep the services that use the volume stopped.
     let contents = try await sync.receive { write in
       while let message = try await requests.next() { try await write(Array(message.chunk)) }
     }

@@ -46,8 +46,8 @@ extension ManagerAPI {
     let named = Set(request.references.compactMap { try? ImageReference($0) }.flatMap(\.storedNames))
     var chosen = unused.filter { named.contains($0.reference) }
     if request.references.isEmpty {
-      // Pruning a single node is meant to free space on that node, so a needed image may be removed if another node has
-      // a copy.
+      // When only one node is pruned, the aim is to free space there. So even an image that a service needs may be
+      // removed, provided that another node has a copy.
       let spare = request.allNodes ? [] : await recordedImages(onNodesOtherThan: node)
       let uses = ImageUses(store.view)
       chosen = unused.filter { uses.user(of: $0.reference) == nil || spare.contains($0.reference) }
@@ -67,7 +67,7 @@ extension ManagerAPI {
     return answer
   }
 
-  /// The recorded images that another node confirms it still has.
+  /// Returns the images that have a record and that a node other than `pruned` still lists when asked.
   private func recordedImages(onNodesOtherThan pruned: NodeID) async -> Set<String> {
     let records = store.view.images
     var confirmed: Set<String> = []

@@ -7,7 +7,6 @@ import Stacks
 import WarrenAPI
 package import WarrenProto
 
-/// Pulls an image on a node, for the user or for the next deploy of services.
 extension ManagerAPI {
   package func pullImage(
     request: Warren_V1_PullImageRequest, response: RPCWriter<Warren_V1_PullImageProgress>, context: ServerContext
@@ -42,7 +41,7 @@ extension ManagerAPI {
     }
   }
 
-  /// Refuses to pull over a built or loaded image, since someone else may own the same name in the registry.
+  /// Throws if the pull would replace a built or loaded image. The registry's image of that name may be a stranger's.
   private func requireRegistryOrigin(
     of image: String, for services: [String], asking node: any NodeOperations, login: RegistryLogin?
   ) async throws {
@@ -68,8 +67,8 @@ extension ManagerAPI {
   {
     let users = users(of: image, among: services)
     if users.isEmpty { return }
-    // The same image has different digests in an archive and in its registry. That difference alone is no reason to
-    // replace a container.
+    // An image loaded from an archive has a different digest than the same image in its registry. Ask the node which
+    // running digests are really outdated, so that containers are not replaced needlessly.
     var query = TagQuery(reference: ContainerSpec(image: image).image(pinnedTo: digest))
     query.skipsTags = true
     query.includesLoaded = true

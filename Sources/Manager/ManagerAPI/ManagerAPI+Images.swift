@@ -75,7 +75,7 @@ extension ManagerAPI {
     return .with { $0.found = found }
   }
 
-  /// Loads an archive on a node. The records come from the archive itself, since a worker could report any digest.
+  /// Loads an archive on a node. Records the digests in the archive itself, since a worker could report false ones.
   private func load(
     _ archive: AsyncThrowingStream<[UInt8], any Error>, on node: NodeID, _ operations: any NodeOperations
   ) async throws -> [NodeImage] {
@@ -100,7 +100,7 @@ extension ManagerAPI {
     return images
   }
 
-  /// Lists the node's images, and passes them to `ImageRecords.noteMove`.
+  /// Updates the `known` image records after their tag has moved to another image on the node.
   func noteMove(of known: [ImageRecord], on node: NodeID, _ operations: any NodeOperations) async throws {
     if known.isEmpty { return }
     let images = try await operations.listImages()
@@ -137,7 +137,7 @@ extension ManagerAPI {
     if supply == .own { try await response.write(.init()) }
     guard case .copy(let source) = supply else { return }
     let copy = imageCopy(of: source, to: id, in: view)
-    // Answer at once: a node falls back to the registry after five seconds of silence, and a source may be slow.
+    // Send an empty reply before the slow copy. Without a reply in five seconds, the node would use the registry.
     let backups = copy.record.map { ImageBackups.sources(of: $0, in: view) } ?? []
     if copy.record != nil, !copy.sources.isEmpty || !backups.isEmpty { try await response.write(.init()) }
     let isCopied = try await context.whileConnected {

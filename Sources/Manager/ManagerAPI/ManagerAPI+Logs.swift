@@ -7,9 +7,9 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// Streams the log of one task, or the merged logs of a service's tasks. With `follow`, the stream continues with new
-  /// lines, including those of tasks that start later. The client then gets a note for each unreachable node, and an
-  /// error when such a node comes back.
+  /// Streams the log of one task, or the merged logs of a service's tasks. With `follow`, it then streams new lines,
+  /// also from tasks that start later. A following client gets a notice for each unreachable node. When such a node
+  /// reconnects, the call fails, so that the client asks again and gets the missing lines.
   package func serviceLogs(
     request: Warren_V1_ServiceLogsRequest, response: RPCWriter<Warren_V1_LogEntry>, context: ServerContext
   ) async throws {
@@ -32,7 +32,7 @@ extension ManagerAPI {
       let tasks = Self.readable(view.tasksAndRuns(ofService: service.id)).sorted(on: \.listingKey)
       _ = consume view
       let history = try await sendHistory(of: tasks, query, to: response)
-      // Report the unreachable nodes of current tasks only after the available lines.
+      // Report unreachable nodes last, so that the client still gets the lines from the reachable nodes.
       for (_, absence) in history.absences.sorted(on: \.key) {
         if !query.follow { throw absence }
         try await response.write(LogLine(at: .epoch, stream: .stderr, bytes: Array(absence.description.utf8)).wire)
@@ -116,9 +116,9 @@ extension ManagerAPI {
     return history
   }
 
-  /// Waits until one of these nodes is reachable again. It polls the sessions, because a short absence changes nothing
-  /// in the store.
-  /// - Returns: the error that makes the client repeat its request.
+  /// Waits until one of these nodes is reachable again. Polling is needed because a brief disconnection causes no
+  /// change in the store.
+  /// - Returns: an error that makes the client repeat its request.
   private func comeback(of nodes: Set<NodeID>) async throws -> any Error {
     while true {
       try await Task.sleep(for: .milliseconds(500))
@@ -148,8 +148,8 @@ extension ManagerAPI {
         }
       }
       var started = Set(tasks.map(\.id))
-      // A task that sent no history has no line to resume from, so pass `tail: 0` to keep its whole log from being
-      // sent.
+      // If the client asked for `tail: 0`, no history was sent, so there is no line to resume from. Pass `tail: 0`
+      // again, or the node would send the whole log.
       for task in tasks where !task.status.state.isTerminal && !history.unread.contains(task.id) {
         start(task, tail: query.tail == 0 ? 0 : nil)
       }

@@ -35,8 +35,8 @@ extension ManagerAPI {
       if node.memberID == 0 {
         try NodeRemoval.removeNode(node, in: &transaction)
       } else if !node.leaving || node.forced != request.force {
-        // Only mark the node as leaving. A manager must first leave Raft, and that change may need the manager's own
-        // vote.
+        // A manager is only marked as leaving here. It must be removed from Raft first, and that membership change may
+        // need its own vote.
         (node.leaving, node.forced) = (true, node.forced || request.force)
         try transaction.put(node)
       }
@@ -48,8 +48,8 @@ extension ManagerAPI {
     }
   }
 
-  /// Makes concurrent removals of managers conflict. Otherwise each removal would count on the other manager to keep
-  /// the quorum.
+  /// Makes the transaction conflict with any concurrent change to another manager. Otherwise two managers could be
+  /// removed at once, each on the assumption that the other stays to keep the quorum.
   private static func countOnOthers(than node: ClusterNode, _ transaction: inout StoreTransaction) throws {
     guard node.memberID != 0 else { return }
     for other in transaction.view.nodes where other.memberID != 0 && other.id != node.id {
@@ -57,8 +57,8 @@ extension ManagerAPI {
     }
   }
 
-  /// Returns the Raft overview for checking a change to this node. Only a change to a manager affects the quorum, so
-  /// only in that case are the other managers polled first.
+  /// Returns the state of the Raft members, for checking that a change to `node` keeps the quorum. If `node` is a
+  /// manager, the other managers are polled first. A change to a worker cannot affect the quorum.
   private func attendance(for node: String) async throws(WarrenError) -> RaftOverview {
     if (try? store.view.findNode(node))?.memberID == 0 { return overview() }
     let overview = await rollCall()
@@ -98,16 +98,16 @@ extension ManagerAPI {
       } else {
         notes = try rules.demotion(of: node, force: request.force)
         try Self.countOnOthers(than: node, &transaction)
-        // When a manager drains itself, that is recorded as a drain by an administrator. Clear the mark, so that the
-        // node can activate itself as a worker.
+        // A manager that drains itself is recorded as `drainedByAdministrator`. Clear that flag, or the node could not
+        // reactivate itself once it is a worker.
         if node.isManager {
           node.roles = [.worker]
           node.forced = request.force
           node.drainedByAdministrator = false
         }
       }
-      // Expect no restart from a silent manager. A lost manager is often demoted before it is removed, and will never
-      // restart.
+      // Record no pending restart for a manager that does not respond. A lost manager is often demoted before it is
+      // removed, and it will never restart.
       let isSilent = stored.isManager && !overview.isActive(stored.member)
       if node.isManager != stored.isManager, !isSilent {
         node.orderedRestart = OrderedRestart(.roleChange, orderedAt: now)

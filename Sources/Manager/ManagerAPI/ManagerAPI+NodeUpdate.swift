@@ -45,7 +45,7 @@ extension ManagerAPI {
       let stored = try transaction.view.findNode(request.id)
       var node = stored
       if let availability { try node.change(to: availability, deadline: deadline, byItself: own != nil) }
-      // Cancel a drain that is still moving volumes, or it would drain the node again later.
+      // Activation cancels an unfinished drain, which would otherwise drain the node again after moving its volumes.
       let drain = transaction.view.unfinishedOperation(.drainNode, of: node.id.rawValue)
       if let drain, availability == .active, own == nil { try Operations.cancel(drain, in: &transaction) }
       // Record the reboot only if all managers support it, because an older manager would not clear the mark when the
@@ -73,7 +73,7 @@ extension ManagerAPI {
 }
 
 extension ClusterNode {
-  /// - Throws: `permissionDenied` if a node that an administrator drained tries to activate itself.
+  /// - Throws: `permissionDenied` if the node tries to activate itself after an administrator has drained it.
   fileprivate mutating func change(to wanted: Availability, deadline: Timestamp, byItself: Bool) throws(WarrenError) {
     if byItself, availability == .drain, drainedByAdministrator {
       if wanted == .drain { return }

@@ -90,7 +90,7 @@ extension ManagerAPI {
     OperationContext(store: store, term: overview().term, nodes: copier, activity: activity, sealer: sealer)
   }
 
-  /// Runs `body` until the leadership changes: a partitioned leader would never see the awaited operation end.
+  /// Runs `body`, but fails if the leadership changes. A partitioned leader would otherwise wait forever.
   func whileLeading<Result: Sendable>(
     _ context: ServerContext, _ body: @escaping @Sendable () async throws -> Result
   ) async throws -> Result {

@@ -10,8 +10,8 @@ package import WarrenProto
 
 /// The checks that run before a node gives up one of Warren's own ports to a service.
 extension ManagerAPI {
-  /// The dependencies for probing second ports. A manager without a worker has no session, so such a manager is asked
-  /// over the API.
+  /// What the manager needs to probe the alternative ports that Warren can move to. A manager that runs no worker has
+  /// no session, so the probe request reaches it through its API.
   package struct PortProbing: Sendable {
     let tls: ManagerTLS
     let local: @Sendable ([PortProbe]) async -> [PortProbe]
@@ -46,12 +46,12 @@ extension ManagerAPI {
     try await portProbing?.local([PortProbe](wire: request)).wire ?? request
   }
 
-  /// Checks two things on the nodes before these services are placed: image platforms, and Warren's own ports.
-  /// - Returns: findings about the ports that Warren yields to these services.
+  /// Asks the nodes whether they support the services' images, and whether Warren can free the ports that they publish.
+  /// - Returns: findings about the ports that Warren gives up to these services.
   /// - Throws: `failedPrecondition` if other nodes cannot reach the fallback port that Warren would move to.
   func checkNodes(for specs: [ServiceSpec]) async throws -> [Finding] {
-    // Followers skip this survey. They forward changes that involve data to the leader, and the leader's loop surveys
-    // the images of all other changes.
+    // Only the leader checks image platforms. A follower forwards any change that involves data to the leader. For all
+    // other changes, a loop on the leader checks the images later.
     if log.leadership.isLeader { try await PlatformSurvey(operationContext).ask(about: specs) }
     let view = store.view
     let plan = YieldPlan(for: specs, in: view, now: store.now())

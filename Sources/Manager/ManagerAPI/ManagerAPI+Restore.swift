@@ -21,7 +21,7 @@ extension ManagerAPI {
     restore.rollback?.stopped = []
     restore.node = try restore.node.map { try view.findNode($0.rawValue).id }
     var plan: RestorePlan?
-    // Plan only for a new request. A repeated request is answered from its request record.
+    // A retried request needs no plan: it is answered from the stored record of the first attempt.
     let isNew = view.request(Identifier(request.requestID)) == nil
     if isNew, let rollback = DataRollback(restore, operationContext) {
       plan = try await rollback.plan()

@@ -63,7 +63,7 @@ extension ManagerAPI {
         throw WarrenError(
           .failedPrecondition, "\(task.displayName) does not wait for a client; see: warren task inspect \(task.id)")
       }
-      // When the wait for the client's next message began; nil while the command is not reading its input.
+      // When the server began to wait for the client's next message; nil while the command is not reading its input.
       let waitingSince = NIOLockedValueBox<ContinuousClock.Instant?>(nil)
       let input = AsyncStream<ExecInput> {
         defer { waitingSince.withLockedValue { $0 = nil } }

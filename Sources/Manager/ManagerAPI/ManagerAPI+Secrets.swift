@@ -33,8 +33,8 @@ extension ManagerAPI {
     return try .with { $0.secret = try store.view.findSecret(secret.kind, id).wire }
   }
 
-  /// Stores the new version, and starts the first rollouts in the same transaction. If the remaining rollouts fail to
-  /// start, repeating the call starts them.
+  /// Stores a new version of the secret and rolls it out to its services in batches. The first batch starts in the same
+  /// transaction. If a later batch fails to start, repeating the call starts it.
   package func updateSecret(
     request: Warren_V1_UpdateSecretRequest, context: ServerContext
   ) async throws -> Warren_V1_UpdateSecretResponse {

@@ -152,7 +152,7 @@ extension ManagerAPI {
     }
   }
 
-  /// The node to which each slot is tied by its paths. Clients show these as pins, although no pin is stored.
+  /// For each slot, the node that has its host paths. Clients show the slot as pinned there, though no pin is stored.
   private static func pathNodes(of service: ClusterService, in view: StoreView) -> [UInt32: String] {
     guard let path = service.spec.task.createdPaths.first, service.spec.mode != .global else { return [:] }
     let bindings = DataBindings(view.volumes.filter { $0.isPath && path.isWithin($0.path) }, nodes: view.nodes)

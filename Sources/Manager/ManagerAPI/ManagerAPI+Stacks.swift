@@ -9,7 +9,6 @@ import Stacks
 import WarrenAPI
 package import WarrenProto
 
-/// The calls for deploys and stacks.
 extension ManagerAPI {
   package func applyServices(
     request: Warren_V1_ApplyServicesRequest, context: ServerContext
@@ -147,7 +146,7 @@ extension ManagerAPI {
     _ method: String, requestID: String, reportsInFull: Bool = false, rehearsal: String = "", allowsCopies: Bool = true,
     _ makeDeploy: (StoreView) throws -> Deploy
   ) async throws -> Committed {
-    // Ignore errors here. The transaction below throws them, but only after checking whether the request is a repeat.
+    // Ignore errors from `makeDeploy` here. The transaction below calls it again, unless the request is a retry.
     let view = try await currentView()
     let expected = try? makeDeploy(view)
     let yields = try await checkNodes(for: expected?.specs ?? [])
@@ -185,8 +184,8 @@ extension ManagerAPI {
     }
   }
 
-  /// Returns the changed keys of at most ten services, since comparing is costly. Values are omitted, because viewers
-  /// may not see every value.
+  /// Returns, by service name, the spec keys that the deploy changed. Comparing is costly, so at most ten services are
+  /// compared. Values are omitted, because viewers are not allowed to see some of them.
   private static func changedKeys(of deploy: StackDeploy, in view: StoreView) -> [String: String] {
     let before = view.stackDeploys[StackDeploy.id(of: deploy.stack, number: deploy.number - 1)]?.services ?? []
     var keys: [String: String] = [:]
@@ -200,7 +199,7 @@ extension ManagerAPI {
     return keys
   }
 
-  /// The deploy without the objects that only a rollback needs, since ten whole deploys would not fit in one message.
+  /// Converts a deploy for a listing. Omits its rollback data, since ten full deploys would not fit in one message.
   private static func answer(_ deploy: StackDeploy) -> Warren_V1_StackDeploy {
     var deploy = deploy
     deploy.services = []

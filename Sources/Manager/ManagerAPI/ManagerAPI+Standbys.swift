@@ -59,14 +59,14 @@ extension ManagerAPI {
     let container = service.spec.task.container
     let name = try ImageReference(container.image).description
     let digest = service.imageDigests[service.revision] ?? ""
-    // A task looks for this exact name, which includes the tag even if the service omits it.
+    // Use the exact name that a task will look for. That name always has a tag, even if the service's spec has none.
     let pinned = digest.isEmpty || name.contains("@") ? name : "\(name)@\(digest)"
     let record = view.imageRecord(of: service)
     let hasLoadedTask = view.tasks(ofService: service.id).contains { task in
       let runsWithoutDigest = task.status.state == .running && task.status.imageDigest.isEmpty
       return task.revision == service.revision && (task.status.isImageLoaded || runsWithoutDigest)
     }
-    // An image that was imported into containerd has no record.
+    // An image imported directly into containerd has no record, so also check what the service's tasks report.
     let isLoaded = record != nil || hasLoadedTask
     let mayComeFromPeer = digest.isEmpty || isLoaded
     let target = try operations(on: node, for: "the image's destination")

@@ -47,7 +47,7 @@ extension ManagerAPI {
       update.services = request.services
       update.rehearses = !request.noRehearsal
     }
-    // Drop the plan if no operation was stored, because the request was refused or was a repeat.
+    // Drop the in-memory plan if no operation was stored, as happens when the request is refused or is a retry.
     defer { if store.view.operation(id) == nil { activity.keep(nil, for: id) } }
     let operations = try await start("StartUpdate", requestID: request.requestID) { transaction in
       let stack = request.hasDeploy ? request.deploy.stack : request.stack

@@ -9,9 +9,9 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// The moves, imports and exports that run within the client's call, and end with it.
+/// Volume moves, imports and exports that run only as long as the client's call lasts.
 extension ManagerAPI {
-  /// Moves a volume within the call, for clients of 0.2.0 and while a manager is too old for `startVolumeMove`.
+  /// Moves a volume during the call. Used by 0.2.0 clients, and whenever a manager is too old for `startVolumeMove`.
   package func moveVolume(
     request: Warren_V1_MoveVolumeRequest, response: RPCWriter<Warren_V1_MoveVolumeProgress>, context: ServerContext
   ) async throws {

@@ -124,12 +124,12 @@ extension ManagerAPI {
     return try .with { $0.volume = try answer(VolumeID(id)) }
   }
 
-  /// Finds a record that awaits the operator's choice after a restore, or whose directory the restore already adopted.
+  /// After a cluster restore, finds the volume named by `text` if its directory is undecided or already adopted.
   private func restoredVolume(_ text: String) async throws -> ClusterVolume? {
     let view = try await currentView()
     guard view.cluster?.restoration != nil else { return nil }
     let named = try view.volumeIfAny(text).flatMap { view.isOpen($0) ? $0 : nil }
-    // A volume's id is also the id of its first directory, so an id given by the operator may refer to that directory.
+    // A volume shares its id with its first directory. So if `text` is that id, search by directory id instead.
     if let named, named.isPath || named.id.rawValue != text { return named }
     return view.volumes.first { $0.dataID == text && !$0.isRetired && view.isReady($0.nodeID) }
   }
@@ -168,7 +168,7 @@ extension ManagerAPI {
     answer(try await VolumeInventory.findUnknown(id, withSizes: withSizes, copier, in: currentView), isUnknown: true)
   }
 
-  /// Describes an unknown or deleted directory. Its id gets a suffix if a volume has the same id.
+  /// Describes an unknown or deleted directory as a volume. The id gets a suffix if a real volume has the same id.
   private func answer(_ entry: VolumeInventory.Entry, isUnknown: Bool) -> Warren_V1_Volume {
     var answer = entry.copy.wire
     answer.id = entry.copy.dataID + (store.view.volume(VolumeID(entry.copy.dataID)) == nil ? "" : VolumeCopy.idSuffix)
@@ -227,8 +227,8 @@ extension ClusterTask {
       guard sharesNetwork(among: view.services) else { return nil }
       return DataGraph(view).dataInNetwork(of: self).map { VolumeBinding($0, at: "", pins: true) }
     }
-    // Clients of every release wait for unpinned tasks to leave a draining node, so report a task with data as pinned,
-    // which keeps clients from waiting for it.
+    // Clients of all releases wait until every unpinned task has left a draining node. Report a task that has data as
+    // pinned, so that clients do not wait for it.
     if nodeID.flatMap(view.node)?.availability == .drain, !isPinned, var data = unpinnedData.first ?? sharedData() {
       data.pins = true
       let list = data.path.isEmpty ? \ClusterTask.volumes : \.paths

@@ -43,7 +43,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   let common: CommonSettings?
   /// The in-memory progress of operations, shared with the code that runs them while this manager leads.
   let activity: OperationActivity
-  /// Reaches the volumes on nodes: by default through `localNode` and `workers`.
+  /// Calls the volume operations of nodes. By default it reaches them through `localNode` and `workers`.
   package let copier: VolumeCopier
   /// The dependencies of backups; nil for a manager that has no data directory.
   package var backups: BackupContext?
@@ -81,7 +81,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     conditionReader = ConditionReader(store: store, overview: overview)
   }
 
-  /// A view with every write that was acknowledged before the call, unless the caller allows stale reads.
+  /// Returns a view that includes every write acknowledged before this call, unless the caller allows stale reads.
   func currentView() async throws -> StoreView {
     if !ReadConsistency.mayBeStale { _ = try await log.readBarrier() }
     return store.view
@@ -101,8 +101,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     DataPlan(survey: survey, localNode: localNode.isEmpty ? nil : NodeID(localNode), now: store.now())
   }
 
-  /// Returns the operations of the local worker or of a connected worker. `purpose` names what the caller needs from
-  /// the node, for the error message.
+  /// Returns an interface for calling the worker on `node`, which is either this process or has a session with it.
+  /// - Parameter purpose: what the caller needs from the node, such as "the container of X". Used in the error message.
   package func operations(on node: NodeID, for purpose: String) throws(WarrenError) -> any NodeOperations {
     if node == identity.node, let localNode { return localNode }
     if let remote = workers.operations(on: node) { return remote }
@@ -112,7 +112,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
 
   func canReach(_ node: NodeID) -> Bool { (try? operations(on: node, for: "")) != nil }
 
-  /// The manager that the client called, which may have forwarded the call to this one.
+  /// The manager that the client connected to. For a forwarded call, that is the forwarding manager.
   var asked: NodeID {
     if case .forwarded(_, by: let manager) = AuthorizedCall.current?.caller { manager.node } else { identity.node }
   }

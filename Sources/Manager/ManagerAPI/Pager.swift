@@ -10,7 +10,7 @@ import WarrenProto
 /// throughout the listing appears exactly once, whatever else is added or removed.
 struct Pager {
   static let mostItems = 1000
-  /// Keeps an answer below the 4 MiB that gRPC clients take by default.
+  /// Keeps a response below 4 MiB, the default size limit of gRPC clients.
   static let mostBytes = 2 << 20
 
   private let size: Int

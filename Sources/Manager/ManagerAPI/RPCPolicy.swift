@@ -4,14 +4,14 @@ import ClusterSecurity
 /// How a manager treats one RPC before its handler runs. A test checks the table against the proto files.
 struct RPCPolicy: Sendable {
   enum Trait: Hashable, Sendable {
-    /// A follower forwards the call to the leader, because the call needs worker sessions or the leader's view. Other
-    /// calls are served where they arrive: Raft carries their reads and writes to the leader.
+    /// A follower forwards the call to the leader, because the call needs worker sessions or the leader's view. Any
+    /// manager serves a call without this trait, and Raft passes its reads and writes to the leader.
     case forwardedToLeader
     /// A follower forwards the call only if the leader must ask the nodes about data or one of Warren's ports.
     case forwardedForData
-    /// The call runs on its connection's event loop, because a thread hop would take as long as its work.
+    /// The handler runs on the connection's event loop, because switching threads would cost as much as the handler.
     case runsInline
-    /// Open to a node whose certificate still has its previous role.
+    /// A node may make the call even if its role has changed and its certificate still states the old role.
     case allowsChangedRole
     /// Open to an administrator whose certificate is signed by the authority that is being replaced.
     case allowsOldAuthority
@@ -25,10 +25,10 @@ struct RPCPolicy: Sendable {
     case viewers
     /// Open to deployers, within the limits of `Deployer`.
     case deployers
-    /// Open to a dashboard login, if its role may make the call, and within `BrowserLimits`. A call with this trait
-    /// must not run new code, or return a credential or a file.
+    /// A browser that is logged in to the dashboard may make the call, if its role and `BrowserLimits` allow that. Such
+    /// a call must not run new code, or return a credential or a file.
     case browsers
-    /// The call gives its caller the same access as a container's programs have.
+    /// The call lets the caller access everything that the programs inside a container can access.
     case entersContainers
   }
 
@@ -207,7 +207,7 @@ struct RPCPolicy: Sendable {
     "GenerateJoinToken": RPCPolicy(.admins, .issuesCredentials, .changes("cluster join-token")),
     "IssueAdminCertificate": RPCPolicy(.admins, .issuesCredentials, .changes("context export")),
     "RevokeCertificate": RPCPolicy(.admins, .changes("access revoke")),
-    // The administrator who began a rotation may watch it.
+    // Allows the old CA, so that the administrator who began a CA rotation can still watch its progress.
     "RotateAuthority": RPCPolicy(.admins, .issuesCredentials, .allowsOldAuthority, .changes("cluster rotate-ca")),
     "BackupCluster": RPCPolicy(.admins, .acts("cluster backup")),
     // Workers call this too, to learn of the other managers.

@@ -2,7 +2,7 @@ import ClusterModel
 import WarrenAPI
 import WarrenProto
 
-/// The last day's crashes and memory kills, for `warren status`, which must not read the whole event log.
+/// The crashes and out-of-memory kills of the last 24 hours, so that `warren status` need not read the whole event log.
 struct RecentIncidents {
   static let period = Duration.seconds(86_400)
   private static let mostEvents = 20_000

@@ -98,8 +98,8 @@ extension StoreEvent {
     ]
   }
 
-  /// Warnings, memory kills and exits. They are reported separately from state changes, because a quick restart may
-  /// leave the state unchanged.
+  /// The events for a task's new warnings, out-of-memory kills and exits. They are separate from the events for state
+  /// changes, because a quick restart may leave the task's state unchanged.
   private static func incidents(of old: ClusterTask?, _ new: ClusterTask?) -> [Warren_V1_Event] {
     guard let old, let new else { return [] }
     var events: [Warren_V1_Event] = new.status.warnings.filter { !old.status.warnings.contains($0) }.map {
@@ -245,7 +245,7 @@ extension Warren_V1_Event {
     return event
   }
 
-  /// The event for an exit. A one-off command, a drill's copy and a task that is being stopped never count as crashed.
+  /// The event for a task's exit. It is never a crash for a one-off command, a restore drill or a task being stopped.
   fileprivate static func make(_ task: ClusterTask, _ exit: ExitStatus) -> Self {
     let isCrash =
       exit.isCrash && exit.cause != .couldNotStart && task.isMeantToRun && !task.isOneOff
@@ -271,7 +271,7 @@ extension Warren_V1_Event {
     let changes = deploy.changes.isEmpty ? "" : "; it changes \(deploy.changes.map(\.name).abridgedList)"
     let commit = deploy.commit.isEmpty ? "" : ", commit \(deploy.commit)"
     var event = make(.stack, action, id: deploy.stack, message: message + commit + changes)
-    // Name the services only if nothing else changed, since a changed secret or config may affect any service.
+    // List the changed services only if no secret or config changed too, because those may affect any service.
     if deploy.changes.allSatisfy({ $0.kind == .service }) { event.services = deploy.changes.map(\.name) }
     event.caller = deploy.caller
     return event

@@ -4,8 +4,8 @@ import FoundationEssentials
 import SwiftProtobuf
 import WarrenProto
 
-/// Keeps the report on a deploy for a client that has lost the answer, as when the leader changes. The report cannot be
-/// worked out again, because it compares the deploy with the state before the deploy.
+/// Stores a deploy's report, so that a client that lost the response, for example in a leader change, gets it on retry.
+/// The report cannot be recomputed, because it compares the deploy with the state before the deploy.
 ///
 /// The report has its own request record, because a 0.4.0 manager would misread extra text in the deploy's record.
 extension StoreTransaction {
@@ -26,7 +26,7 @@ extension StoreTransaction {
     try remember(Self.reportMethod, requestID: Self.reportID(requestID), object: Data(bytes).base64EncodedString())
   }
 
-  /// The stored report; nil if the deploy had no intent, or an older leader committed it.
+  /// Returns the stored report; nil if the request had no `intent` field, or if an older leader committed the deploy.
   func deployReport(requestID: String) -> Warren_V1_ApplyServicesResponse? {
     guard let record = view.request(Identifier(Self.reportID(requestID))), record.method == Self.reportMethod,
       let data = Data(base64Encoded: record.objectID)

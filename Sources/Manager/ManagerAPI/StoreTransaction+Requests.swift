@@ -20,8 +20,8 @@ extension StoreTransaction {
     return record
   }
 
-  /// The service that the earlier call created or changed.
-  /// - Throws: `deletedSince` if the service is gone. A plain "not found" would suggest that the call never ran.
+  /// Returns the service that an earlier attempt of a retried request created or changed.
+  /// - Throws: `deletedSince` if the service is gone. A plain "not found" would suggest that the request never ran.
   func service(of record: RequestRecord, id: some StringProtocol) throws(WarrenError) -> ClusterService {
     if let service = view.service(ServiceID(String(id))) { return service }
     throw WarrenError(

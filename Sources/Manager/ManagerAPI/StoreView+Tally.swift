@@ -16,7 +16,7 @@ extension StoreView {
     return (Set(running.map { Place(slot: $0.slot, node: $0.slot == 0 ? $0.nodeID : nil) }).count, desired)
   }
 
-  /// How many tasks have the service's current revision. If there was a rollout, only proven tasks count.
+  /// Counts the tasks at the service's current revision. After a rollout, a task must have passed the `monitor` period.
   func updated(of service: ClusterService) -> Int {
     let wanted = wantedTasks(of: service).filter { $0.revision == service.revision }
     return wanted.count { service.rollout == nil || $0.provenAt != nil }

@@ -1,7 +1,7 @@
 import GRPCCore
 
 extension TaskLocal {
-  /// Binds the value for a whole call, including its streamed response.
+  /// Sets this task-local value for a whole RPC, including the time while its response is streamed.
   func serve<Output>(
     with value: Value, _ handler: () async throws -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {

@@ -10,8 +10,8 @@ extension Deployer {
   /// - Returns: nil if nothing of the message is left.
   package func narrow<Answer: Sendable>(_ answer: Answer, in view: StoreView) -> Answer? {
     let ownership = StackOwnership(stacks: stacks, view: view)
-    // A service's last changes arrive after it is deleted. The labels are gone by then, so ownership is decided by
-    // name.
+    // A service's last changes arrive after it has been deleted, when its labels are gone. In that case, decide
+    // ownership by the service's name.
     func isOwn(_ service: String) -> Bool {
       view.service(named: service).map { ownership.owns($0.spec.labels) } ?? ownership.mayCreate(service)
     }
@@ -55,7 +55,7 @@ extension Deployer {
       one.operation = narrow(operation: one.operation, ownership)
       return one as? Answer
     case var list as Warren_V1_ListAuditResponse:
-      // Match by serial, because another team's context may have the same name.
+      // Identify the deployer's own calls by serial number, because another team's context may have the same name.
       list.records.removeAll { record in
         let concernsOnlyOwnStacks = !record.stacks.isEmpty && stacks.isSuperset(of: record.stacks)
         return record.serial != serial && !concernsOnlyOwnStacks

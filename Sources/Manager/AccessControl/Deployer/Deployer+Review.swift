@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 
 extension Deployer {
-  /// Refuses a transaction that changes another stack's objects or access, or gives the deployer's stacks new access.
+  /// Throws if the transaction changes another stack's objects or access, or gives the deployer's stacks new access.
   package func review(_ transaction: StoreTransaction) throws {
     let before = StackOwnership(stacks: stacks, view: transaction.base)
     var services: [(old: ClusterService?, new: ClusterService?)] = []
@@ -28,8 +28,8 @@ extension Deployer {
         if old != new { try review(old, new, before) }
       case .stack(let old, let new):
         if let name = (new ?? old)?.name, !stacks.contains(name) { throw foreign("stack \(name)") }
-      // Changes of these kinds only follow from the changes reviewed above, and no request can set their content
-      // directly.
+      // Allow these kinds. They change only as a side effect of the changes reviewed above, and no request can set
+      // their content directly.
       case .cluster, .node, .secretValue, .stackDeploy, .operation, .request, .image, .standbyGroup: break
       case .context(_?, let new?) where new.id.rawValue == serial && new.revokedAt != nil: break
       default: throw refusal("change a \(change.kind)")
@@ -41,7 +41,7 @@ extension Deployer {
   private func reviewReach(
     of transaction: StoreTransaction, changed: [(old: ClusterService?, new: ClusterService?)], runs: [ClusterTask]
   ) throws {
-    // Judge ownership on a view that has the transaction's new objects, but the services from before it.
+    // Decide ownership from the view after the transaction, but with the transaction's service changes undone.
     var view = transaction.view
     for case .service(let old, let new) in transaction.changes {
       if let old { view.set(old) } else if let new { view.remove(new) }
@@ -70,7 +70,7 @@ extension Deployer {
     if !others.isEmpty { throw refusal("change \(others.abridgedList), which another stack has") }
   }
 
-  /// Whether only a service's bookkeeping changed, which happens to an unchanged service in every deploy.
+  /// Whether only bookkeeping fields differ. Every deploy updates those fields, even in an unchanged service.
   private static func isBookkeeping(_ old: ClusterService?, _ new: ClusterService?) -> Bool {
     let isSame = old?.spec == new?.spec && old?.revision == new?.revision && old?.pulledDigest == new?.pulledDigest
     let isInSameState = old?.deleting == new?.deleting && old?.control.isStopped == new?.control.isStopped
@@ -91,8 +91,8 @@ extension Deployer {
     }
   }
 
-  /// Reviews a change of a volume's record. The review of a service, not this one, checks whether the service may mount
-  /// the volume.
+  /// Reviews a change to a volume's record. Whether a service may mount the volume is checked when that service is
+  /// reviewed.
   private func review(_ old: ClusterVolume?, _ new: ClusterVolume?, _ ownership: StackOwnership) throws {
     guard let volume = new ?? old else { return }
     if (old?.options.values ?? [:]) != (new?.options.values ?? [:]) {
@@ -101,7 +101,7 @@ extension Deployer {
     let isDeleted = new == nil ? volume.hasData && !volume.isPath : new?.disposal == .delete && old?.disposal != .delete
     if isDeleted { throw refusal("delete the data of volume \(volume.name) for good") }
     guard let new else { return }
-    // Other labels may change: a deploy sets them, and they only say how the stack's own files are mounted.
+    // Only these labels are protected. A deploy sets the others, which just say how the stack's files are mounted.
     try requireSameLabels([ClusterVolume.promotedLabel, Drill.label], old?.labels, new.labels, "volume \(new.name)")
     let isRelabelled = old?.labels[ServiceSpec.stackLabel] != new.labels[ServiceSpec.stackLabel]
     let isNamed = old == nil && !new.isPath && new.owner == nil
@@ -117,8 +117,8 @@ extension Deployer {
     try requireOwn(old?.labels, new?.labels, object, ownership)
     try requireSameLabels([Drill.label], old?.labels, new?.labels, "\(object)")
     guard let old, old.version != new?.version else { return }
-    // Check the services that use the secret here. A run stores a new value without a rollout, so the transaction has
-    // no service change to review.
+    // Check the secret's users here. A one-off run can store a new value without changing any service, so the review of
+    // service changes would miss them.
     let users = ownership.view.services.filter { service in
       !service.deleting && service.spec.task.container.secretReferences.contains { $0.reference.secretID == old.id }
     }

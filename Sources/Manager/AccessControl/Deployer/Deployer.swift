@@ -6,13 +6,13 @@ import OCI
 import WarrenAPI
 import WarrenProto
 
-/// The limits of a deployer's context (docs/design/security.md).
+/// Enforces the limits of a deployer, a client that may change only its own stacks (docs/design/security.md).
 ///
-/// `admit` refuses a request before its handler can reveal anything. `review` checks every transaction, so no service
+/// `admit` checks a request before its handler can reveal anything. `review` checks every transaction, so no service
 /// change can bypass it: the deployer's stacks must gain no access, and other stacks' access must not change.
 package struct Deployer: Sendable {
-  /// The minimum length of a task id prefix. A shorter prefix could match one task in the check and another in the
-  /// handler.
+  /// The minimum length of a task id prefix. A shorter prefix could match one task in `admit`, and a different task in
+  /// the handler.
   private static let shortestTaskPrefix = 8
 
   let name: String
@@ -76,13 +76,13 @@ package struct Deployer: Sendable {
     }
   }
 
-  /// Admits a deploy as if it came from a remote client: no relative path becomes a path on a node.
+  /// Checks a deploy, and rewrites it as if the client were remote, so that its relative paths never refer to a node.
   private func admit(
     _ request: Warren_V1_ApplyServicesRequest, _ ownership: StackOwnership
   ) throws -> Warren_V1_ApplyServicesRequest {
     let view = ownership.view
     if request.stack.isEmpty { throw refusal("deploy outside a stack") }
-    // Refuse another stack's secret now, or the outcome would reveal whether a guessed value is right.
+    // Refuse another stack's secret up front. Otherwise the response would reveal whether a guessed value is right.
     for declared in request.secrets {
       let kind = try ClusterSecret.Kind(wire: declared.kind)
       guard let secret = view.secret(kind, named: declared.name), !ownership.owns(secret.labels) else { continue }
@@ -103,8 +103,8 @@ package struct Deployer: Sendable {
     return request
   }
 
-  /// Refuses a newly mounted path before the handler plans the data's placement, because the errors of that plan would
-  /// reveal details of the data.
+  /// Refuses a node path that the deployer's stacks do not already mount. This must precede the handler, whose
+  /// placement errors would reveal details of the data at that path.
   private func requireKnownPaths(in specs: [Warren_V1_ServiceSpec], _ ownership: StackOwnership) throws {
     let view = ownership.view
     let change = ReachChange(from: view, to: view, ownership)
@@ -114,8 +114,8 @@ package struct Deployer: Sendable {
       try spec.validate()
       let old = view.service(named: spec.name)
       if let old, !ownership.owns(old.spec.labels) { throw foreign("service \(old.spec.name)") }
-      // Ignore automatic ports, live paths, and the nodes that hold data. The handler decides these, and `review`
-      // checks the result.
+      // Ignore assigned ports, mounts of local originals (`livePaths`), and node-specific grants. The handler decides
+      // these, and `review` checks the result.
       spec.task.ports.removeAll { $0.hostPort == 0 }
       spec.task.container.options.livePaths = []
       gains += change.gains(of: ClusterService(id: old?.id ?? "", spec: spec)).filter { $0.place == .unspecified }
@@ -146,7 +146,7 @@ package struct Deployer: Sendable {
     return paths.filter { own.contains(where: $0.normalisedPath.isWithin) }
   }
 
-  /// Fails a deploy that would omit files of the checkout. A warning is not enough, because nobody reads CI logs.
+  /// Fails a deploy that would not upload some of the project's local files. A warning would go unread in a CI log.
   package func requireShipped(_ paths: [ResolvedPath]) throws {
     let unused = Set(paths.compactMap(\.unusedPath)).map { $0.isEmpty ? "a relative path" : $0 }
     if unused.isEmpty { return }

@@ -1,7 +1,7 @@
 import ClusterModel
 import ManagerCore
 
-/// The Compose keys for which a deployer's change is refused. They are collected, so that one error can list them all.
+/// Collects the Compose keys that a deployer tried to change but may not, so that one error can list them all.
 struct RefusedKeys {
   private static let mostKeys = 20
   private static let mostServices = 10

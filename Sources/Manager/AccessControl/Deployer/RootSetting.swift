@@ -20,7 +20,7 @@ enum RootSetting {
     "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/snap", "/sys", "/usr", "/var/run",
     "/var/spool", "/var/lib/containerd", "/var/lib/docker", "/var/lib/dpkg", "/var/lib/warren",
   ]
-  /// Directories of settings and programs. A read-only mount of one gives no root access, unless it exposes a path in
+  /// System directories that can be mounted read-only without giving root access, unless the mount exposes a path in
   /// `credentials`.
   private static let readableDirectories = ["/bin", "/etc", "/lib", "/lib64", "/sbin", "/usr"]
   private static let credentials = [
@@ -31,7 +31,7 @@ enum RootSetting {
   /// Normalizes a capability's name: upper case, without `CAP_`.
   static func capability(_ name: String) -> String { String(name.uppercased().trimmingPrefix("CAP_")) }
 
-  /// The Compose key of the first setting that gives root; nil if the template has none.
+  /// Returns the Compose key of the first setting in `task` that gives root access to the node, or nil.
   static func find(in task: TaskSpec, _ view: StoreView) -> String? {
     let options = task.container.options
     let dataDirectories = view.nodes.map(\.description.dataDirectory).filter { !$0.isEmpty }
@@ -65,7 +65,7 @@ enum RootSetting {
   private static func hostPath(of mount: Mount, in view: StoreView) -> String? {
     if mount.kind == .bind { return mount.source.normalisedPath }
     guard mount.kind == .volume, let options = view.volume(named: mount.source)?.options else { return nil }
-    // A block device may be the node's own disk.
+    // Treat a volume's `device` as a host path, because it may be the node's own disk.
     return options.values["device"].flatMap { $0.hasPrefix("/") ? $0.normalisedPath : nil }
   }
 

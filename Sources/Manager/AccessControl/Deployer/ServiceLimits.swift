@@ -42,7 +42,7 @@ enum ServiceLimits {
     return keys + (fields.isEmpty ? ["its settings"] : fields)
   }
 
-  /// The Compose keys of the service's backups and standbys, which would end if the service were removed.
+  /// Returns the Compose keys that forbid removing the service, because removal would end its backups or standbys.
   static func obstaclesToRemoval(of spec: ServiceSpec) -> [String] {
     var bare = spec
     bare.backups = [:]
@@ -78,7 +78,7 @@ enum ServiceLimits {
     ]
   }
 
-  /// Fields that these rules allow, because `StackReach` turns them into grants that are checked separately.
+  /// Fields that can give access outside the stack. They pass here, because `StackReach` checks that access.
   private static var reachRules: [Rule] {
     let service: [Rule] = [
       .free(\.labels), .free(\.https), .free(\.http), .free(\.task.ports), .free(\.task.network),
@@ -102,8 +102,8 @@ enum ServiceLimits {
   private static var protectionRules: [Rule] {
     let constraints = Rule(\.task.placement.constraints) { old, new in
       var removed = Set(old.task.placement.constraints).subtracting(new.task.placement.constraints)
-      // A deploy adds a node constraint for each relative path on a node. That constraint may be removed with the
-      // path's mount.
+      // A deploy adds a node constraint for each relative path that is stored on a node. Allow removing that constraint
+      // when a bind mount is removed too.
       if old.task.container.mounts.contains(where: { $0.kind == .bind && !new.task.container.mounts.contains($0) }) {
         removed = removed.filter { !$0.hasPrefix(RelativePaths.constraint) }
       }

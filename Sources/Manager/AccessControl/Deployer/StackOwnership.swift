@@ -11,10 +11,10 @@ struct StackOwnership {
 
   func owns(_ labels: [String: String]) -> Bool { labels[ServiceSpec.stackLabel].map(stacks.contains) ?? false }
 
-  /// Whether the name starts with the prefix of one of the deployer's stacks, and so is not reserved for another stack.
+  /// Whether the deployer may create an object with this name. The name must have the prefix of one of its stacks.
   func mayCreate(_ name: String) -> Bool { ownsLongestPrefix(of: name.lowercased()) { "\($0.lowercased())_" } }
 
-  /// Whether the longest matching stack prefix belongs to the deployer. Names in `shop_eu` also start with `shop_`.
+  /// Whether the deployer owns the stack with the longest matching prefix: `shop_eu_db` is in `shop_eu`, not `shop`.
   private func ownsLongestPrefix(of name: String, _ prefix: (_ stack: String) -> String) -> Bool {
     let owners = stacks.union(view.stacks.map(\.name)).filter { name.hasPrefix(prefix($0)) }
     guard let longest = owners.map({ prefix($0).count }).max() else { return false }
@@ -24,15 +24,15 @@ struct StackOwnership {
   /// Whether the deployer owns the service, and the service has neither root access nor access to other stacks' logs.
   func mayChange(_ spec: ServiceSpec) -> Bool { owns(spec.labels) && obstacle(toEntering: spec.task) == nil }
 
-  /// - Returns: why a deployer may run no code with this template; nil if it may.
+  /// Returns why a deployer must not run code in a container with this spec, or nil if that is allowed.
   func obstacle(toEntering task: TaskSpec) -> String? {
     if task.container.options.readsDockerLogs { return "'x-warren.docker_logs' shows it the logs of other stacks" }
     return RootSetting.find(in: task, view).map { "'\($0)' makes it root on its node" }
   }
 
-  /// Whether the deployer owns the volume. Paths, devices, and volumes of services that the deployer may not change do
-  /// not count.
-  /// - Parameter name: a name with placeholders stands for every volume that it could expand to.
+  /// Whether the deployer owns the volume. It never owns a node path, a volume with driver options, or a volume mounted
+  /// by a service in which it must not run code.
+  /// - Parameter name: if the name has placeholders, the deployer must own every volume that it could expand to.
   func owns(volume name: String) -> Bool {
     guard let open = name.firstIndex(of: "{"), let close = name.lastIndex(of: "}") else {
       return view.volume(named: name).map(owns) ?? mayCreate(name)
@@ -63,8 +63,8 @@ struct StackOwnership {
     return Set(all.map(\.normalisedPath))
   }
 
-  /// Whether the image is built by one of the deployer's stacks. Loading any other image would replace it for every
-  /// service that uses it.
+  /// Whether the deployer may load the image, which must be a build of one of its stacks. Loading replaces the image
+  /// for every service that uses it.
   func mayLoad(_ image: ImageReference) -> Bool {
     let users = users(of: image)
     let isInUse = !users.isEmpty && stacks.contains { image.name.hasPrefix(Self.buildPrefix(of: $0)) }

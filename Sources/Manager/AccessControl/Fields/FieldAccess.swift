@@ -1,9 +1,9 @@
-/// Which fields of the API's messages viewers and deployers may read and set. A field that is not listed is for
-/// administrators, and a test fails until it is listed.
+/// Lists, for each API message, the fields that viewers and deployers may read and set. An unlisted field is for
+/// administrators only, and makes a test fail until it is listed.
 enum FieldAccess {
   enum Level {
     case open
-    /// Marked `~`: the field may hold a password or data, so a viewer sees only that it is set, or a map's keys.
+    /// Marked `~`: the field may be confidential. A viewer sees only whether it is set or, for a map, only the keys.
     case masked
     /// Marked `=`: a viewer sees only the name of each `NAME=VALUE`.
     case maskedValue

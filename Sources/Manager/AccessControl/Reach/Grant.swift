@@ -3,24 +3,24 @@ import ClusterModel
 /// One unit of access that a service has outside its own stack: a resource that it can reach, or one that it publishes.
 struct Grant {
   enum Resource: Hashable {
-    /// A path on a node. `options` say how mounts below the path are treated.
+    /// A path on a node. `options` say how submounts of the path are treated.
     case path(String, options: [String])
     /// A volume that is not the stack's own.
     case volume(String, subpath: String)
     case device(String)
     /// A network that is not the stack's own.
     case network(String)
-    /// A name or a fixed address that others may use in that network.
+    /// A DNS name or a fixed address by which other services can reach this service in `network`.
     case name(String, network: String)
     /// A published port.
     case port(String)
-    /// A name under which the ingress publishes the service, or a label from which a proxy makes routes.
+    /// A host name that the ingress routes to the service, or a label that configures a reverse proxy's routes.
     case site(String)
     /// Any other access, described as text, such as a capability or another stack's secret.
     case setting(String)
   }
 
-  /// The nodes on which a node-specific resource is reached.
+  /// The nodes to which a grant applies, for a resource that differs from node to node.
   enum Place: Hashable {
     case unspecified
     case node(NodeID)
@@ -29,16 +29,16 @@ struct Grant {
   }
 
   let service: String
-  /// The Compose key that gives this grant, with its value where that helps.
+  /// The Compose key that causes this grant, for error messages. It may include the key's value.
   let key: String
   let resource: Resource
   var place = Place.unspecified
-  /// The degree of access. A grant includes the same grant at any lower level, as a writable mount includes a read-only
+  /// The degree of access. A higher level implies the lower levels: for example, a writable mount implies a read-only
   /// mount.
   var level: UInt64 = 0
 
-  /// Whether clients depend on the grant. A deployer may not remove such a grant, because only an administrator could
-  /// add it again.
+  /// Whether the grant is a published port or site. A deployer may not remove such a grant, because clients depend on
+  /// it and only an administrator could restore it.
   var isPublished: Bool {
     switch resource {
     case .port, .site: true

@@ -3,10 +3,10 @@ import ClusterStore
 import DataRules
 import Ingress
 
-/// Compares what a deployer's stacks, and all others, can reach before and after a transaction. Pure.
+/// Compares the access of a deployer's stacks, and of all other stacks, before and after a transaction. Pure.
 ///
-/// The comparison is by stack: a service may gain any access that another of the deployer's services has, since the
-/// deployer can already run code there. Services that the deployer may not change are excluded.
+/// A service may gain any access that another of the deployer's services already has, since the deployer could run code
+/// in that service anyway. The access of services that the deployer may not change does not count.
 struct ReachChange {
   private let ownership: StackOwnership
   private let before: StackReach
@@ -14,8 +14,8 @@ struct ReachChange {
   private let held: [Grant.Resource: [Grant]]
   private let changeable: Set<String>
 
-  /// - Parameter ownership: based on a view that has the transaction's new objects, but the services from before the
-  ///   transaction.
+  /// - Parameter ownership: must be based on the view after the transaction, but with the transaction's service changes
+  ///   undone.
   init(from old: StoreView, to new: StoreView, _ ownership: StackOwnership) {
     self.ownership = ownership
     before = StackReach(in: old, ownership)
@@ -27,7 +27,7 @@ struct ReachChange {
   /// The grants that the stacks have after the transaction, and did not have before.
   var gained: [Grant] { after.grants.filter { !isHeld($0) } }
 
-  /// The ports and sites that the stacks give up.
+  /// The ports and sites that the stacks published before the transaction, and no longer publish after it.
   var unpublished: [Grant] {
     let kept = Set(after.grants.map(\.resource))
     return held.values.joined().filter { $0.isPublished && !kept.contains($0.resource) }
@@ -36,8 +36,8 @@ struct ReachChange {
   /// The grants that a changed service may gain later, through the scheduler or an automatic rollback.
   func eventualGains(of service: ClusterService) -> [Grant] {
     var gains = after.grants(of: service).filter(reachesForeignData)
-    // Check the earlier template too: a failed rollout may restore a template that an administrator has replaced, and a
-    // paused rollout keeps its old tasks.
+    // Also check the previous task spec, which an administrator may have replaced: a failed rollout can restore that
+    // spec, and a paused rollout keeps its old tasks running.
     guard service.isRolling, let rollout = service.rollout, rollout.kind == .update,
       service.spec.update.failureAction == .rollback || rollout.state == .paused && !rollout.isPausedByFailure,
       let template = service.template(of: rollout.from)
@@ -52,7 +52,7 @@ struct ReachChange {
     return gains
   }
 
-  /// The grants that the stacks would gain from a service that is not stored, as for a run or a request.
+  /// Returns the grants that the stacks would gain from a service spec that is not in the store, such as a run's.
   func gains(of service: ClusterService, slots: ClosedRange<Int>? = nil) -> [Grant] {
     after.grants(of: service, slots: slots).filter { !isHeld($0) || reachesForeignData($0) }
   }
@@ -81,8 +81,8 @@ struct ReachChange {
     }
   }
 
-  /// Whether the grant gives new access to a path on a node where another stack keeps data in that path. Without this
-  /// check a deployer could steer a task to that node, because a path without data counts as granted on every node.
+  /// Whether the grant newly exposes another stack's data, at a path on a specific node. A path without data counts as
+  /// granted on every node, so a deployer could otherwise move a task to the node where another stack uses that path.
   private func reachesForeignData(_ grant: Grant) -> Bool {
     guard case .path(let path, _) = grant.resource, case .node(let node) = grant.place else { return false }
     let view = before.view

@@ -2,20 +2,20 @@ import ClusterModel
 import ClusterStore
 import Ingress
 
-/// Finds the names that a deployer's services answer to in networks that other stacks use. Pure.
+/// Finds the DNS names of a deployer's services in networks that other stacks use. Pure.
 ///
-/// The cluster's resolver prefers a service's alias or host name to a name outside the cluster, and answers with all
-/// services that have it. So any such name can intercept another stack's traffic.
+/// The cluster's resolver prefers a service's alias or host name to an external name, and returns every service that
+/// has the name. So a deployer could use such a name to intercept another stack's traffic.
 struct SharedNames {
-  /// A pseudo network name for all the networks that join the ingress's proxy to each published service. The proxy
-  /// resolves names in all of these networks, for example for another stack's `forwardAuth`.
+  /// A placeholder network name that stands for all networks between the ingress proxy and published services. They
+  /// count as one because the proxy resolves names in all of them, for example for another stack's `forwardAuth`.
   private static let ingress = "the ingress"
 
   private let view: StoreView
   private let ownership: StackOwnership
   /// The other stacks' services, by the name of each network that they are in.
   private var members: [String: [ServiceSpec]] = [:]
-  /// The lower-case names of the services whose network namespace a published service has joined.
+  /// The lower-case names of the services that share their network namespace with a published service.
   private let publishedOwners: Set<String>
 
   init(in view: StoreView, _ ownership: StackOwnership) {
@@ -28,7 +28,7 @@ struct SharedNames {
     }
   }
 
-  /// Whether the network is outside the deployer's stacks. One that does not exist yet is judged when it is created.
+  /// Whether the network is outside the deployer's stacks. A network that does not exist yet is checked on creation.
   func isForeign(network name: String) -> Bool {
     view.network(named: name).map { !ownership.owns($0.labels) } ?? (name == ClusterNetwork.default.name)
   }
@@ -45,8 +45,8 @@ struct SharedNames {
       var grants = keys.map { key, name in
         Grant(service: spec.name, key: "\(key): \(name) in \(place)", resource: .name(name, network: network.name))
       }
-      // The ingress ignores the labels of services that share a network with another Traefik, so running another
-      // Traefik there needs a grant.
+      // Running a Traefik here needs a grant, because the ingress would then ignore the labels of every service that
+      // shares this network with it.
       if spec.isOtherTraefik, network.name != Self.ingress {
         let key = "the settings of a Traefik in \(place)"
         grants.append(Grant(service: spec.name, key: key, resource: .setting(key)))
@@ -67,7 +67,7 @@ struct SharedNames {
     return all.map { ($0, $1.lowercased()) }
   }
 
-  /// The names of other stacks' services that this network's members can resolve, through any of their networks.
+  /// Returns the other stacks' DNS names that are visible to other stacks' services in this network.
   private func namesOfOthers(seenFrom name: String) -> Set<String> {
     let visible = Set(members[name, default: []].flatMap { networks(of: $0).map(\.name) })
     let names = visible.flatMap { name in
@@ -78,15 +78,15 @@ struct SharedNames {
     return Set(names.map(Self.withHyphens))
   }
 
-  /// Whether a name needs no grant. A service's name, its Compose key and other names with its stack's prefix are
-  /// allowed, unless the name looks like a domain name, or another stack uses or may claim it.
+  /// Whether a service may use a DNS name without a grant. The name must be its Compose key or have its stack's prefix.
+  /// It must also contain no dot, and must not be used by another stack or fall under that stack's prefix.
   private func isHarmless(_ name: String, of spec: ServiceSpec, beside taken: Set<String>) -> Bool {
     let name = Self.withHyphens(name)
     let prefix = Self.withHyphens("\(spec.stack ?? "")_")
     guard !name.contains("."), name.hasPrefix(prefix) || prefix + name == Self.withHyphens(spec.name) else {
       return false
     }
-    // Containers are also named after their service, with a hyphen and their slot or node.
+    // A service name also reserves its containers' names, which add a hyphen and the slot or node.
     let isTaken = taken.contains { $0 == name || $0.contains("-") && name.hasPrefix("\($0)-") }
     let isReserved = view.stacks.contains { stack in
       let other = Self.withHyphens("\(stack.name)_")

@@ -5,13 +5,13 @@ import Ingress
 import ManagerCore
 import Orchestration
 
-/// Computes what a deployer's stacks can reach, as a list of grants. Pure.
+/// Lists the grants of a deployer's stacks: each kind of access that they have to something outside them. Pure.
 ///
 /// The stacks' own volumes, secrets and builds need no grant, nor do networks that no other stack uses.
 struct StackReach {
-  /// Prefixes of the labels from which proxies that read the Docker API make routes.
+  /// Prefixes of the container labels that configure the routes of reverse proxies.
   private static let proxyLabels = ["traefik.", "caddy"]
-  /// Prefixes of the labels that tell Warren and such proxies who owns a container.
+  /// Prefixes of the labels that tell Warren and reverse proxies who owns a container.
   private static let identityLabels = ["com.docker.", ServiceSpec.ownLabelPrefix]
   /// Paths that need no grant when mounted read-only, since any image could contain the same files.
   private static let harmlessPaths = ["/etc/localtime", "/etc/timezone"]
@@ -195,7 +195,7 @@ struct StackReach {
     return keys.map { Grant(service: spec.name, key: $0, resource: .site($0)) }
   }
 
-  /// Label grants include the service's name, because the same label on another service would make other routes.
+  /// Returns the grants for labels. Each names its service, since the same label elsewhere would create other routes.
   private func labels(of spec: ServiceSpec) -> [Grant] {
     (Array(spec.labels) + spec.task.container.labels).compactMap { key, value in
       let text = "\(spec.name) \(key)=\(value)"

@@ -4,8 +4,8 @@ import Logging
 package import ManagerCore
 import NIOConcurrencyHelpers
 
-/// The leader's loop that tracks the conditions and sends the due notices of each `AlertOutbox`. Every request has its
-/// own task, so a slow receiver delays nothing else.
+/// The leader's loop that tracks the cluster's conditions and sends the alerts that are due in each `AlertOutbox`. Each
+/// request runs in its own Swift task, so a slow receiver delays nothing else.
 package actor AlertLoop {
   private let loops: LoopContext
   private let reader: ConditionReader
@@ -89,7 +89,8 @@ package actor AlertLoop {
     await save(id)
   }
 
-  /// Stores the outbox's state. If that fails, the next pass retries, and sending continues so a full disk is reported.
+  /// Stores the outbox's state. A failed write is retried on the next pass. It does not stop alerts from being sent,
+  /// because they may have to report a full disk.
   private func save(_ id: AlertReceiver.ID) async {
     guard let wanted = outboxes[id]?.receiver, let stored = store.view.alertReceiver(id),
       wanted.notices != stored.notices || wanted.failure != stored.failure

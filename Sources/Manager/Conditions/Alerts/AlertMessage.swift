@@ -3,12 +3,12 @@ import FoundationEssentials
 import ManagerCore
 import WarrenAPI
 
-/// One request in a receiver's format. Pure.
+/// The headers and body of an alert request, in the format that the receiver expects. Performs no I/O.
 package struct AlertMessage: Sendable {
   package private(set) var headers: [String: String] = [:]
   /// The request's body, or nil for a GET request.
   package private(set) var body: [UInt8]?
-  /// The notices that this request carries: as many of the first due notices as fit.
+  /// The notices in this request: the longest prefix of the due notices that fits the size limit.
   private(set) var notices: [AlertNotice] = []
 
   /// - Parameter dashboard: set if the dashboard is on. Each notice then links to its dashboard page.

@@ -1,23 +1,23 @@
 import ClusterModel
 import ClusterStore
 
-/// The sending rules of one receiver: which messages are due, and when to try again. Pure.
+/// Decides which alerts are due for one receiver, and when to retry a failed delivery. Performs no I/O.
 struct AlertOutbox {
   /// The limit on notices, which must all fit into one log entry. Further conditions wait until an earlier condition
   /// has ended.
   static let mostNotices = 100
   private static let heartbeatInterval = Duration.seconds(60)
-  /// A condition counts as flapping if it returns within this time after ending. This is also the longest delay of a
-  /// recovery message.
+  /// A condition counts as flapping if it recurs within this time after it ended. The recovery message of a flapping
+  /// condition is delayed by at most this time.
   private static let flapWindow = Duration.seconds(3600)
   private static let longestRetryAfter = Duration.seconds(3600)
   /// After this long a critical condition is sent again.
   private static let reminderInterval = Duration.seconds(86_400)
 
-  /// The receiver. Its notices and failure are kept in memory and may be ahead of the store, so messages are not
-  /// repeated when a full disk blocks writes.
+  /// The in-memory copy of the receiver. Its `notices` and `failure` may be newer than the stored values, so alerts are
+  /// not sent twice when a full disk blocks writes to the store.
   private(set) var receiver: AlertReceiver
-  /// How long each notice's condition has been absent, by its id. A new leader starts from zero.
+  /// How long each notice's condition has been absent, by condition id. A new leader counts from zero.
   private var absences: [String: Duration] = [:]
   private var untilHeartbeat = Duration.zero
 
@@ -55,16 +55,16 @@ struct AlertOutbox {
 
   /// - Returns: the notices to send now, which is an empty list for a heartbeat; nil if no request is due.
   func due(at now: Timestamp) -> [AlertNotice]? {
-    // A time before `lastAt` means that the clock was set back, which ends the back-off.
+    // If `now` is before `lastAt`, the clock was set back, so ignore the back-off.
     if let failure = receiver.failure, now >= failure.lastAt, now < failure.retryAt { return nil }
     if receiver.format == .heartbeat { return untilHeartbeat <= .zero ? [] : nil }
-    // If a notice's condition has cleared, the notice is held back until the condition returns or a recovery message is
-    // due.
+    // Hold back the notice of a condition that is currently absent, until the condition either recurs or has been
+    // absent long enough for a recovery message.
     let waiting = receiver.notices.filter { !$0.isDelivered && absences[$0.condition.id] == nil }
     return waiting.isEmpty ? nil : waiting
   }
 
-  /// A notice that has changed while it was being sent stays due.
+  /// Marks the sent notices as delivered, except for any notice that changed during the request.
   mutating func delivered(_ sent: [AlertNotice]) {
     for (index, notice) in receiver.notices.enumerated() where sent.contains(notice) {
       receiver.notices[index].isDelivered = true
@@ -113,7 +113,7 @@ struct AlertOutbox {
 
   /// Adds a notice if there is room. Old notices are dropped only here, so that an idle cluster writes nothing.
   private mutating func add(_ notice: AlertNotice, now: Timestamp) {
-    // Limit similar notices, so that a failing backup server cannot crowd out the conditions of nodes and services.
+    // Limit the notices per subject, so that a failing backup server cannot crowd out notices about nodes and services.
     let similar = receiver.notices.count { $0.endedAt == nil && $0.condition.subject == notice.condition.subject }
     if similar >= Self.mostNotices / 4 { return }
     if notice.condition.isNews, receiver.notices.count(where: \.condition.isNews) >= Self.mostNotices / 2 { return }
@@ -127,12 +127,13 @@ struct AlertOutbox {
 }
 
 extension StoreView {
-  /// A suffix for the recovery message of a deleted or stopped subject, which must not claim that the subject works.
+  /// Returns a suffix such as "; the service was deleted" for a recovery message. Without the suffix, the message would
+  /// suggest that a deleted or stopped object works again.
   fileprivate func withdrawalNote(for condition: Condition) -> String {
     let subject = condition.subject
     if subject.kind == "backup" {
       guard let destination = backupDestinations.named(subject.name) else { return "; the destination was deleted" }
-      // For a volume or a drill, the condition id ends with the subject of the backup record.
+      // For a condition about a volume or a restore drill, the end of the condition id identifies the `BackupRecord`.
       let record = BackupRecord(String(condition.id.dropFirst("backup/\(subject.name)/".count)), at: destination.id)
       let hasRecord = condition.nodes.isEmpty && condition.stacks.isEmpty || backupRecords[record.id] != nil
       return hasRecord ? "" : "; that is no longer backed up"

@@ -38,8 +38,8 @@ package enum AlertRules {
     try transaction.put(receiver)
   }
 
-  /// Replaces the target's silence. Expired silences are dropped only here, so that an idle cluster writes nothing.
-  /// - Parameter duration: zero ends the target's silence, or all silences if there is no target.
+  /// Sets the target's silence. Expired silences are dropped only here, so that an idle cluster writes nothing.
+  /// - Parameter duration: how long to suppress alerts. Zero ends the silence, or all silences if the target is empty.
   package static func silence(
     _ target: String, for duration: Duration, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> AlertSilence {
@@ -69,7 +69,6 @@ package enum AlertRules {
     view.cluster?.silences.filter { $0.until > now } ?? []
   }
 
-  /// Finds a receiver by its name or id.
   package static func findAlertReceiver(_ name: String, in view: StoreView) throws(WarrenError) -> AlertReceiver {
     if let receiver = view.alertReceiver(named: name) ?? view.alertReceiver(Identifier(name)) { return receiver }
     let shown = name.whyNotDNSLabel == nil ? name : "of that name"

@@ -11,8 +11,8 @@ package struct AlertSender: Sendable {
   let sealer: SecretSealer
   let transport: any AlertTransport
   let clock: any Clock<Duration>
-  /// The receivers that have passed a test since `AlertLoop` last read this set. A passed test ends the receiver's
-  /// back-off.
+  /// The receivers that have accepted a test alert since `AlertLoop` last read this set. A successful test ends the
+  /// receiver's retry back-off.
   let tested = NIOLockedValueBox<Set<AlertReceiver.ID>>([])
 
   package init(sealer: SecretSealer, transport: any AlertTransport, clock: any Clock<Duration> = .continuous) {
@@ -42,7 +42,7 @@ package struct AlertSender: Sendable {
     }
   }
 
-  /// - Returns: why the URL's server does not answer; nil if it does.
+  /// Checks that the URL's server answers. Returns the reason for a failure, or nil on success.
   package func probe(_ url: String) async -> String? {
     do {
       try await withDeadline(.seconds(5), clock: clock) { try await transport.probe(try AlertURL(url)) }
@@ -52,7 +52,7 @@ package struct AlertSender: Sendable {
     }
   }
 
-  /// - Throws: `failedPrecondition`, which a client does not retry.
+  /// Sends a test alert. A failure is thrown as `failedPrecondition`, so that the client does not retry.
   package func test(_ receiver: AlertReceiver, in view: StoreView, now: Timestamp) async throws(WarrenError) {
     let condition = Condition(
       "test", .warning, .alert(receiver.name), since: now, summary: "this is a test of Warren's alerts",

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// How long each condition has lasted, counted in the leader's ticks, so that setting the clock changes no delay. Pure.
+/// Tracks how long each condition has lasted. It sums tick intervals, so setting the wall clock does not affect alerts.
 struct ConditionHistory {
   struct Entry {
     let since: Timestamp
@@ -9,7 +9,8 @@ struct ConditionHistory {
     var absentFor = Duration.zero
   }
 
-  /// If a condition disappears for no longer than this, a receiver's delay keeps running instead of starting over.
+  /// A receiver is alerted only after a condition has lasted for some time. If the condition disappears for at most
+  /// `longestBreak`, that timer is not reset.
   private static let longestBreak = Duration.seconds(10)
 
   private(set) var current: [Condition] = []
@@ -22,7 +23,7 @@ struct ConditionHistory {
     var next: [String: Entry] = [:]
     for condition in conditions {
       guard var entry = entries[condition.id] else {
-        // Count the time under earlier leaders too, or frequent elections would delay an alert for ever.
+        // A new leader counts from the condition's start. Otherwise frequent elections could delay an alert for ever.
         next[condition.id] = Entry(since: condition.since, lasted: isFirst ? now - condition.since : .zero)
         continue
       }

@@ -3,7 +3,7 @@ import FoundationEssentials
 
 /// Why a receiver did not accept a request.
 package struct DeliveryError: Error, Equatable {
-  /// The reason, without the URL or the response body, which may repeat the URL.
+  /// The reason for the failure. It omits the secret URL, and also the response body, which may quote the URL.
   package let reason: String
   private(set) var retryAfter = Duration.zero
 
@@ -21,7 +21,7 @@ package struct DeliveryError: Error, Equatable {
     }
   }
 
-  /// Parses a date like `Sun, 06 Nov 1994 08:49:37 GMT` by way of ISO 8601, the only form FoundationEssentials reads.
+  /// Parses a date like `Sun, 06 Nov 1994 08:49:37 GMT`. FoundationEssentials reads only ISO 8601, so convert it first.
   private static func parseDate(_ text: String) -> Timestamp? {
     let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
     let words = text.split(separator: " ")

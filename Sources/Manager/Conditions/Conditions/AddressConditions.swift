@@ -5,8 +5,8 @@ import ManagerCore
 
 /// Reports a floating address that no node or several nodes hold, and nodes that cannot take the address.
 package enum AddressConditions {
-  /// How long several holders are tolerated. A holder that lost power is listed beside its successor until the leader
-  /// marks it down.
+  /// How long several nodes may hold the floating address before that is reported. A node that lost power still appears
+  /// to hold the address, along with the new holder, until the leader marks the node as down.
   static let settlingTime = Duration.seconds(30)
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {
@@ -45,10 +45,10 @@ package enum AddressConditions {
         + "see: warren service ps \(IngressProxy.service)")
     condition.services = [IngressProxy.service]
     if backups.isEmpty { return condition }
-    // keepalived outlives the daemon, so a node that is marked down may still advertise to the VRRP backups.
+    // keepalived keeps running when the daemon stops, so a node marked as down may still send VRRP advertisements.
     let silent = view.nodes.filter { $0.state == .down }
       .filter { [.holding, .backup].contains(AddressProjection.addressState(of: $0, in: view)) }
-    // Consider all workers, since the latest change may be a report from the former holder.
+    // Date the condition by the latest update of any worker, which may be the node that last held the address.
     let members = view.nodes.filter(\.isWorker)
     condition.since = members.map(\.meta.updatedAt).max() ?? inputs.now
     if !silent.isEmpty { return settled(stale(address, on: silent.map(\.id), since: condition.since), inputs) }

@@ -2,14 +2,14 @@ import ClusterModel
 import ClusterStore
 import Protection
 
-/// The conditions of backups. Each volume of a destination has its own, so that an old failure does not hide a new one.
+/// Reports backup problems, separately for each volume and destination, so that an old failure cannot hide a new one.
 enum BackupConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     inputs.view.backupDestinations.flatMap { destination in
       let status = BackupStatus(of: destination, in: inputs.view, now: inputs.now)
       let name = destination.name
       let damage = status.check.damage.map { damaged($0, at: name, in: inputs.view) }
-      // Known damage explains a failed check or prune, so those get no condition of their own.
+      // If the repository is known to be damaged, do not also report its failed checks and prunes.
       let entries = status.entries.filter { !$0.isUpkeep || damage == nil }
       return [damage].compactMap(\.self) + status.drills.compactMap { drill($0, at: name) }
         + entries.compactMap { $0.isUpkeep ? failure(of: $0, at: name) : backup($0, at: name) }
@@ -31,7 +31,7 @@ enum BackupConditions {
 
   private static func backup(_ entry: BackupStatus.Entry, at name: String) -> Condition? {
     guard [.failed, .incomplete, .overdue].contains(entry.state) else { return nil }
-    // An entry without its own error failed because the repository is damaged, which is already a condition.
+    // A failure without an error text means that the repository is damaged, which is reported separately.
     if entry.state == .failed, entry.record.error.isEmpty { return nil }
     let state = entry.state.rawValue
     let incident = entry.item?.volume.id.rawValue ?? (entry.name == BackupRecord.state ? "state" : entry.name)

@@ -4,7 +4,7 @@ import ClusterStore
 import WarrenAPI
 package import X509
 
-/// The certificates of nodes, contexts and the authority that expire soon.
+/// Reports certificates that expire soon: those of nodes, of client contexts, and of the cluster's CA.
 package enum CertificateConditions {
   /// How long before expiry a certificate is reported. Nodes renew at half the lifetime, so by then renewal has been
   /// failing for weeks.

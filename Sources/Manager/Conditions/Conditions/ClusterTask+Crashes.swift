@@ -1,8 +1,8 @@
 package import ClusterModel
 
 extension ClusterTask {
-  /// Whether the task is in a crash loop. The loop is over once the container has run twice as long as it ran between
-  /// its last crashes.
+  /// Whether the task is in a crash loop. The loop counts as over once the container has stayed up for twice the time
+  /// between its last two crashes.
   package func isInCrashLoop(at now: Timestamp) -> Bool {
     guard let crashes, crashes.count >= 3, !status.state.isTerminal else { return false }
     let proof = max(.seconds(10), crashes.lastRun * 2)
@@ -11,7 +11,8 @@ extension ClusterTask {
     return status.state != .stopping || now - crashes.lastAt < RestartDecider.longestDelay + proof
   }
 
-  /// Whether the container crashed three times in a day, and has since run for less than twice the longest crash gap.
+  /// Whether the container crashed three times in a day, and may still be crashing at long intervals: the time since
+  /// the last crash is less than twice the longest interval between those crashes.
   func isInSlowCrashLoop(at now: Timestamp) -> Bool {
     guard let crashes, crashes.earlier.count == 2, !status.state.isTerminal else { return false }
     return now - crashes.lastAt < max(crashes.earlier[1] - crashes.earlier[0], crashes.since - crashes.earlier[1]) * 2
@@ -24,7 +25,7 @@ extension ClusterTask {
 
   var ranOutOfMemory: Bool { status.lastExit?.cause == .outOfMemory }
 
-  /// Why the container exited. The text is fixed, because the stored reason can quote a health check's output.
+  /// Why the container exited. Uses fixed phrases, because the stored reason may contain a health check's output.
   var exitNote: String {
     guard let exit = status.lastExit, exit.isOwnFault else { return "" }
     if wasStoppedByItsCheck { return " (its health check failed)" }

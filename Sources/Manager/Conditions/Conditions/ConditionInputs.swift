@@ -9,8 +9,8 @@ struct ConditionInputs {
   var raft = RaftOverview.alone
   /// Why the leader has not started an automatic failover.
   var failoverObstacles: [StandbyGroupID: String] = [:]
-  /// When each condition was first seen, by condition id. For some conditions, the store has only the time of the
-  /// latest change.
+  /// When each condition was first seen, by condition id. The store cannot always supply this time, because it may
+  /// record only an object's latest change.
   var onsets: [String: Timestamp] = [:]
   /// What the nodes have reported about each standby group. Empty on a follower.
   var replicas: [StandbyGroupID: ReplicaReport] = [:]

@@ -35,14 +35,14 @@ enum Conditions {
     return conditions.sorted { ($0.rank, $0.since, $0.id) < ($1.rank, $1.since, $1.id) }
   }
 
-  /// Whether a reboot explains the condition. Such a condition is silenced but still listed, so a quorum at risk stays
-  /// visible.
+  /// Whether the condition is caused by rebooting nodes. Such a condition sends no alerts. It is still listed, so that
+  /// the user can see when the quorum is at risk.
   private static func isDueToReboot(_ condition: Condition, in view: StoreView) -> Bool {
     guard condition.subject.kind != "service", condition.kind != "no-quorum" else { return false }
     return !condition.nodes.isEmpty && condition.nodes.allSatisfy { view.node($0)?.isRebooting == true }
   }
 
-  /// Whether the condition is about a drill's copy of a service, whose faults the drill itself reports.
+  /// Whether the condition is about a service that a restore drill created. The drill reports such failures itself.
   private static func isAboutDrill(_ condition: Condition, in view: StoreView) -> Bool {
     guard condition.subject.kind == "service", let service = view.service(named: condition.subject.name) else {
       return false
@@ -61,7 +61,7 @@ enum Conditions {
     }
   }
 
-  /// Reports lost data directly, since a stack that is down has no waiting task to reveal it.
+  /// Reports lost volumes that are not restored yet. If their stack is down, no pending task would reveal the loss.
   private static func lostData(_ inputs: ConditionInputs) -> [Condition] {
     let lost = inputs.view.volumes.filter { $0.hold == .lost }
     guard let since = lost.map(\.meta.updatedAt).min() else { return [] }
@@ -97,8 +97,8 @@ enum Conditions {
 }
 
 extension Condition {
-  /// The sort key. A lost quorum or node sorts early, so that a shortened list still shows the likely cause of the
-  /// other conditions.
+  /// The sort key. Cluster and node conditions come before service conditions, which they often cause, so that a
+  /// truncated list still shows the likely cause.
   fileprivate var rank: Int {
     (severity == .critical ? 0 : 4) + (["cluster", "node", "service"].firstIndex(of: subject.kind) ?? 3)
   }
@@ -106,7 +106,7 @@ extension Condition {
   fileprivate func isCovered(by silenced: Set<ConditionSubject>) -> Bool {
     func coversAll(_ subjects: [ConditionSubject]) -> Bool { !subjects.isEmpty && silenced.isSuperset(of: subjects) }
     if silenced.contains(.cluster) || silenced.contains(subject) { return true }
-    // Silencing a service does not silence its node's faults, but silencing all peers does silence a broken link.
+    // Silencing a service does not silence a node's condition. A broken link is silenced if all its remote nodes are.
     if subject.isNode { return coversAll(nodes.map(ConditionSubject.node).filter { $0 != subject }) }
     return coversAll(nodes.map(ConditionSubject.node)) || coversAll(services.map(ConditionSubject.service))
       || coversAll(stacks.map(ConditionSubject.stack))

@@ -3,15 +3,15 @@ import ClusterStore
 package import ManagerCore
 import NIOConcurrencyHelpers
 
-/// Finds tasks that mount an outdated copy of a read-only relative path: one that differs from the original on another
-/// node.
+/// Finds tasks whose copy of a read-only bind mount is outdated. A task may mount a copy of a relative path whose
+/// original is on another node. The copy is outdated if it differs from that original.
 package struct CopyWatch {
   private struct Copy {
     let task: TaskID
     let path: LivePath
     /// The stored value of each copied file, by the path of its original.
     let files: [String: SecretValue.ID]
-    /// Whether other mounts inside the path hide files, which the copy therefore lacks.
+    /// Whether the copy omits some files of the original, because nested mounts hide them.
     let isPartial: Bool
   }
 
@@ -55,7 +55,7 @@ package struct CopyWatch {
     }
   }
 
-  /// The copies that differ from their originals on the node. If the node does not answer, the last result stands.
+  /// Returns the copies that differ from their originals on `node`, or the previous result if `node` does not answer.
   private func differing(_ copies: [Copy], from node: NodeID, in view: StoreView) async -> [Copy] {
     let paths = Set(copies.flatMap { [$0.path.source] + $0.files.keys }).sorted()
     let answer = try? await withDeadline(.seconds(10)) { [context] in
@@ -70,7 +70,7 @@ package struct CopyWatch {
       hashes[id] = try? context.sealer.open(id, in: view).data?.stableHash
     }
     return copies.filter { copy in
-      // If the original is gone, every task gets the copy, so there is nothing to differ from.
+      // If the original no longer exists, all tasks use the copy, so the copy cannot be outdated.
       guard let original = answer.usage[copy.path.source] else { return false }
       if !copy.isPartial, original.files != copy.files.count { return true }
       return copy.files.contains { path, value in

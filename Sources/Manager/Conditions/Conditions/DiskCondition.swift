@@ -4,7 +4,7 @@ import Consensus
 import ManagerCore
 import Raft
 
-/// A disk that is nearly or completely full: what fills it, and the command that makes room.
+/// Reports a full or nearly full disk, with its largest items and a command that frees space.
 enum DiskCondition {
   static func find(for node: ClusterNode, _ inputs: ConditionInputs) -> Condition? {
     let faults = node.reportedFaults
@@ -43,7 +43,7 @@ enum DiskCondition {
         "to discard \(item.title), run \($0)"
       }
     case .volume, .path:
-      // Name the directory on the node, since the container may have crashed on the full disk.
+      // Give the host path: the full disk may have crashed the container, so the user cannot clean up inside it.
       let data = "\(view.node(node)?.description.dataDirectory ?? "")/volumes/\(item.id)/data"
       return
         "empty or delete the files that are not needed; "
@@ -57,7 +57,7 @@ enum DiskCondition {
     }
   }
 
-  /// The commands that remove the task with its files and logs, and leave its volumes and paths.
+  /// Returns the commands that remove the task's files and logs, but keep its volumes and bind mounts.
   private static func removal(of task: ClusterTask, in view: StoreView) -> String? {
     guard let spec = view.service(task.serviceID)?.spec else { return nil }
     if task.run != nil { return task.status.state.isTerminal ? nil : "'warren task stop \(task.id)'" }

@@ -17,7 +17,7 @@ enum FailoverConditions {
       + inputs.view.groupsWithoutPrimary.compactMap { waiting($0, inputs) }
   }
 
-  /// - Parameter records: the records of the data that one failover has superseded.
+  /// - Parameter records: the old primary's volumes, which a single failover replaced with their standby copies.
   private static func loss(of records: [ClusterVolume], _ inputs: ConditionInputs) -> Condition? {
     guard let old = records.first, let event = old.superseded, inputs.now - event.at < shownFor else { return nil }
     let names = records.compactMap(\.superseded?.volume)

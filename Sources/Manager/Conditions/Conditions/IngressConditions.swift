@@ -3,7 +3,7 @@ import ClusterStore
 import Ingress
 import ManagerCore
 
-/// Published names that do not answer, and a proxy that needs an update.
+/// Reports published host names that do not answer, and an ingress proxy that needs an update.
 enum IngressConditions {
   /// How long a name may be down before that is reported. This is longer than a restart or a move of the floating
   /// address takes.
@@ -66,7 +66,7 @@ enum IngressConditions {
       reason = "the proxy on \(entrance.id) reaches none of its tasks; see: warren network peers --node \(entrance.id)"
       changes.append(entrance.meta.updatedAt)
     }
-    // A task that still counts as serving here is on a node that is down, and may or may not be running.
+    // At this point, a task whose status is still "serving" is on a down node, so its real state is unknown.
     let isUncertain =
       view.problem(of: host) != nil && view.tasks(ofService: service.id).contains(where: \.status.isServing)
     let verdict = isUncertain ? "may not answer" : "does not answer"

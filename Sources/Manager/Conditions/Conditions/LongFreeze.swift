@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// A freeze that took more than half of its limit. Copies fail once the data has grown enough to reach that limit.
+/// A pause of a volume's writers that took more than half of its time limit. This is an early warning: if the data
+/// keeps growing, the pause will reach the limit and the copy will fail.
 struct LongFreeze: CustomStringConvertible {
   private let duration: Duration
   private let limit: Duration

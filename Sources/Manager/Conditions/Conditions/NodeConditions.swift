@@ -16,7 +16,8 @@ enum NodeConditions {
       + view.nodes.compactMap { slowRestart(of: $0, now: inputs.now) }
   }
 
-  /// Warns of an overdue restart, during which the node still counts as ready. A running upgrade renews its deadline.
+  /// Warns of a daemon that is slow to restart for an upgrade or a role change, since the node still counts as ready.
+  /// An upgrade that is still in progress keeps extending the restart's deadline.
   private static func slowRestart(of node: ClusterNode, now: Timestamp) -> Condition? {
     let timeLeft = node.restartTimeLeft(at: now)
     guard node.state == .ready, timeLeft > .zero, timeLeft < OrderedRestart.limit * 0.75 else { return nil }
@@ -72,7 +73,8 @@ enum NodeConditions {
     return [node.warning("dashboard-down", "does not serve the dashboard", next: next, detail: problem)]
   }
 
-  /// Warns of services that also run in Docker: clients may reach the old data, and both may write to the same paths.
+  /// Warns of services that also run in Docker. Clients may reach Docker's outdated data, and the two copies of a
+  /// service may write to the same paths.
   private static func dockerCopies(on node: ClusterNode, in view: StoreView) -> [Condition] {
     let services = node.reportedFaults.dockerCopies.compactMap { view.service(named: $0)?.spec.name }
     if services.isEmpty { return [] }
@@ -84,7 +86,7 @@ enum NodeConditions {
   }
 
   private static func brokenPaths(of node: ClusterNode, in view: StoreView) -> Condition? {
-    // A single worker needs no mesh, and managers without containers open no WireGuard device for a single worker.
+    // The mesh matters only if some other node is a worker. With one worker, pure managers open no WireGuard device.
     guard view.nodes.contains(where: { $0.id != node.id && $0.isWorker }) else { return nil }
     if node.reportedFaults.isMeshDown { return node.warning("mesh-broken", "cannot use its WireGuard device") }
     // A broken link that both ends report is attributed to the node with the lower id.
@@ -100,7 +102,7 @@ enum NodeConditions {
 }
 
 extension ClusterNode {
-  /// The node's faults. Empty if it runs an old release, since a downgraded node never clears its last report.
+  /// The faults that the node reported. Ignored on an old release, which cannot clear a report from before a downgrade.
   var reportedFaults: NodeFaults { description.featureLevel >= .safeguards ? faults ?? NodeFaults() : NodeFaults() }
 
   func warning(

@@ -4,7 +4,7 @@ import ManagerCore
 import Orchestration
 import Stacks
 
-/// The conditions of one service. The messages of tasks and rollouts can quote a container, so they are only details.
+/// Finds one service's conditions. Task and rollout messages may contain container output, so they go only in `detail`.
 struct ServiceConditions {
   /// How long an automatic rollback is reported. The condition needs a time limit, because the service is running again
   /// and no later event would end it.
@@ -48,7 +48,7 @@ struct ServiceConditions {
       ? job() : crashLoop() ?? gap() ?? memoryKill() ?? survivedMemoryKill() ?? slowCrashLoop()
   }
 
-  /// Reports a wait for a stopped dependency. Unlike a failing dependency, a stopped one has no condition of its own.
+  /// Reports a service that waits for a stopped dependency. No other condition would show this: a stop is not a fault.
   private func blocked() -> Condition? {
     let stopped = StartGate.blockers(of: service, in: view).filter { view.service(named: $0)?.isMeantToRun != true }
     guard let first = stopped.first else { return nil }
@@ -131,8 +131,8 @@ struct ServiceConditions {
     return condition("replicas-missing", severity, text, missing, next: hasCrashed ? logs : listTasks)
   }
 
-  /// Reports a service that a reboot interrupts. A down node's condition lists the affected services, but a rebooting
-  /// node has no such condition.
+  /// Reports a service that is down because its nodes are rebooting. A node that is down gets a condition that lists
+  /// the affected services, but a rebooting node does not.
   private func rebootOutage(_ slots: ServiceSlots) -> Condition? {
     let nodes = slots.downNodes.compactMap(view.node)
     guard slots.ready == 0, !nodes.isEmpty, nodes.allSatisfy(\.isRebooting) else { return nil }
@@ -140,7 +140,7 @@ struct ServiceConditions {
     return condition("replicas-missing", .critical, text, [], since: nodes.map(\.meta.updatedAt).max(), next: listTasks)
   }
 
-  /// Reports a global service whose constraints match no node, since it has no pending task to show that.
+  /// Reports a global service whose constraints match no node. No pending task would reveal this problem.
   private func withoutNodes() -> Condition? {
     guard service.spec.mode == .global, ServiceSlots.eligibleNodes(for: service, in: view).isEmpty else { return nil }
     return condition("replicas-missing", .critical, "runs on no node", [], next: "warren service inspect \(name)")
@@ -206,7 +206,7 @@ struct ServiceConditions {
   }
 
   private func dataLeftBehind() -> Condition? {
-    // Skip notes that name the task's own node: they describe a changed mount, not a failover.
+    // Skip a task whose `volumeNote` names its own node. Such a note is about a changed mount, not a failover.
     let moved = tasks.filter { task in
       guard let node = task.nodeID, !task.volumeNote.isEmpty, !task.status.state.isTerminal else { return false }
       let left = task.dataFindings.filter { $0.kind == .dataLeftBehind }
@@ -227,8 +227,8 @@ struct ServiceConditions {
     return found
   }
 
-  /// Whether the task needs the data that was left behind. False for an anonymous volume of an earlier image or
-  /// template that the task does not mount.
+  /// Whether the task needs the volume that was left on another node. It does not need an anonymous volume that only an
+  /// earlier image or task template mounted.
   private func needs(_ task: ClusterTask, _ left: Finding) -> Bool {
     guard task.status.hasMountedVolumes, let owner = view.volume(named: left.object.name)?.owner else { return true }
     return task.status.anonymousVolumes.contains(owner.target)
@@ -252,7 +252,7 @@ struct ServiceConditions {
     _ kind: String, _ severity: Condition.Severity, _ predicate: String, _ affected: [ClusterTask],
     since: Timestamp? = nil, next: String, incident: String? = "health"
   ) -> Condition {
-    // A pending task is rewritten whenever the scheduler's reason changes, so date it by its creation.
+    // For a pending task use the creation time, since `updatedAt` changes with each new message from the scheduler.
     let onsets = affected.map { $0.status.state == .pending ? $0.meta.createdAt : $0.meta.updatedAt }
     var condition = Condition(
       kind, severity, .service(name), incident: incident, since: since ?? onsets.min() ?? now,

@@ -4,7 +4,7 @@ import Ingress
 import ManagerCore
 import Orchestration
 
-/// Groups a service's slots that have no ready task by cause: a node outage, planned work, or the service itself.
+/// Classifies each slot that lacks a ready task by the cause: a node outage, planned work, or a fault of the service.
 struct ServiceSlots {
   private(set) var desired = 0
   private(set) var ready = 0
@@ -36,7 +36,7 @@ struct ServiceSlots {
       return
     }
     let data = Self.awaitedData(of: task, in: view)
-    // The slot's former node is blamed for the missing task only until the replacement task fails.
+    // While a replacement task is starting and has not failed, blame the empty slot on the previous task's node.
     let hasFailed = task.status.lastExit != nil || task.status.health?.state == .unhealthy
     let isStillStarting = !hasFailed && task.provenAt == nil
     let former = isStillStarting ? history.last { $0.id != task.id && $0.isPlaced } : nil

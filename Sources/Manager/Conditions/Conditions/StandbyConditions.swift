@@ -4,8 +4,8 @@ import DataRules
 import ManagerCore
 import Protection
 
-/// Reports standbys that would not protect the data as the user expects. Messages name a group after its first volume
-/// that has a policy.
+/// Reports standby copies that would not protect the data as the user expects. A message refers to a standby group by
+/// the name of the group's first volume that has a standby policy.
 enum StandbyConditions {
   private static let unverifiedAfter = Duration.seconds(14 * 24 * 3600)
 
@@ -106,8 +106,8 @@ enum StandbyConditions {
       nextStep: "warren volume verify \(name)")
   }
 
-  /// Warns if no backup of the cluster state includes the standby. Without such a backup, the standby is unusable once
-  /// the only manager is lost.
+  /// Warns if the cluster state has not been backed up since the standby group last changed. If the only manager is
+  /// then lost, the standby copy cannot be used.
   private static func recovery(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
     let view = inputs.view
     let group = status.group

@@ -2,10 +2,10 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// Conditions and news about the images of services that have `x-warren.update`.
+/// Reports new images, and problems with image updates, for services that set `x-warren.update`.
 enum UpdateConditions {
-  /// The kind of condition for a newly available image. It is not a fault, so it is sent once, has no recovery message,
-  /// and is omitted from the status.
+  /// The condition kind that announces a new image. A new image is not a fault, so the alert is sent only once, no
+  /// recovery message follows, and `warren status` does not list it.
   static let newsKind = "image-available"
   private static let newsLifetime = Duration.seconds(86_400)
   /// How long image checks may fail before that is reported. Registries have outages and rate limits, and a check is

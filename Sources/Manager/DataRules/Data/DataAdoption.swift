@@ -3,22 +3,21 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Creates the records and entries for data that earlier releases left. No data moves, and no task is restarted.
+/// Creates records for the volumes and bind mounts of earlier releases, without moving data or restarting tasks.
 package enum DataAdoption {
-  /// The label that 0.3.0 and 0.4.0 put on a replaced directory. Its value is the relative path that used to refer to
-  /// the directory.
+  /// A label from 0.3.0 and 0.4.0. It marks the former directory of a relative path, and its value is that path.
   private static let formerLabel = "io.warren.path.former"
 
-  /// Creates the service's missing records and entries from its tasks and pins.
+  /// Creates the service's missing data records, based on the nodes where its tasks run or its slots are pinned.
   package static func adoptData(of id: ServiceID, in transaction: inout StoreTransaction) throws {
     guard let service = transaction.view.service(id), transaction.view.supports(.dataRecords) else { return }
     let tasks = transaction.view.tasks(ofService: id).filter { $0.isMeantToRun && $0.isPlaced }
-    // If the service has records, its pins were made by 0.3.0 or later, and do not imply that the node has data.
+    // A path with a record was pinned by 0.3.0 or later. Such a pin does not prove that the node has data.
     let recorded = Set(transaction.view.volumes.filter { $0.hasUser(service.spec.name) }.map(\.path))
     for task in tasks.sorted(on: \.slot) where task.hasUnnotedPaths {
       try adoptPaths(of: task, service, in: &transaction)
     }
-    // A slot that was scaled down, or that waits for its node, has no task. Only its pin shows where its data is.
+    // A slot has no task if it was scaled down or waits for its node. Its data is then on the node it is pinned to.
     for (number, node) in service.pins.sorted(on: \.key) where !tasks.contains(where: { $0.slot == number }) {
       let slot = DataSlot(service, number)
       for path in slot.task.writtenPaths {
@@ -38,8 +37,7 @@ package enum DataAdoption {
     }
   }
 
-  /// Removes pins whose only purpose was to keep a slot on the node of its paths. The paths' entries now keep the slot
-  /// there.
+  /// Unpins slots that were pinned only to stay with their bind-mounted data. The data records now keep them there.
   static func dropImplicitPins(of id: ServiceID, in transaction: inout StoreTransaction) throws {
     guard var service = transaction.view.service(id), !service.pins.isEmpty, service.spec.task.pinsSlots,
       !service.spec.task.needsPins
@@ -48,8 +46,8 @@ package enum DataAdoption {
     try transaction.put(service)
   }
 
-  /// Converts an earlier release's claims on a path into keys. If the path was once a relative path's directory,
-  /// rewrites the rollback templates to use the directory that replaced it.
+  /// Upgrades a path record from an earlier release by storing its keys. If the record is the former directory of a
+  /// relative path, also points the older task templates at the current directory, for use by rollbacks.
   static func adoptPath(_ id: VolumeID, in transaction: inout StoreTransaction) throws {
     let bindings = DataBindings(transaction.view)
     guard var record = bindings.record(id) else { return }
@@ -68,14 +66,14 @@ package enum DataAdoption {
     view.volumes.filter { $0.isPath && ($0.keys == nil || $0.labels[formerLabel] != nil) }.map(\.id).sorted()
   }
 
-  /// Infers the origin of a volume that holds a copy of a relative path and that no service mounts any more.
+  /// Infers which relative path an unmounted volume was copied from, and stores that as the volume's `origin`.
   static func adoptCopy(_ id: VolumeID, in transaction: inout StoreTransaction) throws {
     guard var volume = transaction.view.volume(id), volume.origin == nil, volume.usedAt == nil else { return }
     volume.origin = volume.guessedOrigin(isMountedAsCopy: false)
     try transaction.put(volume)
   }
 
-  /// Sets the origin of a record from 0.2.0, which stored none. The record is matched by its name or path suffix.
+  /// Sets the `origin` of a record from 0.2.0, which did not store origins. Finds the record by name or by path suffix.
   static func recognise(_ origin: ClusterVolume.Origin, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let unnamed = view.volumes.filter {
@@ -88,8 +86,7 @@ package enum DataAdoption {
     try transaction.put(record)
   }
 
-  /// Marks as relative the paths sent by a 0.2.0 client, which sends relative paths as absolute paths with a node
-  /// constraint.
+  /// Marks the records of a 0.2.0 client's relative paths. That client sends them as absolute, with a node constraint.
   package static func markRelativePaths(of spec: ServiceSpec, in transaction: inout StoreTransaction) throws {
     for path in spec.task.writtenPaths {
       for var record in PathRecords(transaction.view.volumes)[path]
@@ -100,7 +97,8 @@ package enum DataAdoption {
     }
   }
 
-  /// Records the paths of a task that an older leader placed. The task's directory overrides an earlier entry.
+  /// Records the bind mounts of a task that a leader of an earlier release placed. If an existing record names a
+  /// different node, the task's node wins.
   private static func adoptPaths(
     of placed: ClusterTask, _ service: ClusterService, in transaction: inout StoreTransaction
   ) throws {
@@ -123,7 +121,7 @@ package enum DataAdoption {
     if task != placed { try transaction.put(task) }
   }
 
-  /// Records that the slot has the path on this node. That changes no directory, so no task is stopped.
+  /// Records that the slot's directory for `path` is on `node`. The data is already there, so no task is stopped.
   @discardableResult
   private static func adopt(
     _ path: String, on node: NodeID, for slot: DataSlot, hasData: Bool, in transaction: inout StoreTransaction
@@ -143,7 +141,7 @@ package enum DataAdoption {
 }
 
 extension ClusterTask {
-  /// Whether the task writes to a path but has no binding with a note, as for a task placed by an earlier release.
+  /// Whether the task writes to bind mounts but has no `KeyNote` for any of them, as when an earlier release placed it.
   var hasUnnotedPaths: Bool { !spec.writtenPaths.isEmpty && paths.allSatisfy { $0.note == nil } }
 }
 
@@ -155,7 +153,7 @@ extension TaskSpec {
 }
 
 extension ClusterVolume {
-  /// Infers the origin from a name like `shop_data-1a2b3c4d`, by testing likely paths against the name's hash.
+  /// Infers the relative path behind a volume name like `shop_data-1a2b3c4d`, by comparing the hashes of likely paths.
   func guessedOrigin(isMountedAsCopy: Bool) -> Origin? {
     let stack = labels[ServiceSpec.stackLabel]
     guard let project = stack ?? name.firstIndex(of: "_").map({ String(name[..<$0]) }), name.hasPrefix("\(project)_"),

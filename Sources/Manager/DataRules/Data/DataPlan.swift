@@ -3,9 +3,8 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Decides which data the mounts of changed services get, and reports the effects. Pure; see docs/design/data.md.
-///
-/// Every command that changes a service applies a plan in its own transaction, after the change.
+/// Decides which directory each mount of a changed service uses, and reports the effects. Pure. A command that changes
+/// a service then applies a `DataPlan` in the same transaction. See docs/design/data.md.
 package struct DataPlan: Sendable {
   let survey: DataSurvey
   /// The node that runs on the client's machine, if any.
@@ -57,8 +56,7 @@ package struct DataPlan: Sendable {
     return try ids.compactMap(transaction.view.service).flatMap { try machines.follow($0, in: &transaction) }
   }
 
-  /// Refuses a volume mount whose name now refers to a path. This can happen because a relative path's record is named
-  /// like a volume.
+  /// Throws if a volume mount resolves to the record of a relative path. Both kinds of record share one namespace.
   private func requireVolumes(of ids: [ServiceID], in view: StoreView) throws(WarrenError) {
     for spec in ids.compactMap(view.service).map(\.spec) {
       guard let record = spec.task.namedVolumes.compactMap({ view.volume(named: $0.source) }).first(where: \.isPath)
@@ -70,8 +68,8 @@ package struct DataPlan: Sendable {
     }
   }
 
-  /// Lets services start with an empty directory where a path that had data is missing. An unattended start never does
-  /// that, but a deploy does, because people start afresh by deleting the directory and deploying again.
+  /// Lets services start with an empty directory if a bind-mounted directory that had data is now missing. A deploy
+  /// allows this, unlike an automatic restart, because users reset data by deleting the directory and redeploying.
   private func remakeMissingPaths(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     let resolver = MountResolver(transaction.view)
     var findings: [Finding] = []
@@ -81,7 +79,7 @@ package struct DataPlan: Sendable {
           service.spec.task.container.mount(at: data.target)?.createsSource == true,
           survey.state(of: record.path, on: record.nodeID) == .missing, record.hasData || survey.copy(of: record) != nil
         else { continue }
-        // Deploying a reader or a new writer must not let an existing writer start with an empty directory.
+        // Do not recreate another service's directory for a service that only reads it, or has not used it before.
         let users = record.lastUsers.compactMap { transaction.view.service(named: $0.service) }
         let writers = users.filter { $0.spec.task.writtenPaths.contains(record.path) }
         let isNew = transaction.base.volume(record.id)?.hasUser(data.service) != true
@@ -131,8 +129,7 @@ extension DataPlan {
   }
 
   package func apply(toRollbackOf service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
-    // Refuse instead of recreating a deleted volume, because the new volume would lack any options from the Compose
-    // file.
+    // Do not recreate a deleted volume: it would lack the options from the Compose file.
     for name in service.spec.task.namedVolumes.map(\.source) where service.spec.project != nil && !name.contains("{") {
       guard transaction.view.volume(named: name) == nil else { continue }
       throw WarrenError(
@@ -145,13 +142,12 @@ extension DataPlan {
     return try plan.apply(to: [service.id], in: &transaction)
   }
 
-  /// Gives up a volume or a path, so that its users start on another node. The files stay where they are.
+  /// Abandons a volume or bind-mounted path, so that its services can start on another node. No files are deleted.
   package func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
     if record.isPath { return try release(path: record, in: &transaction) }
     let ids = DataGraph(transaction.view).services(using: [record]).map(\.id).distinct(by: \.self)
     var findings = try VolumeRecords.release(record, now: now, in: &transaction)
-    // If the volume is backed by a path, let its users follow a machine that has rejoined under another name, as a
-    // path's release does.
+    // As for a path, the services of a volume backed by a host path follow a machine that rejoined under a new name.
     if record.hostPath != nil { findings += try followMachines(of: ids, in: &transaction) }
     return findings + sharing(of: ids, in: transaction)
   }
@@ -195,7 +191,7 @@ extension DataPlan {
 }
 
 extension [Finding] {
-  /// The findings without repeated reports that the same path is left behind.
+  /// The findings, with at most one `dataLeftBehind` finding for each path on each node.
   fileprivate var distinctByDirectory: [Finding] {
     distinct { $0.kind == .dataLeftBehind && !$0.path.isEmpty ? "\($0.node ?? ""):\($0.path)" : $0.text }
   }

@@ -5,8 +5,7 @@ import Orchestration
 
 /// Reassigns a path to another node when its node is lost.
 package enum DataRelocation {
-  /// Lets the users of a lost path start on another node, with that node's existing files at the path or with an empty
-  /// directory.
+  /// Lets the services of a lost path start on another node. They get whatever that node has at the path, if anything.
   static func releaseLost(path record: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws
     -> Finding
   {
@@ -25,7 +24,7 @@ package enum DataRelocation {
     return record.finding(.dataLeftBehind, text)
   }
 
-  /// Assigns a path and the paths inside it to `node`, and ends their hold.
+  /// Assigns a path and the paths inside it to `node`, and clears their `hold`.
   /// - Parameter hasData: whether the new directories have data; nil if they are the same directories as before.
   package static func move(
     path outer: ClusterVolume, to node: NodeID, hasData: Bool? = nil, _ rebinding: Rebinding,

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import Orchestration
 
-/// Compares, for each mount of changed services, the record before and after the change.
+/// Reports how a change to services affects their data, by comparing what each mount resolves to before and after.
 struct DataReport {
   private let view: StoreView
   private let base: StoreView
@@ -14,7 +14,7 @@ struct DataReport {
   /// The data mounted by all services that are not part of the change.
   private let others: [MountedData]
 
-  /// The most informational findings to report for one mount, when each slot has its own record for that mount.
+  /// The limit on informational findings per mount. A mount can have a separate record, and finding, for each replica.
   private static let mostRecordsOfMount = 5
 
   init(of ids: [ServiceID], orphans: [ClusterService], from base: StoreView, to view: StoreView, survey: DataSurvey) {
@@ -38,7 +38,7 @@ struct DataReport {
   func requireOneWriter() throws(WarrenError) {
     for (own, other) in newSharing() {
       guard let orphan = orphans.first(where: { $0.spec.name == other.service }) else { continue }
-      // An orphan that has replicas but no task yet will get one, so it counts as a writer.
+      // An orphan (a service removed from the Compose file) counts as a writer even if its tasks are yet to be created.
       let tasks = view.wantedTasks(of: orphan)
       guard tasks.isEmpty ? orphan.spec.mode.replicas != 0 : tasks.contains(where: { !$0.status.state.isTerminal })
       else { continue }
@@ -60,7 +60,7 @@ struct DataReport {
     }
   }
 
-  /// - Parameter known: the findings made so far. Their records get no second finding about their state.
+  /// - Parameter known: earlier findings. Data that they report as found or missing is not reported again.
   func findings(except known: [Finding]) -> [Finding] {
     let told = known.filter { [.dataFound, .dataMissing].contains($0.kind) }
     var findings: [Finding] = []
@@ -80,8 +80,7 @@ struct DataReport {
     return findings + left + renewals() + sharing() + frozenCopies() + unasked()
   }
 
-  /// Warns of each node that has not yet reported since a restore. Data that looks new may already exist on such a
-  /// node.
+  /// Warns of each node that has not reported since a restore. A volume that looks new may already have data there.
   private func unasked() -> [Finding] {
     guard let service = services.first else { return [] }
     return view.awaitedNodes.map { node in
@@ -91,7 +90,7 @@ struct DataReport {
     }
   }
 
-  /// Warns of services that got a copy of a directory in an earlier deploy, and will not see these services' writes.
+  /// Warns of services that mount an earlier copy of a directory, and so will miss what the changed services write.
   private func frozenCopies() -> [Finding] {
     let readers = view.services.filter { !$0.deleting && !$0.spec.task.container.options.livePaths.isEmpty }
     return after.filter { $0.isWritten && $0.record.kind == .relativePath }.map(\.record).flatMap { record in
@@ -182,8 +181,7 @@ struct DataReport {
       : "in the trash; run 'warren volume undelete \(record.name)'"
   }
 
-  /// The newest directory that has the record's name but belongs to no record, such as the directory of a deleted or
-  /// released volume.
+  /// The newest leftover directory with the same name as `record`, such as that of a deleted or released volume.
   private func givenUp(_ record: ClusterVolume) -> DataSurvey.Found? {
     guard !record.isPath else { return nil }
     let found = survey.nodes.flatMap { node, data in
@@ -196,7 +194,7 @@ struct DataReport {
   private func leftBehind(isAnyNew: Bool) -> [Finding] {
     let orphanNames = Set(orphans.map(\.spec.name))
     let isAnyCreated = services.contains { base.service($0.id) == nil }
-    // A running orphan still uses its data, but the service that replaces the orphan does not get that data.
+    // Ignore the mounts of orphans (services removed from the Compose file): their replacements do not get that data.
     let used = (after + others.filter { !orphanNames.contains($0.service) }).map(\.record)
     let stillRunning = others.filter { orphanNames.contains($0.service) }.map(\.record.id)
     let created = services.filter { base.service($0.id) == nil }.map(\.spec.name)
@@ -223,8 +221,8 @@ struct DataReport {
     }
   }
 
-  /// The anonymous volumes that a running task or a replaced template may mount. `before` omits such volumes while
-  /// their slot's other data is on another node, but they can still be left behind.
+  /// The anonymous volumes that the replaced tasks and templates could mount, which the change may leave behind.
+  /// `before` is not enough: it omits an anonymous volume if the slot's other data is on a different node.
   private func replacedAnonymousVolumes() -> [ClusterVolume] {
     let replaced = orphans + services.filter { $0.revision != base.service($0.id)?.revision }
     let tasks = replaced.flatMap { service in
@@ -246,7 +244,7 @@ struct DataReport {
     }.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
   }
 
-  /// The writes that this change adds to data that a service outside the change also writes to.
+  /// The new pairs of overlapping writable mounts, where only one mount of the pair belongs to a changed service.
   private func newSharing() -> [(own: MountedData, other: MountedData)] {
     let declared = Set(services.map(\.id))
     let resolver = MountResolver(view)
@@ -266,16 +264,16 @@ struct DataReport {
     }
   }
 
-  /// The writes that existed before the change. Entries that no task has used are excluded, because the user has not
-  /// been warned about them yet. Such entries come from `volume adopt`, or from another deploy that found a rejoined
-  /// machine.
+  /// The writable mounts that existed before the change. A host path that no task has mounted yet is excluded, because
+  /// the user has not been warned that it is shared. Such a path was assigned by `volume adopt`, or by another deploy
+  /// that found a rejoined machine.
   private func earlierWrites() -> [MountedData] {
     let bound = before.filter { data in
       let tasks = base.service(named: data.service).map { base.tasks(ofService: $0.id) } ?? []
       let isUsed = tasks.contains { $0.volumeIDs.contains(data.record.id) }
       return data.isWritten && (data.record.hostPath == nil || isUsed)
     }
-    // A changed replica count, or a replica that waited for a removed node, may bring a writer to a new node.
+    // Exclude services that may now write on a new node: their replica count changed, or their node was removed.
     let waiting = before.filter { $0.record.nodeID.map { base.node($0) == nil } == true }.map(\.service)
     let steady = services.compactMap { base.service($0.id) }.filter {
       $0.spec.mode == view.service($0.id)?.spec.mode && !waiting.contains($0.spec.name)

@@ -6,7 +6,7 @@ import Orchestration
 /// What the nodes report about their disks. The store alone cannot tell whether data exists: a path has no record
 /// before its first deploy, and after a restore the store is older than the disks.
 package struct DataSurvey: Sendable {
-  /// A volume directory, or a node's note about a path, together with the node that reported it.
+  /// A volume directory or a bind-mounted path that a node has reported, together with that node's id.
   struct Found: Equatable {
     let node: NodeID
     let copy: VolumeCopy
@@ -27,10 +27,9 @@ package struct DataSurvey: Sendable {
 
   /// The reports of the nodes that answered.
   var nodes: [NodeID: NodeData] = [:]
-  /// The workers that did not answer.
   var silent: Set<NodeID> = []
 
-  /// Creates an empty survey. A plan that uses it makes no change that depends on the contents of a disk.
+  /// Creates an empty survey. With an empty survey, `DataPlan` skips every decision that depends on disk contents.
   package init() {}
 
   /// The state of the path on the node, or nil if the node did not report it.
@@ -42,7 +41,7 @@ package struct DataSurvey: Sendable {
     nodes.filter { $0.value.paths[path] == state }.keys.sorted()
   }
 
-  /// Returns the path's record with the user added, and marked as having data if its node has files there.
+  /// Returns the record with `user` added. Also sets `hasData` if the node reported files at the path.
   func using(_ path: ClusterVolume, by user: ClusterVolume.User) -> ClusterVolume {
     var record = path
     if state(of: record.path, on: record.nodeID) == .hasContent { record.hasData = true }
@@ -50,8 +49,7 @@ package struct DataSurvey: Sendable {
     return record
   }
 
-  /// The node's report of the record's directory or, for a path, the node's note about that path. The result may be in
-  /// the trash.
+  /// What the volume's node reported about the volume's directory or host path. The directory may be in the trash.
   func copy(of volume: ClusterVolume) -> VolumeCopy? {
     volume.nodeID.flatMap { nodes[$0] }?.copies.first { $0.dataID == volume.dataID }
   }
@@ -70,7 +68,7 @@ package struct DataSurvey: Sendable {
     return found.sorted { ($1.usedAt, $0.node, $0.copy.dataID) < ($0.usedAt, $1.node, $1.copy.dataID) }
   }
 
-  /// The matching directories that no record refers to, and that were not given up on purpose.
+  /// The matching directories that the store does not know, except those that the user deleted or released.
   func strays(in view: StoreView, where isWanted: (VolumeCopy) -> Bool) -> [Found] {
     copies(where: isWanted).filter { found in
       let discardedAt = view.cluster?.discardedVolumes[found.copy.name.lowercased()]

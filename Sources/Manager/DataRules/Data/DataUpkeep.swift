@@ -4,8 +4,8 @@ import Logging
 package import ManagerCore
 import Orchestration
 
-/// The leader's loops for the records of data: adoption after an upgrade, verification after a restore, and the
-/// disposal of volumes that were given up.
+/// The leader's loops that maintain volume records. They create records for the data of earlier releases, check the
+/// records against the nodes after a restore, and remove discarded volumes.
 package struct DataUpkeep: Sendable {
   let context: OperationContext
   let loops: LoopContext
@@ -34,7 +34,7 @@ package struct DataUpkeep: Sendable {
     }
   }
 
-  /// Adopts the data of earlier releases, in one transaction per service, since each may rewrite all of its tasks.
+  /// Creates records for data from earlier releases. Uses one transaction per service, as all its tasks may change.
   private func adopt() async throws -> LeaderLoop.Next {
     let view = store.view
     guard view.supports(.dataRecords) else { return .done }
@@ -69,13 +69,12 @@ package struct DataUpkeep: Sendable {
     }
     guard store.view.recovery != nil else { return .done }
     while try await !context.update({ try RecoveryPass.releaseTasks(in: &$0) }) {}
-    // Poll, because if the backup already lists a worker as ready, the store does not change when that worker connects.
+    // Poll: a worker that the restored backup already lists as ready causes no store event when it connects.
     return store.view.unaskedNodes.contains { $0.state == .ready } ? .again(after: Self.retryDelay) : .done
   }
 
-  /// Returns when all workers are connected, or when no new worker has connected for `nodeWait`. The wait for the first
-  /// worker is unlimited, because workers may have to be given the new manager's address, and nothing can start without
-  /// one.
+  /// Returns when all workers are connected, or when no new worker has connected for `nodeWait`. Waits indefinitely for
+  /// the first worker: nothing can run without a worker, and workers may first need the new manager's address.
   private func awaitWorkers() async throws {
     var most = 0
     var quiet = Duration.zero
@@ -89,8 +88,8 @@ package struct DataUpkeep: Sendable {
     }
   }
 
-  /// Disposes of the volumes that were given up. The data is removed before the record, so a change of leader can leave
-  /// only a record behind, which the next leader removes.
+  /// Removes discarded volumes: first the data, then the record. If the leader changes in between, the next leader
+  /// still finds the record and removes it.
   private func dispose() async throws -> LeaderLoop.Next {
     try await context.update { try Self.keepRolledBackVolumes(in: &$0) }
     let view = store.view
@@ -121,7 +120,7 @@ extension DataUpkeep {
     }.map(\.id).sorted()
   }
 
-  /// After a rollback, cancels the renewal of an anonymous volume that a running task still mounts.
+  /// Keeps an anonymous volume that an update was going to replace, if the update was rolled back and a task mounts it.
   static func keepRolledBackVolumes(in transaction: inout StoreTransaction) throws {
     for var volume in transaction.view.volumes where volume.disposal != nil {
       let view = transaction.view

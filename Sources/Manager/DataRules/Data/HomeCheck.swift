@@ -3,14 +3,14 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Refuses a command that would separate a slot from its data, or split that data between two nodes. Pure.
+/// Refuses a command that would separate a replica from its data, or split that data between two nodes. Pure.
 ///
-/// The data that a slot mounts determines its home node (`SlotData`). A slot may therefore change its home only if the
-/// command has moved or released the data, or the user's constraints exclude the data's node.
+/// A replica must run on its home node, where its data is (`SlotData`). The home node may change only if the command
+/// has moved or released the data, or if the user's constraints exclude that node.
 struct HomeCheck {
   private struct Split {
     let reason: String
-    /// The records on both sides of the split.
+    /// The volumes and paths that the slot needs, but that are on different nodes.
     let records: [ClusterVolume]
     /// Whether the slot could still run, but would lose access to a path that is expected to exist on every node.
     var leavesPath = false
@@ -19,11 +19,10 @@ struct HomeCheck {
   private let view: StoreView
   private let resolver: MountResolver
   private let movesVolumes: Bool
-  /// For each volume without a node, by lower-case name: the data that ties the volume's users to a node.
+  /// Maps the lower-case name of each unplaced volume to the other data of its services that is already on a node.
   private var claims: [String: [ClusterVolume]] = [:]
 
-  /// - Parameter movesVolumes: whether the operator is moving volumes. A path expected on every node never blocks a
-  ///   move.
+  /// - Parameter movesVolumes: whether the command moves volumes. If so, paths expected on every node are ignored.
   init(_ view: StoreView, movesVolumes: Bool = false) {
     self.view = view
     self.movesVolumes = movesVolumes
@@ -31,19 +30,18 @@ struct HomeCheck {
     for slot in Self.services(in: view).filter({ !$0.spec.task.namedVolumes.isEmpty }).flatMap(\.slots) {
       let data = resolver.slotData(slot)
       let held = (data.pinned + data.anonymous + data.expectedPaths).first { $0.nodeID != nil }
-      // A path that no task has mounted does not tie the volume's other users to its node.
+      // A path that no task has mounted yet does not decide where the slot's unplaced volumes must go.
       guard let held, data.homeOfVolumes != .anywhere || held.bindings > 0 && !movesVolumes else { continue }
       for name in data.unplacedVolumes { claims[name, default: []].append(held) }
     }
   }
 
+  /// Throws `failedPrecondition` if a slot's data is on two nodes, and the command caused that or edits the service.
   /// - Parameters:
   ///   - base: the store before the command.
-  ///   - repaired: the store after records were reassigned to renamed machines. A split revealed by that step is not
-  ///     blamed on the command.
-  ///   - declared: the services that the command is about.
-  /// - Throws: `failedPrecondition` if a slot's data is split, and either the slot had a home node before or its
-  ///   service gets a new spec.
+  ///   - repaired: the store after records were reassigned to renamed machines. Data that is already split at that
+  ///     point does not count as split by the command.
+  ///   - declared: the services that the command targets.
   func requireHomes(since base: StoreView, repaired: StoreView? = nil, declared: [ServiceID] = []) throws(WarrenError) {
     let services = Self.services(in: view)
     for service in services.filter({ declared.contains($0.id) }) + services.filter({ !declared.contains($0.id) }) {
@@ -80,10 +78,10 @@ struct HomeCheck {
     return nil
   }
 
-  /// Whether, even before the command, no usable node had all of the slot's data. That state is tolerated, because a
-  /// command cannot make it worse, and ending it may take several commands.
-  /// - Parameter isDeclared: whether the command changes the slot's service, in which case it may be removing the
-  ///   constraint that excluded the slot's node.
+  /// Whether the slot already had no usable node with all of its data before the command. The command is then allowed:
+  /// it cannot make things worse, and the repair may take several commands.
+  /// - Parameter isDeclared: whether the command changes the slot's service. If so, a node that the old constraints
+  ///   excluded counts as unusable, since the command may be removing such a constraint.
   private func wasHomeless(_ later: DataSlot, isDeclared: Bool) -> Bool {
     guard let service = view.service(later.serviceID), later.number <= service.spec.mode.replicas ?? 0 else {
       return false
@@ -102,7 +100,7 @@ struct HomeCheck {
     return WarrenError(.failedPrecondition, "\(start); \(advice ?? wayOut(of: split))")
   }
 
-  /// Advice on how to end the split. Prefers to move or give up idle data, least recently used first.
+  /// Advice on how to get the slot's data onto one node. Suggests unused data first, starting with the oldest.
   private func wayOut(of split: Split) -> String {
     let stored = split.records.filter { $0.nodeID != nil }.sorted { $0.usedAt ?? .epoch < $1.usedAt ?? .epoch }
     let idle = stored.filter { view.tasks(using: [$0]).isEmpty }
@@ -123,7 +121,7 @@ extension SlotData {
 }
 
 extension ServiceSpec {
-  /// Whether `new` only removes mounts and constraints, if anything. Removing them is how a user unblocks a task.
+  /// Whether `new` equals this spec apart from removed mounts and constraints. Users remove those to unblock a task.
   fileprivate func isRelaxed(to new: ServiceSpec) -> Bool {
     var relaxed = self
     relaxed.task.container.mounts.removeAll { !new.task.container.mounts.contains($0) }

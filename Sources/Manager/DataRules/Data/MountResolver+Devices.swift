@@ -15,7 +15,7 @@ extension MountResolver {
     var isAnyEquipped = false
     var refusal: WarrenError?
     for mounted in data(of: service) where mounted.isCertain && (mounted.isWritten || !mounted.record.isPath) {
-      // `DataPlan` deals with data on a node that the constraints exclude.
+      // Skip data on a node that the constraints exclude; `DataPlan` handles that case.
       guard let node = mounted.record.nodeID.flatMap(view.node), task.placement.allows(node.id, node) else { continue }
       guard let device = node.missingDevice(of: added) else {
         isAnyEquipped = true

@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 package import Orchestration
 
-/// The record that one mount of a service resolves to.
+/// One mount of a service, together with the record of the volume or path that it mounts.
 package struct MountedData {
   let service: String
   package let target: String
@@ -49,7 +49,7 @@ package struct MountResolver {
     return found.filter { $0.record.nodeID.map { view.node($0) != nil && spec.allows($0, in: view) } ?? true }
   }
 
-  /// The anonymous volumes that the service's tasks may mount, if they run on the volumes' nodes.
+  /// The service's existing anonymous volumes that a task would mount if it were placed on the volume's node.
   func mountableAnonymousVolumes(of service: ClusterService) -> [ClusterVolume] {
     anonymousVolumes(of: service.spec.name).filter { volume in
       guard let owner = volume.owner, service.dataSlots.contains(owner.slot) else { return false }
@@ -58,7 +58,7 @@ package struct MountResolver {
     }
   }
 
-  /// The service's writes to paths that have no fixed node, listed once for each node that it may run on.
+  /// The service's writable host paths that are not tied to a node, with one element per node the service may run on.
   func unplacedWrites(of service: ClusterService) -> [MountedData] {
     let spec = service.spec
     let slots = service.dataSlots

@@ -3,12 +3,12 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Merges the nodes' notes into a restored store: each key is bound to the directory whose note has the highest counter
-/// for that key. Pure.
+/// Updates a restored store from the nodes' notes, which say which directory each volume name or path (a key) last
+/// used. For each key, the note with the highest counter wins. Pure.
 ///
-/// Merging a note twice is harmless, so the nodes may answer one after another. Nothing is deleted.
+/// Merging is idempotent and deletes nothing, so the nodes may answer one after another.
 struct NoteMerge {
-  /// A directory that a node has noted for a key.
+  /// A directory that, according to a node, belongs to `key` (a volume name or path).
   struct Candidate {
     let key: DataKey
     let counter: Timestamp
@@ -21,7 +21,7 @@ struct NoteMerge {
   let recovery: DataRecovery
   let now: Timestamp
 
-  /// The notes to merge, highest counter first, so that no key changes twice.
+  /// The nodes' notes to merge, newest (highest counter) first, so that each key is rebound at most once.
   func candidates(in view: StoreView) -> [Candidate] {
     let unmerged = survey.copies { _ in true }.filter {
       !recovery.awaited.isEmpty || !recovery.answered.contains($0.node)
@@ -39,8 +39,8 @@ struct NoteMerge {
     return (isOver ? filling(all, in: view) : all).sorted { $0.counter > $1.counter }
   }
 
-  /// Returns the notes for inner paths that an outer path's note implies. For example, if the backup has `./data/db`
-  /// and a later task mounted it as part of `./data`, the note for `./data` also supersedes the entry for `./data/db`.
+  /// Derives notes for nested paths from the note of their parent. For example, if the backup has a record for
+  /// `./data/db` and a later task mounted it as part of `./data`, the note for `./data` overrides that record too.
   private func innerNotes(impliedBy note: KeyNote, in bindings: DataBindings) -> [KeyNote] {
     guard var origin = note.key.origin, bindings[note.key] == nil, note.counter > recovery.since else { return [] }
     var below = note.subpath.split(separator: "/")
@@ -54,8 +54,8 @@ struct NoteMerge {
     return notes
   }
 
-  /// Drops the candidates that would replace data in use, because an unexpected node may be years out of date, or
-  /// belong to another cluster.
+  /// Drops the candidates that would replace data in use. These candidates come from a node that the restore did not
+  /// wait for, which may be years out of date or belong to another cluster.
   private func filling(_ candidates: [Candidate], in view: StoreView) -> [Candidate] {
     let bindings = DataBindings(view)
     return candidates.filter { candidate in
@@ -80,7 +80,7 @@ struct NoteMerge {
     return findings
   }
 
-  /// Derives a directory's key from its owner, origin or name, which every release records.
+  /// Derives a directory's key from its owner, origin or name. Even nodes of old releases store those fields.
   private func key(of found: DataSurvey.Found, in view: StoreView) -> DataKey {
     let copy = found.copy
     if let owner = copy.owner { return .anonymous(owner, on: found.node) }
@@ -90,9 +90,9 @@ struct NoteMerge {
     return origin.flatMap { $0.path.isEmpty || name.contains("@") ? nil : .path($0) } ?? .volume(name)
   }
 
-  /// The name of the directory's volume. For a global service, this is the name of the volume that the node mounts now.
-  /// That may differ from the directory's name, because a service recreated after the backup may have given the name
-  /// without `@NODE` to another node.
+  /// The name of the volume that owns the directory. A global service has a volume on each node, named `NAME` on one
+  /// node and `NAME@NODE` on the others. If the service was recreated after the backup, a different node may have
+  /// `NAME`. So this returns the name that the node mounts now, which may not be the directory's name.
   private func volumeName(of found: DataSurvey.Found, in view: StoreView) -> String {
     let plain = String(found.copy.name.prefix { $0 != "@" })
     let first = view.volume(named: plain)
@@ -118,7 +118,7 @@ struct NoteMerge {
     let wasUnboundByOperator = counter == nil && recovery.chosen.contains(key)
     guard var user = candidate.note?.user, !wasUnboundByOperator else { return [] }
     var findings: [Finding] = []
-    // The slot has since used a wider key, so unbind its older, narrower keys.
+    // The slot has since used a shared key for this path, so unbind its older per-slot keys.
     for own in ownKeys(of: user, narrowerThan: key) {
       guard DataBindings(transaction.view).counter(of: own).map({ $0 < candidate.counter }) == true else { continue }
       findings += try rebinding.rebind([own], to: nil, in: &transaction)
@@ -143,7 +143,7 @@ struct NoteMerge {
     }
   }
 
-  /// Records that the path has data, or a later deploy would treat it as new while its node or disk is unavailable.
+  /// Marks the path as having data. Otherwise a deploy would treat it as new while its node or disk is unavailable.
   @discardableResult
   private func recordPath(of candidate: Candidate, in transaction: inout StoreTransaction) throws -> ClusterVolume {
     let record = record(of: candidate.found.copy.path, notedBy: candidate, in: transaction.view)
@@ -154,15 +154,14 @@ struct NoteMerge {
   private func record(of path: String, notedBy candidate: Candidate, in view: StoreView) -> ClusterVolume {
     let found = candidate.found
     var record = view.pathRecord(path, on: found.node)
-    // Keep the noted data id. The node finds its note by this id, and uses the note to tell whether the path's disk is
-    // mounted.
+    // Reuse the node's data id. The node needs it to find its note, which tells whether the path's disk is mounted.
     if view.volume(record.id) == nil, path == found.copy.path { record.dataID = found.copy.dataID }
     record.hasData = true
     return record
   }
 
-  /// Merges the note of a volume with `o=bind`. A note lacks the volume's options. If the store lacks them too, the
-  /// directory is recorded as a path of its service, and the next deploy assigns the directory to the volume.
+  /// Merges a node's note about a volume with `o=bind`. Notes do not include volume options. If the store lacks them
+  /// too, the directory is recorded as a plain bind mount until the next deploy assigns it to the volume.
   private func mergeDevice(_ candidate: Candidate, in transaction: inout StoreTransaction) throws -> [Finding] {
     let found = candidate.found
     guard let user = candidate.note?.user, user.slot > 0, !isDiscarded(candidate, in: transaction.view) else {
@@ -208,7 +207,7 @@ struct NoteMerge {
     return try rebinding.rebind([key], to: new, in: &transaction)
   }
 
-  /// The volume for the directory, or nil if an adoption or a failover has given the directory to another record.
+  /// A volume record for the candidate's directory. Nil if an adoption or a failover gave it to a different record.
   private func volume(
     named name: String, of candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView
   ) -> ClusterVolume? {
@@ -221,8 +220,8 @@ struct NoteMerge {
     return view.volumes.contains { $0.id != volume.id && $0.place == volume.place } ? nil : volume
   }
 
-  /// The record for a relative path's directory. A note written by 0.4.0 has only the path's name, so the next deploy
-  /// finds the record by name.
+  /// The record for a relative path's directory. A node running 0.4.0 reports only the record's name, not the relative
+  /// path, so the next deploy has to look the record up by name.
   private func root(
     named name: String, of candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView
   ) -> ClusterVolume? {
@@ -234,7 +233,7 @@ struct NoteMerge {
     // Another project already uses this directory as a relative path, so create a separate record.
     if root.ownKey != nil { root = ClusterVolume(id: .random(), path: path, on: candidate.found.node) }
     root.name = name
-    // The operator's settings belong to the relative path, so they carry over from its former directory.
+    // The backup and standby settings belong to the relative path, so copy them from its previous record.
     root.backup = root.backup ?? entry?.backup
     root.standby = root.standby ?? entry?.standby
     return root
@@ -243,8 +242,8 @@ struct NoteMerge {
   private func outranks(_ candidate: Candidate, _ entry: ClusterVolume?, in view: StoreView) -> Bool {
     let copy = candidate.found.copy
     guard let entry, entry.owner?.isCurrent != false else {
-      // An anonymous volume's counter is the timestamp of its task. That task may be older than the backup and still
-      // have started after the backup.
+      // An anonymous volume's counter is its task's timestamp. Comparing that with the backup's time would miss a task
+      // that was created before the backup but started after it.
       guard candidate.key.kind == .anonymous else { return candidate.counter > recovery.since }
       return isNewestAnonymousVolume(candidate, in: view)
     }
@@ -252,8 +251,8 @@ struct NoteMerge {
     if candidate.counter > entryCounter { return true }
     let isOtherCopyOfEntry = copy.path.isEmpty && copy.name == entry.name && copy.dataID != entry.dataID
     guard isOtherCopyOfEntry, let node = entry.nodeID else { return false }
-    // A move or a failover, even an interrupted one, gives its copy the counter of the original. So the copy wins only
-    // if the original is gone, or if the slot would start empty instead of waiting for the original.
+    // The copy that a move or failover makes, even an incomplete copy, has the same counter as the original. So use the
+    // copy only if the original is gone, or if the slot would otherwise start with an empty volume.
     let isOriginalFound = !survey.copies { $0.dataID == entry.dataID }.isEmpty
     let isOriginalGone = survey.lacks(entry) || view.node(node) == nil
     let wouldStartEmpty = entry.kind == .anonymous && entry.standby == nil
@@ -281,7 +280,7 @@ struct NoteMerge {
 
   private func newVolume(named name: String, of candidate: Candidate, in view: StoreView) -> ClusterVolume {
     let copy = candidate.found.copy
-    // Reuse the directory's id, because a task that still runs derives that id for its anonymous volume.
+    // Use the directory's id as the volume id, because a running task computes this same id for its anonymous volume.
     let id = VolumeID(copy.dataID)
     var volume = ClusterVolume(id: copy.owner != nil && view.volume(id) == nil ? id : .random(), name: name)
     volume.labels = copy.labels

@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// The operator's choice of the node that has a service's path, for cases where Warren cannot tell. Pure.
+/// Lets the operator choose which node's directory a bind mount uses, when Warren cannot tell which is right. Pure.
 package struct PathChoice: Error, CustomStringConvertible {
   package let path: String
   let service: String
@@ -14,7 +14,7 @@ package struct PathChoice: Error, CustomStringConvertible {
   package var description: String { "choose with 'warren volume adopt NODE:\(path) --service \(user)', and try again" }
   private var user: String { slot == 0 ? service : "\(service).\(slot)" }
 
-  /// The error for a path that several nodes have, or may have.
+  /// The error that asks the operator to choose, because several nodes have or may have the path.
   func refusal(_ survey: DataSurvey) -> WarrenError {
     let places = candidates.sorted().prefix(20).map { node in
       let detail = survey.nodes[node].map { $0.usage[path]?.text ?? "size unknown" }

@@ -15,8 +15,7 @@ extension PathPlacement {
       guard let node = try chosen?.nodeID ?? node(ofDevice: path, of: volume, for: service, in: transaction) else {
         continue
       }
-      // Remove the path's record if it existed only to store the operator's choice. The volume's record now stores that
-      // choice.
+      // Remove a path record that only stored the operator's choice of node. The volume's record stores it from now on.
       if let chosen, chosen.bindings == 0, chosen.allKeys.count == 1, view.volumeUsers()[chosen.id] == nil {
         try VolumeRecords.unbind(chosen, rebinding, in: &transaction)
       }
@@ -24,9 +23,9 @@ extension PathPlacement {
     }
   }
 
-  /// Returns the path record, if any, that already determines the volume's node. After a restore this may be a path of
-  /// the stack (see `NoteMerge`). Such a record counts even if a constraint excludes its node, because constraints
-  /// never move a volume.
+  /// Returns the record of the volume's host path, if there is one, which then decides the volume's node. After a
+  /// restore, the path may be recorded under the stack (see `NoteMerge`). The record applies even if a constraint
+  /// excludes its node, because constraints never move a volume.
   private func entry(
     ofDevice path: String, of volume: ClusterVolume, for service: ClusterService, in view: StoreView
   ) -> ClusterVolume? {
@@ -43,12 +42,12 @@ extension PathPlacement {
   ) throws -> NodeID? {
     let view = transaction.view
     let isAllowed = { service.spec.allows($0, in: view) }
-    // If the slot's other data is on a node without the directory, fall through, so that the conflict is reported.
+    // Prefer the node of the slot's other data, unless it lacks the directory. That conflict is reported later.
     let own = MountResolver(view).home(of: service, slot: 1).node
     if let home = own ?? VolumeUsage.homes(ofUsersOf: volume.name, in: view).first, isAllowed(home),
       survey.state(of: path, on: home) != .missing
     {
-      // Bind a non-empty directory now, or the volume would move with the slot's other data and get different files.
+      // If the directory has files, choose its node now, or the volume could move away with the slot's other data.
       return survey.state(of: path, on: home) == .hasContent ? home : nil
     }
     let filled = survey.nodes(where: path, is: .hasContent)
@@ -64,7 +63,7 @@ extension PathPlacement {
     return nil
   }
 
-  /// Throws if the scheduler could pick a node without the volume's directory, while another node has or may have it.
+  /// Throws if the scheduler could pick a node that lacks the volume's directory although another node may have it.
   private func requireDirectory(
     _ path: String, of volume: ClusterVolume, for spec: ServiceSpec, in view: StoreView
   ) throws(WarrenError) {

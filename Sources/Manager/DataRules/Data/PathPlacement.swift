@@ -3,8 +3,7 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Chooses the node of each absolute path that has no entry yet, and leaves existing entries unchanged. Pure. The order
-/// of the rules is in docs/design/data.md.
+/// Chooses a node for each absolute bind-mount path that has none yet. Pure; docs/design/data.md lists the rules.
 struct PathPlacement {
   let plan: DataPlan
 
@@ -28,8 +27,8 @@ struct PathPlacement {
       if resolver.slotData(slot).home != .anywhere { return 0 }
       return slot.task.writtenPaths.contains { !knownNodes(of: $0, for: slot, in: view).isEmpty } ? 1 : 2
     }
-    // Within a priority, replicas that each have their own directory are placed last, so that the first replica lands
-    // on the node of the stack's other writers.
+    // At equal priority, place services with a directory per replica last, so that their first replica can join the
+    // stack's other writers on their node.
     let order = slots.enumerated().map { (priority($1), isAlone($1, in: view) ? 0 : 1, $0) }.sorted { $0 < $1 }
     for (_, _, index) in order { findings += try place(slots[index], among: services, in: &transaction) }
     for service in users { try Self.dropFormerUses(of: service, in: &transaction) }
@@ -42,7 +41,7 @@ struct PathPlacement {
     return findings.distinct(by: \.self)
   }
 
-  /// Keeps a relative path on its node, as an absolute path, when `service update` removes its node constraint.
+  /// When `service update` removes a relative path's node constraint, records it as an absolute path on the same node.
   private func keepRelativePaths(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     guard let old = transaction.base.service(service.id)?.spec.task, old.placement != service.spec.task.placement else {
       return
@@ -58,8 +57,8 @@ struct PathPlacement {
     }
   }
 
-  /// Removes a writing service from the user lists of directories that it used to only read, or that it used under a
-  /// wider key.
+  /// For each path that the service writes to, removes the service from the path's records on other nodes. Those
+  /// records date from when the service only read the path, or shared the stack's directory.
   static func dropFormerUses(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     let bindings = DataBindings(transaction.view)
     for path in Set(service.spec.task.writtenPaths) {
@@ -77,8 +76,8 @@ struct PathPlacement {
     var findings: [Finding] = []
     let paths = Set(slot.task.writtenPaths).sorted()
     let known = paths.filter { !knownNodes(of: $0, for: slot, in: transaction.view).isEmpty }
-    // Place the paths that Warren creates first. A path that is expected on every node says less about where the slot
-    // belongs.
+    // Start with the paths that Warren creates if they are missing. The other paths must exist on every node, so they
+    // say less about which node the slot belongs on.
     for path in (known.filter(slot.task.createdPaths.contains) + known + paths).distinct(by: \.self) {
       let resolver = MountResolver(transaction.view, abandoning: plan.abandoned)
       if let entry = resolver.bindings.entry(of: path, for: slot)?.record, let node = entry.nodeID {
@@ -103,13 +102,12 @@ struct PathPlacement {
     return record
   }
 
-  /// Whether this is the service's only slot with its own directory: the slots share their paths, or there is only one
-  /// slot.
+  /// Whether the service needs only one directory per path: it has a single slot, or all its slots share their paths.
   private func isAlone(_ slot: DataSlot, in view: StoreView) -> Bool {
     slot.sharesPaths || view.service(slot.serviceID)?.dataSlots.count == 1
   }
 
-  /// The node on which the slot gets the path, or nil to leave the choice to the scheduler.
+  /// Chooses the node for the slot's `path`. Returns nil to leave the choice to the scheduler.
   private func node(
     of path: String, for slot: DataSlot, among services: [ClusterService], _ resolver: MountResolver,
     in transaction: StoreTransaction
@@ -125,8 +123,8 @@ struct PathPlacement {
     let isEntryWithData = { (record: ClusterVolume) in
       record.hasData && resolver.bindings.entry(of: record.path, for: slot)?.record.id == record.id
     }
-    // The nodes in `tree` and `ofStack` take precedence over the node of the slot's other data. If they differ,
-    // `HomeCheck` reports the conflict.
+    // A node where the stack already has this path or an overlapping one (`tree`, `ofStack`) wins over the node of the
+    // slot's other data. If the two nodes differ, `HomeCheck` reports the conflict.
     let overlapping = creates ? resolver.bindings.paths.overlapping(path) : []
     let tree = overlapping.filter(isEntryWithData).compactMap(\.nodeID).filter(isUsable)
     let isOfThisDeploy = { (user: ClusterVolume.User) in
@@ -136,14 +134,13 @@ struct PathPlacement {
       let isRelativePathOfProject = record.origin.map { $0.project == slot.project } == true
       return isRelativePathOfProject || record.lastUsers.contains(where: isOfThisDeploy)
     }
-    // Find the node of the slot's currently deployed paths. If the path was renamed, the files may have been renamed on
-    // that node too.
+    // Find the node of the slot's current paths. If the user renamed a path, the renamed directory may be on that node.
     let deployed = transaction.base.service(service.id)?.slots.first { $0.number == slot.number }
     let earlier = deployed?.task.createdPaths.compactMap { path in
       deployed.flatMap { resolver.bindings.entry(of: path, for: $0)?.record.nodeID }
     }.first(where: isUsable)
     if slot.number > 1 {
-      // Later slots should spread across nodes, so they are placed here only if a directory already exists.
+      // Replicas after the first should spread out, so choose a node only if related data already exists there.
       if let first = tree.first, !tree.contains(home ?? "") { return first }
       return try home ?? earlier ?? ofStack.first ?? evidentNode(of: path, for: slot, in: view)
     }
@@ -153,8 +150,7 @@ struct PathPlacement {
     let related = [shared, tree, ofStack].first { !$0.isEmpty } ?? []
     if let home, related.isEmpty || related.contains(home) { return home }
     if let first = related.first {
-      // The choice is ambiguous if several nodes have an overlapping path, or had this same path while the service was
-      // global.
+      // Ask the operator if several nodes have an overlapping path, or have this path from when the service was global.
       let own = resolver.bindings.paths[path].filter { $0.hasUser(slot.service, slot: 0) }.compactMap(\.nodeID)
       let isNested = resolver.bindings.paths.record(of: path, on: first) == nil && isAlone(slot, in: view)
       try requireOne(of: isNested ? related : own.filter(related.contains), path, for: slot)
@@ -165,12 +161,11 @@ struct PathPlacement {
     return try evidentNode(of: path, for: slot, in: view) ?? freeNode(for: path, of: service, resolver, in: view)
   }
 
-  /// Chooses a node for a path that exists nowhere yet: the node of the services that must run with this service, or
-  /// else any suitable node.
+  /// Chooses a node for a new path: the node of any services that must run beside this one, or else any suitable node.
   private func freeNode(for path: String, of service: ClusterService, _ resolver: MountResolver, in view: StoreView)
     -> NodeID?
   {
-    // Build the graph without records, because this deploy has not created all of its entries yet.
+    // Leave the data records out of the graph, because this deploy has not created all of them yet.
     let group = DataGraph(services: view.services, records: [], nodes: []).sameNode(slot: (service.id, 1))
     let companions = [service] + group.users.filter { $0.slot == 1 && $0.service.id != service.id }.map(\.service)
     let homes = companions.compactMap { resolver.home(of: $0, slot: 1).node }
@@ -185,7 +180,7 @@ struct PathPlacement {
   private func fittingNode(
     for service: ClusterService, with companions: [ClusterService], preferred: [NodeID], in view: StoreView
   ) -> NodeID? {
-    // Admit the nodes on a scratch copy, because a cluster's first deploy turns the network on only after this plan.
+    // A cluster's first deploy enables the network only after this plan, so simulate that in a scratch transaction.
     var scratch = StoreTransaction(base: view)
     _ = try? AddressRules.admitNodesToNetwork(in: &scratch)
     func fitting(_ service: ClusterService) -> [NodeID] {
@@ -194,7 +189,7 @@ struct PathPlacement {
     let own = fitting(service).filter { !plan.abandoned.contains($0) && !view.isAwaited($0) }
     let forAll = companions.filter { $0.id != service.id }.map(fitting).reduce(own) { $0.filter($1.contains) }
     let nodes = forAll.isEmpty ? own : forAll
-    // A service that is constrained to one node waits for that node, even if it does not fit now.
+    // If a constraint names a node, fall back to that node even if the service does not fit there now.
     let named = view.nodes.first { $0.isWorker && service.spec.task.placement.names($0.id) }?.id
     return preferred.first(where: nodes.contains) ?? preferringLocal(nodes).first ?? named
   }
@@ -202,7 +197,7 @@ struct PathPlacement {
   /// The node that already has the path, or nil if none does. Throws if the operator has to choose among several.
   private func evidentNode(of path: String, for slot: DataSlot, in view: StoreView) throws -> NodeID? {
     let known = knownNodes(of: path, for: slot, in: view)
-    // Replicas with separate directories take one node each. Otherwise a directory that has a record is preferred.
+    // If each replica has its own directory, any known node will do. Otherwise the node must be unambiguous.
     guard isAlone(slot, in: view) else { return known.first }
     let filled = known.filter { ![.missing, .empty].contains(survey.state(of: path, on: $0)) }
     let recorded = PathRecords(view.volumes).overlapping(path).compactMap(\.nodeID).filter(filled.contains)
@@ -210,17 +205,16 @@ struct PathPlacement {
     return known.first
   }
 
-  /// Throws if several nodes have the path. A mount that does not create its source is exempt, because every node must
-  /// have that path.
+  /// Throws if several nodes have the path, unless the mount requires an existing source, which every node must have.
   private func requireOne(of nodes: [NodeID], _ path: String, for slot: DataSlot) throws {
     guard slot.task.createdPaths.contains(path), Set(nodes).count > 1 else { return }
     throw PathChoice(path: path, service: slot.service, slot: slot.user.slot, candidates: Set(nodes)).refusal(survey)
   }
 
-  /// The nodes on which any service has had the path, or that have files in it, the most likely first.
+  /// The nodes that may hold the path's data, according to the records or the nodes' reports, most likely first.
   private func knownNodes(of path: String, for slot: DataSlot, in view: StoreView) -> [NodeID] {
     let recorded = recordedNodes(of: path, for: slot, in: view) {
-      // A record without users has been released. Such a record is ignored only while its node is lost.
+      // A record without users was released by the operator. Ignore it if its node is lost.
       let isReleased = $0.lastUsers.isEmpty && $0.nodeID.map(view.isLost) == true
       return $0.hasData && path.isWithin($0.path) && $0.nodeID.flatMap(view.node) != nil && !isReleased
     }
@@ -228,15 +222,15 @@ struct PathPlacement {
     let isUsable = usableNodes(for: slot, path, in: view)
     let filled = survey.nodes(where: path, is: .hasContent).filter(isUsable)
     let noted = survey.copies { $0.path == path }.map(\.node).filter(filled.contains)
-    // A record of a parent directory ranks last if its node lacks the path itself.
+    // Rank a node last if it only has a record of a parent directory, and the path itself is missing there.
     let likely = recorded.filter {
       survey.state(of: path, on: $0) != .missing || records[path].map(\.nodeID).contains($0)
     }
     return likely + noted + preferringLocal(filled) + recorded
   }
 
-  /// The nodes with a record that overlaps the path, ranked by exact path, then same slot, then latest use. A global
-  /// service has the path on every node, so its use is not counted as a use by this slot.
+  /// The nodes that have a record overlapping `path`. Exact matches come first, then records that this slot used, then
+  /// the most recently used. Use by a global service does not count, because such a service has the path on every node.
   private func recordedNodes(
     of path: String, for slot: DataSlot, in view: StoreView, where counts: (ClusterVolume) -> Bool
   ) -> [NodeID] {
@@ -251,8 +245,7 @@ struct PathPlacement {
     return records.compactMap(\.nodeID).filter(usableNodes(for: slot, path, in: view))
   }
 
-  /// Returns a predicate that accepts a node if the slot may use it and no other slot of the service has the path
-  /// there.
+  /// Returns a filter for nodes that the slot may run on and where no other slot of the service already uses `path`.
   private func usableNodes(for slot: DataSlot, _ path: String, in view: StoreView) -> (NodeID) -> Bool {
     let scope = slot.service.lowercased()
     let first = slot.stack.flatMap { slot.number > 1 ? DataKey.path(path, ofStack: $0) : nil }
@@ -266,8 +259,7 @@ struct PathPlacement {
     slot.task.placement.allows(node, view.node(node)) && !plan.abandoned.contains(node)
   }
 
-  /// Warns if other nodes have, or may have, data at a path that was just placed or whose node the scheduler will
-  /// choose.
+  /// Warns if data at `path` may exist on nodes other than the node that was just chosen, or that the scheduler picks.
   private func unusedData(
     in path: String, besides record: ClusterVolume?, of slot: DataSlot, in transaction: StoreTransaction
   ) -> [Finding] {

@@ -2,10 +2,10 @@ import ClusterModel
 import ClusterStore
 import Orchestration
 
-/// Keeps a service that only reads a path on the nodes where that path has files. Pure.
+/// Restricts a service that mounts a host path read-only to the nodes that have files at that path. Pure.
 ///
-/// A reader has no entry, since it has no data of its own. Instead, the reader is listed as a user of each record that
-/// it may read.
+/// Such a service owns no data, so it has no entry in `DataBindings`. Instead, it is listed as a user in the record of
+/// each directory that it may read.
 struct PathReaders {
   let plan: DataPlan
 
@@ -50,7 +50,7 @@ struct PathReaders {
     return findings
   }
 
-  /// Warns if the reader's project writes to the path only on nodes that the reader may not use.
+  /// Warns if the constraints of `spec` exclude every node on which its Compose project writes to `path`.
   private func excludedWriter(of path: String, for spec: ServiceSpec, in view: StoreView) -> [Finding] {
     let own = writes(around: path, in: view).filter { $0.project == spec.project }
     let nodes = (own.contains { $0.path == path } ? own.filter { $0.path == path } : own).map(\.node)
@@ -69,7 +69,7 @@ struct PathReaders {
     }
   }
 
-  /// The nodes to which the service's volumes and written paths tie it, or nil if it may run anywhere.
+  /// The nodes that hold the service's volumes and writable bind mounts, or nil if the service may run anywhere.
   private func homes(of service: ClusterService, in view: StoreView) -> Set<NodeID>? {
     var writer = view.service(service.id) ?? service
     writer.spec.task.container.mounts.removeAll { $0.kind == .bind && $0.readOnly }
@@ -89,7 +89,7 @@ struct PathReaders {
     let own = PathRecords(view.volumes)[path].filter { $0.hasData && $0.hasUser(spec.name) }.compactMap(\.nodeID)
       .filter(isUsable)
     let filled = plan.survey.nodes(where: path, is: .hasContent).filter(isUsable)
-    // A node that has lost the path, or was removed, no longer counts once another node has files there.
+    // If some node has files at the path, drop previously used nodes that were removed or no longer have the files.
     let kept = own.filter { filled.isEmpty || view.node($0) != nil && plan.survey.state(of: path, on: $0) == nil }
     let lacking = (plan.survey.nodes(where: path, is: .missing) + plan.survey.nodes(where: path, is: .empty))
     if own.isEmpty, !lacking.contains(where: isUsable) { return [] }

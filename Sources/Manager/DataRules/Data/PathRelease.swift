@@ -3,15 +3,13 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Removes the entries of absolute paths, so that placement chooses a node for those keys again. The files stay where
-/// they are. Pure.
+/// Detaches absolute bind-mount paths from their nodes, so that `PathPlacement` chooses again. Changes no files. Pure.
 struct PathRelease {
   let survey: DataSurvey
   let now: Timestamp
 
-  /// Removes the entries on nodes that the constraints exclude, since users move a path by copying its files and
-  /// changing the constraint. If no copy exists, the entries stay and tasks wait, so a mistyped constraint loses no
-  /// data.
+  /// Releases paths on nodes that the constraints now exclude, because users move a path by copying its files and
+  /// changing the constraint. If the files were not copied, the tasks wait instead, so a typo loses no data.
   func leaveExcludedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     if service.spec.task.placement.constraints.isEmpty { return [] }
@@ -37,8 +35,8 @@ struct PathRelease {
     }
   }
 
-  /// Performs `volume release` of a path. The other paths that its writers have on that node are released too, so that
-  /// the writers can move.
+  /// Performs `volume release` for a path. Also releases the other paths that the same services write to on that node,
+  /// since those paths would keep the services from moving.
   func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     let bindings = DataBindings(view)
@@ -53,8 +51,7 @@ struct PathRelease {
     let others = view.liveSlots.filter { slot in !writers.contains { $0.serviceID == slot.serviceID } }
     return try findings
       + leave(writers, because: .release, in: &transaction) { key, path in
-        // Keep a path that other services in the stack write to, unless that path has data outside the released
-        // directory.
+        // Keep a path that the stack's other services also write to, unless it has data outside the released directory.
         let isShared = others.contains {
           $0.task.writtenPaths.contains(key.name) && $0.keys(of: key.name).contains(key)
         }
@@ -82,8 +79,8 @@ struct PathRelease {
     return try leave(service.slots, because: .release, in: &transaction) { view.isLost($1.nodeID ?? "") }
   }
 
-  /// Removes the slots' entries that match `isLeft`. An entry shared by a stack stays while another service of the
-  /// stack writes to the path.
+  /// Unbinds those of the slots' paths for which `isLeft` returns true. A path that the stack shares stays bound while
+  /// another service of the stack writes to it.
   private func leave(
     _ slots: [DataSlot], because cause: Rebinding.Cause, in transaction: inout StoreTransaction,
     where isLeft: (DataKey, ClusterVolume) -> Bool

@@ -3,27 +3,28 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Changes which directory a key refers to. Commands have no other way to do that. See docs/design/data.md. Pure.
+/// Lets commands change which directory a key (a volume name or path) refers to. They have no other way to do so. Pure;
+/// see docs/design/data.md.
 package struct Rebinding {
   package enum Cause: Equatable {
-    /// The key gets its first entry, or loses an entry that never had data.
+    /// The key is bound for the first time, or is unbound from a directory that never had data.
     case placement
-    /// The Compose file changed: a constraint excludes the directory, or another checkout replaces it.
+    /// A deploy excludes the directory's node by a constraint, or replaces the directory with another checkout's.
     case deploy
     /// The machine has rejoined under another name.
     case rejoin
-    /// The operator has named the node of a path.
+    /// The operator has chosen which node's directory a path uses.
     case choice
     case release
     /// A move or an import has written a new directory.
     case copy
-    /// A failover, a restore, an undelete or an adoption. The data exists on that node only.
+    /// A failover, restore, undelete or adoption has brought back data that exists on only one node.
     case returningData
-    /// A node has noted this counter, which is higher than any that the store knows.
+    /// A node reported a newer binding than the store has. The value is the counter in the node's note.
     case note(Timestamp)
   }
 
-  /// When a path's record has more keys than this, it drops the keys of services that no longer exist.
+  /// Once a path's record has more keys than this, the keys of deleted services are dropped.
   private static let mostKeys = 128
 
   let cause: Cause
@@ -67,15 +68,15 @@ package struct Rebinding {
     if keys.contains(where: { $0.kind == .relativePath }) || left.contains(where: { $0.id == new?.id }) {
       try RelativeTemplates(from: left.first, to: new, in: before)?.rewrite(in: &transaction)
     }
-    // Check the slots' homes here only for a choice or a copy. A deploy changes several keys, so `DataPlan` checks
-    // afterwards. A move is checked once its last volume has switched.
+    // A deploy changes several keys, so `DataPlan` runs `HomeCheck` at the end. Run it here only for an operator's
+    // choice, or after a move has switched its last volume.
     if cause == .choice || cause == .copy && transaction.view.volumes.allSatisfy({ $0.transfer == nil }) {
       try HomeCheck(transaction.view, movesVolumes: cause == .copy).requireHomes(since: before)
     }
     return left.filter(\.hasData).map(\.leftBehind)
   }
 
-  /// Gives a record, with all its keys, another directory or node.
+  /// Points the record, and so all of its keys, at a different directory or node.
   @discardableResult
   package func repoint(
     _ record: ClusterVolume, to dataID: String, on node: NodeID?, hasData: Bool = true,
@@ -90,7 +91,7 @@ package struct Rebinding {
     return try rebind(new.allKeys, to: new, in: &transaction)
   }
 
-  /// Moves the standby setting to the slot's new anonymous volume, since a failover would revive the old volume.
+  /// Moves the standby policy from a slot's old anonymous volume to the new one, or a failover would restore old data.
   private func takingStandby(
     _ record: ClusterVolume, of keys: [DataKey], in transaction: inout StoreTransaction
   ) throws -> ClusterVolume {
@@ -104,8 +105,8 @@ package struct Rebinding {
     return heir
   }
 
-  /// The key's new counter. A provisional change keeps the old counter, so that a note from an awaited node can still
-  /// override the change.
+  /// The key's new counter. After a restore, an automatic change keeps the old counter, so that a node that has not
+  /// reported yet can still override the change.
   private func counter(of key: DataKey, in bindings: DataBindings, _ recovery: DataRecovery?) -> Timestamp? {
     if case .note(let counter) = cause { return counter }
     let isProvisional = !isOperatorsChoice && recovery?.isOpen(key) == true
@@ -114,8 +115,8 @@ package struct Rebinding {
 
   private var isOperatorsChoice: Bool { [.deploy, .choice, .release, .copy, .returningData].contains(cause) }
 
-  /// After a restore, lets tasks start on the record without waiting for the remaining nodes. The counters do not
-  /// change, so a node with newer data still wins until a task is bound to the record.
+  /// After a restore, lets tasks use the record without waiting for the remaining nodes to report. The counters stay
+  /// unchanged, so a node that reports newer data still overrides the record, unless a task has used it by then.
   package static func keep(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
     try noteChoice(of: DataBindings(transaction.view).record(record.id)?.allKeys ?? [], in: &transaction)
   }
@@ -128,8 +129,8 @@ package struct Rebinding {
     try transaction.put(cluster)
   }
 
-  /// Retires a relative path's old record. If the record names a directory, that directory is kept as an absolute path.
-  /// If it names a copy, the copy becomes unknown data.
+  /// Handles the record that a relative path no longer uses. A host directory keeps its record, as an absolute path.
+  /// The record of a volume is removed, and its data stays on the node as unknown data.
   private func retire(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
     let twin = transaction.view.volumes.first { $0.id != record.id && $0.place == record.place }
     if record.isPath, twin == nil { return try transaction.put(record) }
@@ -143,7 +144,7 @@ package struct Rebinding {
     return unused.sorted(on: \.value).prefix(keys.count - Self.mostKeys).map(\.key)
   }
 
-  /// The placed tasks that use, or would create, a different directory for one of the keys.
+  /// The placed tasks that the rebinding makes outdated, because they mount or would create the wrong directory.
   private func outdatedTasks(
     of keys: [DataKey], leaving left: [ClusterVolume], for new: ClusterVolume?, in view: StoreView
   ) -> [ClusterTask] {
@@ -157,8 +158,7 @@ package struct Rebinding {
       }
       let service = view.service(task.serviceID)
       let slot = DataSlot(task, of: service)
-      // Leave a running task of an older revision to the rollout, which replaces it once the new task's image is on the
-      // node.
+      // Do not stop a running task of an older revision. The rollout replaces it once the new image is on the node.
       let isRolledOut = cause == .deploy && task.status.state == .running && task.revision != service?.revision
       return task.spec.container.mounts.contains { mount in
         guard let path = mount.dataPath, let key = bindings.entry(of: path, for: slot)?.key else { return false }
@@ -169,7 +169,7 @@ package struct Rebinding {
     }
   }
 
-  /// Moves each pin along with the data of its slot, unless the slot writes to another path on the old node.
+  /// Re-pins the slots that use `old` to `node`, except slots that still write to another path on the old node.
   private func movePins(
     from old: ClusterVolume, to node: NodeID?, _ before: StoreView, in transaction: inout StoreTransaction
   ) throws {
@@ -185,7 +185,7 @@ package struct Rebinding {
 }
 
 extension ClusterVolume {
-  /// Identifies the directory. A path stays the same directory when its record gets a new data id.
+  /// A string that identifies the directory. For a host path it uses the path, because the data id can change.
   var place: String { "\(nodeID ?? ""):\(isPath ? path : dataID)" }
 
   var leftBehind: Finding {
@@ -197,8 +197,7 @@ extension ClusterVolume {
     return finding(.dataLeftBehind, "\(path) on node \(nodeID ?? "") is left behind; \(advice)")
   }
 
-  /// Starts a new epoch if the data moves off an unreachable node, because that node may keep backing up the replaced
-  /// data.
+  /// Starts a new epoch if the data moves off an unreachable node, which may go on backing up its outdated copy.
   fileprivate mutating func beginEpoch(ifLeavingFor node: NodeID?, now: Timestamp, in view: StoreView) {
     guard let old = view.volume(id)?.nodeID, old != node, !view.isReady(old) else { return }
     epochStart = now

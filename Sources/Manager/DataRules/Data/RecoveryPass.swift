@@ -3,7 +3,7 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Applies one survey of the nodes to the store, after a restore or the return of a lost node. Pure.
+/// Updates the store from the nodes' reports of their disks, after a restore or the return of a lost node. Pure.
 struct RecoveryPass {
   /// A unit of the pass. Each step fits one log entry, and the next leader can safely repeat it.
   enum Step {
@@ -23,8 +23,8 @@ struct RecoveryPass {
     merge = view.recovery.map { NoteMerge(survey: survey, recovery: $0, now: now) }
   }
 
-  /// The paths of all records. They are queried explicitly, because a node has no note of a path that only `backup
-  /// restore` has written.
+  /// The host paths of all records. Nodes must be asked about each path by name, because a node does not report a path
+  /// that `backup restore` wrote and no task has mounted.
   static func pathsToSurvey(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.hostPath)) }
 
   func steps(in view: StoreView) -> [Step] {
@@ -50,13 +50,12 @@ struct RecoveryPass {
     if record.hold == .lost, hasReturned(record, in: view) { record.hold = nil }
     if let node = record.nodeID, merge?.recovery.answered.contains(node) == false, survey.nodes[node] != nil {
       if !survey.lacks(record) { record.hasData = true }
-      // Remove the record of a former anonymous volume that was deleted after the backup. Otherwise the record would
-      // block a failover to its node.
+      // Drop the record of a replaced anonymous volume that is gone, or it would block a failover to this node.
       if record.owner?.isCurrent == false, record.transfer == nil, survey.lacks(record) {
         return try transaction.remove(record)
       }
-      // Nodes keep no note of an undelete. If a renewed volume is not in the trash, it may have been undeleted, so
-      // cancel its disposal.
+      // A replaced anonymous volume that was due for the trash may have been undeleted after the backup. Nodes do not
+      // record undeletes, so keep the volume.
       if record.disposal == .trash, record.owner?.isRenewed == true,
         record.meta.updatedAt <= merge?.recovery.since ?? now,
         !view.tasks(using: [record]).contains(where: \.isMeantToRun)
@@ -67,8 +66,8 @@ struct RecoveryPass {
     if record != stored { try transaction.put(record) }
   }
 
-  /// Whether a node that was presumed lost has returned with this data. Nodes keep no note of a path that was never
-  /// mounted, so in that case older directories must prove that the node is not a new machine with the same name.
+  /// Whether a node that was presumed lost has returned with this data. If the node has no note of the path, it must
+  /// also have directories from before the restore. Otherwise it may be a new machine with the same name.
   private func hasReturned(_ record: ClusterVolume, in view: StoreView) -> Bool {
     guard let data = record.nodeID.flatMap({ survey.nodes[$0] }) else { return false }
     if !survey.lacks(record) || !record.hasData { return true }
@@ -77,8 +76,7 @@ struct RecoveryPass {
       && data.copies.contains { $0.usedAt ?? .epoch < recovery }
   }
 
-  /// Replaces the tasks from the backup that no longer exist on their nodes, so that the replacement tasks are checked
-  /// by `DataGuard`.
+  /// Replaces the restored tasks that no longer exist on their nodes, so that `DataGuard` checks the new tasks.
   private func review(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     var budget = TransactionBudget()
     let marked = transaction.view.tasksAndRuns(ofService: service.id).filter(\.awaitsVerification)
@@ -102,8 +100,8 @@ struct RecoveryPass {
     return unused.map { $0.finding(.dataLeftBehind, "the restored cluster does not use \($0.placeText)") }
   }
 
-  /// The directories on the nodes that the restored store does not use. A node notes a key only when a task mounts it,
-  /// so a restore undoes any change made since the last mount, even a recovery of data by the operator.
+  /// The directories on the nodes that the restored store does not use. Nodes learn of a binding only when a task
+  /// mounts it, so a restore undoes every later binding, even one that the operator made to recover data.
   private func unusedData(in view: StoreView) -> [ClusterVolume] {
     let volumes = survey.copies { $0.path.isEmpty }.map(\.record)
     let paths = Self.pathsToSurvey(in: view).sorted().flatMap { path in
@@ -113,8 +111,7 @@ struct RecoveryPass {
     return (volumes + paths).filter { data in !used.contains { $0.place == data.place || data.isInside($0) } }
   }
 
-  /// Allows the tasks from the backup to start on the nodes that have answered. Handles as many tasks as fit into one
-  /// log entry.
+  /// Lets the restored tasks start on the nodes that have answered, as many tasks as fit into one log entry.
   /// - Returns: false when more tasks are left.
   static func releaseTasks(in transaction: inout StoreTransaction) throws -> Bool {
     var budget = TransactionBudget()
@@ -128,14 +125,14 @@ struct RecoveryPass {
 }
 
 extension StoreView {
-  /// The state of data recovery. If an earlier release restored the cluster, the nodes are surveyed once more, but
-  /// nothing waits for them.
+  /// The progress of checking a restored store against the nodes. If an earlier release did the restore, returns a
+  /// value that makes the leader ask the nodes again, without blocking anything until they answer.
   var recovery: DataRecovery? {
     guard let cluster, cluster.dataRecovery == nil else { return cluster?.dataRecovery }
     return (cluster.restoration?.from ?? (cluster.verifiesData ? .epoch : nil)).map(DataRecovery.init)
   }
 
-  /// The workers whose notes the store has not seen since it was restored.
+  /// The workers that have not reported their data since the store was restored.
   var unaskedNodes: [ClusterNode] {
     guard let recovery, cluster?.restoration != nil else { return [] }
     return dataNodes.filter { !recovery.answered.contains($0.id) }

@@ -7,7 +7,7 @@ package struct RelativeMount: Sendable {
   let origin: ClusterVolume.Origin
   package var isFile = false
   package var hasContent = false
-  /// Whether the client's path replaces the directory that the record names (`--use-local`).
+  /// Whether `--use-local` was given, so that the client's files replace the directory that the cluster has recorded.
   package var usesLocal = false
 
   package init(
@@ -29,7 +29,6 @@ package struct ResolvedPath: Sendable {
   package let record: VolumeID
   /// The mounted part of the record's directory, or empty for all of it.
   package let subpath: String
-  /// Set to the relative path if the client's files at that path are ignored, because the record points to a different
-  /// directory.
+  /// The relative path, if the client's files there are ignored because the cluster uses a different directory.
   package let unusedPath: String?
 }

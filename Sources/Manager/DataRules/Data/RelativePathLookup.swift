@@ -36,15 +36,14 @@ struct RelativePathLookup {
     guard let nearest, nearest.record.isPath else {
       return (lookalike(of: use, in: view) ?? named).map { ($0, "") } ?? nearest
     }
-    // Release 0.2.0 identified a copy only by name. Prefer that copy until the path is mounted from the directory.
+    // Release 0.2.0 identified a copied path only by volume name. Use that volume until the parent has data there.
     let inner = view.pathRecord("\(nearest.record.path)/\(nearest.subpath)", on: nearest.record.nodeID ?? "")
     if let named, !named.isPath, named.hasData, !inner.hasData { return (named, "") }
-    // 0.2.0 made a record for each mounted directory. Ignore those, since a relative path's record now covers
-    // everything inside the path.
+    // Use the parent's record, which covers everything inside it. Ignore the per-directory records of 0.2.0.
     return nearest
   }
 
-  /// Matches a record heuristically: 0.2.0 stored no relative paths, and paths outside the project vary by checkout.
+  /// Guesses the path's record. 0.2.0 stored no relative paths, and a path outside the project differs by checkout.
   private func lookalike(of use: Use, in view: StoreView) -> ClusterVolume? {
     let deployed = view.service(named: use.spec.name)?.spec
     let mounted = deployed?.task.container.mount(at: use.mount.target)?.source
@@ -53,7 +52,7 @@ struct RelativePathLookup {
     let candidates = view.volumes.filter { record in
       let isMounted = mounted == (record.isPath ? record.path : record.name) && record.hasUser(use.spec.name)
       guard let origin = record.origin, origin.project == use.origin.project else {
-        // In release 0.2.0, `apply` stored no project. If the service has one, a path without an origin is absolute.
+        // A service from 0.2.0's `apply` has no project. Only such a service can have a relative path with no `origin`.
         let mayBeRelative = deployed?.project == nil && isHeld
         return isMounted && record.kind == .absolutePath && mayBeRelative && record.path.ends(with: tail)
       }
@@ -94,7 +93,7 @@ struct RelativePathLookup {
     }
   }
 
-  /// The other project's data at this path, if this project only reads the path and has no data of its own there.
+  /// Returns another project's record for this path, if this project only reads the path and has no record of it.
   func borrowedRecord(for use: Use, in view: StoreView) -> (record: ClusterVolume, subpath: String)? {
     let isWritten = uses.contains { other in
       other.source.overlaps(path: use.source)
@@ -105,7 +104,7 @@ struct RelativePathLookup {
     return above.min { $0.1.count < $1.1.count }
   }
 
-  /// The volumes that are copies of paths inside this one, outermost first.
+  /// The volumes that hold copies of paths below `use`, outermost first.
   func copies(inside use: Use, in view: StoreView) -> [(record: ClusterVolume, below: String)] {
     let inner = view.volumes.compactMap { record -> (record: ClusterVolume, below: String)? in
       guard !record.isPath, !record.name.contains("@"), let origin = record.origin, origin.project == use.origin.project
@@ -115,8 +114,7 @@ struct RelativePathLookup {
     return inner.sorted(on: \.below)
   }
 
-  /// Warns of each inner path whose data is stored elsewhere. The outer directory shows outdated files, or no files, at
-  /// such a path.
+  /// Warns of each path below `use` whose data is stored separately. The mount of `use` does not show that data.
   func separatePaths(inside use: Use, in view: StoreView) -> [Finding] {
     guard let outer = find(for: use, in: view)?.record, outer.isPath else { return [] }
     let separate = view.volumes.filter { $0.origin?.project == use.origin.project && !$0.isInside(outer) }

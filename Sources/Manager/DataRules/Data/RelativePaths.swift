@@ -2,22 +2,19 @@ package import ClusterModel
 package import ClusterStore
 import Orchestration
 
-/// Resolves the relative paths of a Compose file to their records, whichever checkout or machine it is deployed from.
-/// Pure.
+/// Resolves a Compose file's relative paths to the same data, whichever checkout or machine deploys the file. Pure.
 ///
-/// A path without a record becomes the client's own directory if the client runs on a node, and else a volume to which
-/// the client sends its files.
+/// If the client runs on a node, a new path is bind-mounted from the client's own directory. Otherwise the path becomes
+/// a volume (a copy), to which the client sends its files.
 package struct RelativePaths {
   private typealias Use = RelativePathLookup.Use
 
   package static let constraint = Placement.nodeConstraint
-  /// Marks the record of a copy that holds one file, since that cannot be inferred from a later checkout that lacks the
-  /// file.
+  /// Marks a volume that is the copy of a single file. A later checkout may lack the file, and so could not tell.
   package static let fileLabel = "io.warren.path.file"
-  /// Marks the record of a copy whose inner paths already had their own copies. Those inner copies are mounted into the
-  /// outer copy.
+  /// Marks the copy of a directory whose subdirectories already had their own volumes, which are mounted inside it.
   static let nestsLabel = "io.warren.path.nests"
-  /// Marks the record of a directory that a failover has turned into a volume. The client sends it no local changes.
+  /// Marks a volume that replaced a host directory in a failover. The client does not sync local changes to it.
   static let promotedLabel = ClusterVolume.promotedLabel
 
   let plan: DataPlan
@@ -44,9 +41,9 @@ package struct RelativePaths {
         }
       }
     }
-    // A directory sorts before the paths inside it, which then share its record.
+    // Sort parent directories first, so that the paths inside them share the parent's record.
     uses = uses.enumerated().sorted { ($0.1.source.count, $0.0) < ($1.1.source.count, $1.0) }.map(\.1)
-    // Resolve paths with data first, because a new path must be placed on the node that already has its service's data.
+    // Resolve existing paths first, because a new path must go on the node that has the service's other data.
     let view = transaction.view
     let known = uses.filter { lookup.find(for: $0, in: view) != nil }
     let unknown = uses.filter { lookup.find(for: $0, in: view) == nil }
@@ -82,8 +79,8 @@ package struct RelativePaths {
     findings += uses.flatMap { [lookup] in lookup.separatePaths(inside: $0, in: transaction.view) }
   }
 
-  /// `--use-local` replaces whole entries. If the file mounts `./data/db` but no longer `./data`, the inner path gets
-  /// an entry of its own first, so that the rest of `./data` stays where it is.
+  /// `--use-local` replaces a whole record. If the Compose file now mounts `./data/db` instead of `./data`, this first
+  /// gives `./data/db` its own record, so that the rest of `./data` is not replaced.
   private func separateFromOuterPath(_ use: Use, in transaction: inout StoreTransaction) throws {
     guard let (outer, subpath) = lookup.find(for: use, in: transaction.view), outer.isPath, !subpath.isEmpty,
       let node = outer.nodeID, !uses.contains(where: { $0.origin == outer.origin })
@@ -114,8 +111,7 @@ package struct RelativePaths {
       // Set the origin, which records from 0.2.0 lack.
       record.origin = use.origin
       try transaction.put(record)
-      // The directory's record was using this name, so the client may have sent its files to a volume with a different
-      // name.
+      // Search by origin, not by name: the directory's record held the usual name, so the volume may have another.
       let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
       if let copy { return (try bind(use, to: copy, in: &transaction), "") }
       return (try create(for: use, of: spec, in: &transaction, isFresh: record.isPath || use.mount.usesLocal), "")
@@ -133,7 +129,7 @@ package struct RelativePaths {
     return (transaction.view.volume(record.id) ?? record, subpath)
   }
 
-  /// Whether a copy is mounted as a single file. That changes only while the copy is empty, or on the user's request.
+  /// Whether the volume is mounted as a single file. This changes only if the volume is empty, or with `--use-local`.
   private mutating func holdsFile(_ record: ClusterVolume, for use: Use, in view: StoreView) -> Bool {
     let deployed = view.service(named: use.spec.name)?.spec.task.container.mount(at: use.mount.target)
     // 0.2.0 did not set `fileLabel`, so infer the answer from the deployed mount.
@@ -176,7 +172,7 @@ package struct RelativePaths {
     }
     let isLocal = record.nodeID == plan.localNode
     if isLocal, record.path == use.source { return false }
-    // A missing local directory means that the checkout was moved with its data, or was replaced by this one.
+    // If the recorded directory is missing on this machine, the checkout was moved or was replaced by the current one.
     let isMoved = isLocal && plan.survey.state(of: record.path, on: record.nodeID) == .missing
     // The directory may also be missing because a service outside this deploy has yet to create it.
     let isAwaited = !record.hasData && !Set(record.lastUsers.map(\.service)).isSubset(of: uses.map(\.spec.name))
@@ -196,7 +192,7 @@ package struct RelativePaths {
     return transaction.view.volume(record.id) ?? record
   }
 
-  /// - Parameter isFresh: ignores existing data that the nodes report, and the records of inner directories.
+  /// - Parameter isFresh: if true, ignores data that the nodes already have, and the records of subdirectories.
   private mutating func create(
     for use: Use, of spec: ServiceSpec, in transaction: inout StoreTransaction, isFresh: Bool = false
   ) throws -> ClusterVolume {
@@ -224,8 +220,8 @@ package struct RelativePaths {
       record.labels[ServiceSpec.stackLabel] = spec.stack
       if use.mount.isFile { record.labels[Self.fileLabel] = "true" }
       if !inner.isEmpty { record.labels[Self.nestsLabel] = "true" }
-      // The client sends the initial files to the record's node, so choose the node that has the inner copies or the
-      // users' other data.
+      // Choose the node to which the client sends the initial files: the node that has the volumes of nested paths, or
+      // else the services' other data.
       let homes = homes(ofUsersOf: use, in: view).filter {
         use.mount.hasContent && view.node($0) != nil && spec.allows($0, in: view)
       }
@@ -257,7 +253,7 @@ package struct RelativePaths {
       ?? ClusterVolume(id: .random(), path: path, on: node)
   }
 
-  /// The nodes to which other data ties the services that mount this path, or a path above or below it.
+  /// The nodes to which the services that mount `use`, or an overlapping path, are tied by their other data.
   private func homes(ofUsersOf use: Use, in view: StoreView) -> [NodeID] {
     let resolver = MountResolver(view)
     let users = uses.filter { $0.source.overlaps(path: use.source) }.map(\.service).distinct(by: \.self)
@@ -269,7 +265,7 @@ package struct RelativePaths {
         guard let path = mount.dataPath, relative.contains(mount.target) || mount.readOnly,
           resolver.bindings.paths.relativeRoot(of: path, in: specs[index].task) == nil
         else { continue }
-        // The mount is not placed yet. A tmpfs stands in, so that it still covers an anonymous volume at its target.
+        // This mount has no node yet. Substitute a tmpfs, which still hides any anonymous volume at the same target.
         service.spec.task.container.mounts[position] = Mount(kind: .tmpfs, target: mount.target)
       }
       return (1...max(service.spec.mode.replicas ?? 1, 1)).compactMap { resolver.home(of: service, slot: $0).node }

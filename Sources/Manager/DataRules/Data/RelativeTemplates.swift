@@ -2,18 +2,18 @@ import ClusterModel
 import ClusterStore
 import Orchestration
 
-/// Keeps the stored templates in step with the entry of a relative path. Pure.
+/// Rewrites the stored task templates when a relative path gets a different directory. Pure.
 ///
-/// A template contains the resolved mount, so that a worker of any version can use it: a directory is a bind mount with
-/// a constraint for its node, and a copy is a volume. Earlier revisions and deploys change too, so no rollback can
-/// return to a directory that the path no longer has.
+/// Templates contain the resolved mount, so that workers of any version can use them: either a bind mount with a node
+/// constraint, or a volume. Earlier revisions and deploys are rewritten too, so that a rollback cannot bring back the
+/// path's old directory.
 struct RelativeTemplates {
   private let old: ClusterVolume
   private let new: ClusterVolume
-  /// The services that mount the data by its absolute path, but must still move with the data.
+  /// The services that mount the old directory by its absolute path. Their templates must be rewritten too.
   private var followers: Set<String> = []
 
-  /// A path without an entry is written as a volume that does not exist, so that a rollback to it is refused.
+  /// If `new` is nil, the mounts are rewritten to a nonexistent volume, so that a rollback to them is refused.
   /// - Parameter view: the store before the change.
   init?(from old: ClusterVolume?, to new: ClusterVolume?, in view: StoreView) {
     guard let origin = (old ?? new)?.origin else { return nil }
@@ -54,7 +54,7 @@ struct RelativeTemplates {
 
   /// - Parameter staying: the relative paths that remain on the old node.
   private func convert(_ task: inout TaskSpec, of spec: ServiceSpec, _ staying: [ClusterVolume]) {
-    // On another node, the same path is a different directory.
+    // Skip a template that is not tied to the old node: on other nodes, the same path is a different directory.
     guard !old.isPath || task.placement.names(old.nodeID) || followers.contains(spec.name) else { return }
     var isChanged = false
     var isHeld = false
@@ -73,8 +73,8 @@ struct RelativeTemplates {
     if new.isPath, !task.placement.names(new.nodeID) { task.placement.constraints.append(new.nodeConstraint) }
   }
 
-  /// Whether the record is another relative path inside the old directory. Release 0.2.0 made a keyless record for each
-  /// mounted subdirectory; such a record is only part of its project's outer path.
+  /// Whether `root` is a separate relative path inside the old directory. Release 0.2.0 made a record without a key for
+  /// each mounted subdirectory. Such a record is not separate unless it belongs to another project.
   private func isSeparate(_ root: ClusterVolume) -> Bool {
     root.isInside(old) && (root.ownKey != nil || root.origin?.project != old.origin?.project)
   }
@@ -89,7 +89,7 @@ struct RelativeTemplates {
 }
 
 extension Mount {
-  /// This mount of a relative path, with the record's directory as its source.
+  /// Returns this mount with its source changed to `subpath` in the record's directory or volume.
   func mounting(_ subpath: String, of record: ClusterVolume) -> Mount {
     guard record.isPath else {
       var copy = Mount(kind: .volume, source: record.name, target: target, readOnly: readOnly)

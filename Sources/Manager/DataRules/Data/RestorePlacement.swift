@@ -15,8 +15,8 @@ package struct RestorePlacement {
     self.view = view
   }
 
-  /// Chooses the first of: the records' node if it is up, the node of their services' other data, `home`, and the
-  /// emptiest node.
+  /// Chooses the node to restore to. In order of preference: the records' current node if it is up, the node with their
+  /// services' other data, `home`, or the emptiest node.
   package func node(for records: [ClusterVolume], from home: NodeID?, confirmed: NodeID? = nil) throws(WarrenError)
     -> NodeID
   {
@@ -39,9 +39,8 @@ package struct RestorePlacement {
         + "; change that or add a node, then try again")
   }
 
-  /// The other data of the same services, which would stay behind if the records went to this node.
-  /// - Throws: if the node with that other data is up, because the restore would then split the data of a service that
-  ///   can still run.
+  /// Returns the services' other data that would be left behind if `records` were restored to `node`.
+  /// - Throws: if that data's node is up, because the restore would split the data of a service that can still run.
   package func stranded(by records: [ClusterVolume], on node: NodeID) throws(WarrenError) -> [ClusterVolume] {
     let left = Set(records.compactMap(\.nodeID)).subtracting([node])
     let others = graph.sameNode(as: records).records.filter { other in
@@ -69,7 +68,7 @@ package struct RestorePlacement {
         return "a global service mounts it only on node \(home) (--as NEW gives a copy)"
       }
     }
-    // A deploy added these constraints for the relative paths. They follow the data, so they are no obstacle.
+    // Ignore the node constraints that a deploy added for relative paths, since they are rewritten when data moves.
     let own = tied.filter { $0.kind == .relativePath }.map(\.nodeConstraint)
     for spec in graph.services(using: tied).map(\.spec) {
       if spec.mode == .global, let other = arriving.compactMap(\.nodeID).first {
@@ -80,7 +79,7 @@ package struct RestorePlacement {
       }
       if let broken { return "\(spec.name) may not run on node \(id) (\(broken))" }
     }
-    // Hardware counts only if the data's node is up. Data of a lost node must be restored somewhere regardless.
+    // Check hardware only if the data's current node is up. Data from a lost node must be restored in any case.
     if arriving.contains(where: { view.isReady($0.nodeID) }),
       let obstacle = node.hardwareObstacle(to: graph.services(using: tied))
     {

@@ -2,8 +2,8 @@ package import ClusterModel
 package import ClusterStore
 import ManagerCore
 
-/// While a restore awaits a node, the store may be wrong about any data. So no command moves or deletes data then,
-/// except commands by which the operator selects the data to use, such as an adoption, a release or a failover.
+/// Refuses commands that move or delete data until all nodes have reported after a restore, because the store may be
+/// outdated. Commands that choose which data to use (adopt, release, failover) are still allowed.
 package enum RestoreWait {
   /// - Parameter action: what is refused, such as `delete volume data`.
   /// - Throws: `failedPrecondition` while a node is awaited.

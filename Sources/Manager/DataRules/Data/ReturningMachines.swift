@@ -27,8 +27,7 @@ struct ReturningMachines {
     return findings
   }
 
-  /// Reassigns a removed node's path to the node that its machine rejoined as. A path that never had data is forgotten
-  /// instead.
+  /// Reassigns a path from a removed node to the same machine's new node name. Drops the record if it never had data.
   func follow(path id: VolumeID, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
     guard let record = view.volume(id), let old = record.nodeID, view.node(old) == nil else { return [] }
@@ -41,20 +40,20 @@ struct ReturningMachines {
         moved.finding(.dataFound, "the node of \(record.placeText) was removed; node \(node) has that path; it is used")
       ]
     }
-    // An empty path keeps its record while an overlapping path has data, so that the two stay together.
+    // Keep the record of an empty path while an overlapping path has data, so that both stay on the same node.
     guard record.origin == nil, !view.volumes.contains(where: { $0.hasData && $0.overlaps(record) }) else { return [] }
     try VolumeRecords.unbind(record, Rebinding(because: .placement, now: now), in: &transaction)
     return []
   }
 
-  /// The node that now has the path of a record whose own node was removed.
+  /// For a record whose node was removed, finds the node that now has the record's directory.
   private func successor(of record: ClusterVolume, in transaction: StoreTransaction) -> NodeID? {
     guard let path = record.hostPath else { return nil }
-    // Read the base, because the transaction may already have moved the old node's other volumes.
+    // Use the state before this transaction, which may already have reassigned the old node's other volumes.
     let ofOld = Set(transaction.base.volumes.filter { $0.nodeID == record.nodeID }.map(\.dataID))
     let noted = (survey.copies { $0.dataID == record.dataID } + survey.copies { ofOld.contains($0.dataID) }).map(\.node)
     guard noted.isEmpty else { return noted.first { survey.state(of: path, on: $0) != .missing } }
-    // A node that has mounted the same path for another record has different data in it.
+    // Exclude nodes where this path belongs to another record: their files are not this record's data.
     let recorded = PathRecords(transaction.view.volumes)[record.path].compactMap(\.nodeID)
     let taken = survey.copies { $0.path == path }.map(\.node) + recorded
     let possible = survey.nodes(where: path, is: .hasContent).filter { !taken.contains($0) }
@@ -78,8 +77,7 @@ struct ReturningMachines {
       !view.knows(data: record.dataID, on: $0.node)
     }
     guard let found = own ?? (record.hasData ? nil : strays.first) else { return [] }
-    // On that node a global service mounts a different, per-node volume, so only `volume adopt` can give the service
-    // this data.
+    // Skip the data if a global service mounts a different volume (`NAME@NODE`) there. It then needs `volume adopt`.
     let ofNode = "\(name.prefix { $0 != "@" })@\(found.node)"
     if own != nil, name != ofNode, name.contains("@") || view.volume(named: ofNode) != nil { return [] }
     try Rebinding(because: .rejoin, now: now).repoint(record, to: found.copy.dataID, on: found.node, in: &transaction)
@@ -87,7 +85,7 @@ struct ReturningMachines {
     return [found.record.finding(.dataFound, text)]
   }
 
-  /// Adopts unknown anonymous volumes, but only for a slot that has no record of a volume at that target.
+  /// Records the anonymous volumes that only the nodes know of, unless the slot already has a volume at that target.
   private func adoptAnonymousVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws
     -> [Finding]
   {
@@ -107,8 +105,7 @@ struct ReturningMachines {
     return findings
   }
 
-  /// The names of a global service's `NAME@NODE` volumes. Every node except the first one that ran the service has such
-  /// volumes.
+  /// The names of a global service's `NAME@NODE` volumes. Only the first node that ran the service uses plain `NAME`.
   private func volumesOfFurtherNodes(of service: ClusterService) -> [String] {
     guard service.spec.mode == .global else { return [] }
     return service.volumeNames(ofSlot: 0).flatMap { name in

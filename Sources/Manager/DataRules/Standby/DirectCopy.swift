@@ -2,7 +2,7 @@ package import ClusterModel
 import ClusterStore
 package import ManagerCore
 
-/// Copies a group's data from node to node for a move or a switchover, and turns the copy into volumes.
+/// Copies a group of volumes straight to another node for a move or a switchover, and makes the copy their new data.
 package struct DirectCopy {
   let context: OperationContext
   let id: OperationID
@@ -18,13 +18,13 @@ package struct DirectCopy {
 
   /// Copies the bulk of the data while the services still run.
   package func sendMost() async throws {
-    // Verify an existing standby first, since its files were compared only when they changed. If there is no room or
-    // time for a point-in-time copy, skip the verification; the following sync then treats all files as changed.
+    // Verify an existing standby copy first, because routine syncs compare only changed files. If there is no space or
+    // time for the point-in-time copy that this needs, skip it; the next sync then treats all files as changed.
     do { if group.move == nil { try await sync(isFinal: false, verifies: true) } } catch let error as WarrenError {
       guard [.resourceExhausted, .deadlineExceeded, .unimplemented].contains(error.code) else { throw error }
     }
     try await sync(isFinal: false)
-    // Wait for any job run that has started meanwhile. It would make locking the volumes fail, and waste the copy.
+    // Wait for any job that started during the copy. A running job would make the volume lock fail and waste the copy.
     let store = context.store
     while store.view.isReady(group.primary),
       let run = VolumeLocks.run(using: store.view.volumes(of: group), in: store.view)
@@ -35,13 +35,13 @@ package struct DirectCopy {
     context.activity.report(nil, of: id)
   }
 
-  /// Copies the last changes once the volumes are locked. The node itself waits for their writers to stop.
+  /// Copies the last changes after the volumes are locked. The source node waits for the writing containers to stop.
   package func sendRest() async throws { try await sync(isFinal: true) }
 
   /// Turns the target's standby copy into the volumes' data, so that no standby copy remains.
   /// - Parameter copies: the new directories, in the order of `volumes`.
   package func promote(_ volumes: [ClusterVolume], to copies: [DataLocation]) async throws -> [PromotedData] {
-    // The node stores the volumes' labels too, so that a restored cluster can tell how a path is mounted.
+    // The target node also stores each volume's labels, which tell a restored cluster whether a path is a single file.
     let known = volumes.contains(where: \.isPath) ? try await context.readReplica(of: group)?.replica : nil
     var records: [String: VolumeCopy] = [:]
     for (volume, copy) in zip(volumes, copies) {

@@ -1,8 +1,8 @@
 package import ClusterModel
 
-/// A directory that has become, or is to become, the data of a volume or of a relative path.
+/// A directory, such as a standby copy, that replaces the data of a volume or of a relative path.
 package struct PromotedData {
-  /// The record that names the old data.
+  /// The record as it was before the promotion.
   package let old: ClusterVolume
   let node: NodeID
   package let dataID: String
@@ -21,7 +21,7 @@ package struct PromotedData {
     self.init(old: old, node: location.node, dataID: location.dataID, isFile: isFile)
   }
 
-  /// The record, changed to name the new data.
+  /// The record, updated to point to the new directory.
   package var record: ClusterVolume {
     var record = old
     record.nodeID = node
@@ -42,7 +42,7 @@ package struct PromotedData {
 }
 
 extension ClusterVolume {
-  /// The value of `RelativePaths.promotedLabel` on the volume that has taken the place of this path.
+  /// The path as `NODE:PATH`. A volume that replaces the path stores this in `RelativePaths.promotedLabel`.
   var nodeAndPath: String { "\(nodeID ?? ""):\(path)" }
 
   func hasReplaced(_ record: ClusterVolume) -> Bool {
@@ -50,8 +50,8 @@ extension ClusterVolume {
     return "\(record.nodeAndPath)/".hasPrefix("\(former)/")
   }
 
-  /// Like `copyLocation`, for a directory that is made from the standby. If the operation is abandoned, the directory
-  /// goes to the trash, because the primary may have been lost.
+  /// Like `copyLocation`, for a directory made from the standby copy. If the operation is abandoned, the directory is
+  /// moved to the trash instead of being deleted, because the original may have been lost.
   package func standbyLocation(on node: NodeID, now: Timestamp) -> DataLocation? {
     guard var location = copyLocation(on: node) else { return nil }
     location.trashed = VolumeCopy(PromotedData(self, at: location, of: nil).record, deletedAt: now)

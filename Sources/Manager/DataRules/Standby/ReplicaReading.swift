@@ -1,7 +1,7 @@
 package import ClusterModel
 import ManagerCore
 
-/// A fresh report from the standby's node about its copy.
+/// A standby node's current report about its copy of the data.
 package struct ReplicaReading: Sendable {
   package let replica: Replica
   /// The time, by the leader's clock, up to which the replica has all writes.
@@ -18,7 +18,7 @@ package struct ReplicaReading: Sendable {
 }
 
 extension VolumeCopier {
-  /// Asks the standby's node about its copy, and returns nil if it has no complete one.
+  /// Asks the standby node about its copy of the data. Returns nil if the node has no complete copy.
   /// - Throws: `unavailable` when the node does not answer.
   package func readReplica(of group: StandbyGroup, now: Timestamp) async throws -> ReplicaReading? {
     guard let node = group.standbyNode else { return nil }

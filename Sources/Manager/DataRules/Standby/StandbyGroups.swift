@@ -4,8 +4,7 @@ import ManagerCore
 
 package enum StandbyGroups {
 
-  /// Stops the tasks that must move to `node` with this data, including tasks that have no data but share the network
-  /// namespace of such a task.
+  /// Stops the tasks that must move to `node`: those that use the data, and those that share their network namespace.
   package static func stopFollowers(
     of records: [ClusterVolume], to node: NodeID, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -23,7 +22,7 @@ package enum StandbyGroups {
     let view = transaction.view
     guard var group = view.standbyGroups[id], group.primary != node else { return }
     let volumes = view.volumes(of: group)
-    // If only part of the group has moved, the planner splits the group.
+    // If only some of the volumes have moved, do nothing. `StandbyPlanner` will split the group.
     guard volumes.allSatisfy({ $0.nodeID == node }) else { return }
     let old = group
     group.primary = node

@@ -9,7 +9,7 @@ extension StoreView {
     return managers.count == 1 ? managers.first : nil
   }
 
-  /// The group that keeps this volume's standby; never the temporary group of a move.
+  /// The standby group that contains the volume. Ignores the temporary groups that volume moves use.
   package func standbyGroup(of volume: VolumeID) -> StandbyGroup? {
     standbyGroups.first { $0.move == nil && $0.members[volume] != nil }
   }
@@ -27,7 +27,7 @@ extension StoreView {
   /// Whether the node with the data is up, and can serve it.
   package func hasPrimary(_ group: StandbyGroup) -> Bool { isReady(group.primary) && group.fault == nil }
 
-  /// Why the group lacks its primary, as a phrase that follows that node's name, such as `is down`.
+  /// Why the group's primary is unavailable, as a phrase to follow the node's name, such as `is down`.
   package func outage(of group: StandbyGroup) -> String {
     if node(group.primary) == nil { return "was removed" }
     return (isReady(group.primary) ? group.fault?.text : nil) ?? "is down"
@@ -38,7 +38,7 @@ extension StoreView {
     !hasPrimary(group) || volumes(of: group).contains { $0.hold == .lost }
   }
 
-  /// Advice to fail over, shown instead of advice to give the data up. Nil if the data has no standby.
+  /// Advice to fail over, which replaces the usual advice to abandon the data. Nil if the data has no standby.
   package func failoverAdvice(for record: ClusterVolume) -> String? {
     let member = outermost(record)
     guard standbyGroup(of: member.id)?.standbyNode != nil else { return nil }
@@ -46,7 +46,7 @@ extension StoreView {
   }
 }
 
-/// Keeps commands from giving up the last copy of data.
+/// Refuses commands that could discard the last copy of a volume's data.
 package enum StandbyGuards {
   /// - Throws: `failedPrecondition` while the volume's standby may be its only remaining copy.
   static func requireNoLastCopy(of volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
@@ -70,7 +70,7 @@ package enum StandbyGuards {
       + "'warren volume failover \(member.name)'; to give that up: warren volume update \(member.name) --no-standby"
   }
 
-  /// - Throws: `failedPrecondition` for any volume with a standby, because a node that is up may have lost the data.
+  /// - Throws: `failedPrecondition` if the volume has a standby. Even a primary that is up may have lost the original.
   package static func requireNoStandby(toRelease volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
     try requireNoLastCopy(of: volume, in: view)
     guard let advice = lossAdvice(for: volume, in: view) else { return }

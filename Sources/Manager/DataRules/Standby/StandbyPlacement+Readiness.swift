@@ -2,7 +2,7 @@ package import ClusterModel
 import ClusterStore
 import Orchestration
 
-/// How far the services that write to a group's data have started up.
+/// The startup state of the services that write to a standby group's volumes.
 enum WriterState: Comparable {
   case healthy
   /// No writer is starting, but not all have become healthy.

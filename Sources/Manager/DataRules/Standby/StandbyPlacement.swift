@@ -2,13 +2,12 @@ package import ClusterModel
 package import ClusterStore
 package import Orchestration
 
-/// Determines which nodes can hold the standby of a group of data, and what would prevent the group from failing over.
-/// Pure.
+/// Determines which nodes can hold the standby copy for a group of volumes, and what would prevent a failover. Pure.
 package struct StandbyPlacement {
   /// The data that fails over together, sorted by name. Some records may have no data yet.
   package let records: [ClusterVolume]
   package let users: [DataGraph.User]
-  /// The users' services, without duplicates.
+  /// The services in `users`, without duplicates.
   package let services: [ClusterService]
   let view: StoreView
 
@@ -22,7 +21,7 @@ package struct StandbyPlacement {
     let node = start.lazy.compactMap(\.nodeID).first
     let movable = start.filter { $0.obstacleToStandby == nil }
     let group = graph.sameNode(as: movable, slot: user.map { ($0.service.id, $0.slot) })
-    // A global service that shares a directory with the group still keeps its own volumes on each node.
+    // Leave out a global service's per-node volumes, even if that service also mounts one of the group's directories.
     let ofGlobal = group.users.filter { $0.slot == 0 }.flatMap(\.uses).filter { $0.record.isOfGlobalService }
     let ofOthers = group.users.filter { $0.slot > 0 }.flatMap(\.uses).map(\.record) + start
     let staying = Set(ofGlobal.map(\.record.id)).subtracting(ofOthers.map(\.id))
@@ -53,7 +52,7 @@ package struct StandbyPlacement {
     if let obstacle = node.obstacleToStandbys { return obstacle }
     let paths = Set(records.filter(\.isPath).map(\.id))
     for user in users {
-      // A deploy added this constraint for a relative path. It follows the data, so it is no obstacle.
+      // Ignore the node constraint that a deploy added for a relative path, since a failover rewrites it.
       let hasPath = user.uses.contains { paths.contains(graph.outermost($0.record).id) }
       let own = hasPath ? "\(RelativePaths.constraint)\(primary ?? "")" : ""
       let broken = user.service.spec.task.placement.brokenConstraint(on: node, ignoring: [own])
@@ -62,15 +61,15 @@ package struct StandbyPlacement {
     return node.platformObstacle(to: services)
   }
 
-  /// The node's hardware obstacle, if any. It does not disqualify the node as a standby, since a device such as a USB
-  /// stick can be moved there after a failure.
+  /// Why the node's hardware cannot run the services, or nil. The node can still be a standby, because a device such as
+  /// a USB stick can be moved there after a failure.
   package func hardwareObstacle(on id: NodeID) -> String? { view.node(id)?.hardwareObstacle(to: services) }
 
   /// Why a service would not start after a failover to the node. The operator may override this only if the primary is
   /// lost.
   package func obstacleToServing(on id: NodeID) -> String? { obstacle(on: id) ?? hardwareObstacle(on: id) ?? tie }
 
-  /// The device, host port, memory or CPU that the services would wait for on that node.
+  /// Describes a device, host port, memory or CPU that the services need but `node` lacks; nil if there is none.
   package func shortage(on node: ClusterNode) -> String? {
     if let obstacle = node.hardwareObstacle(to: services) { return obstacle }
     let own = Set(services.map(\.id))
@@ -123,7 +122,7 @@ package struct StandbyPlacement {
     return reasons.isEmpty ? "the cluster has no second worker" : reasons.prefix(3).joined(separator: ", ")
   }
 
-  /// Why a service is tied to the primary by data that cannot fail over, or nil.
+  /// Describes data that cannot fail over and so keeps a service on the primary node; nil if there is none.
   package var tie: String? {
     for user in users {
       let spec = user.service.spec
@@ -134,8 +133,7 @@ package struct StandbyPlacement {
         if used.first?.options.type == "tmpfs" { continue }
         guard let name = mount.dataPath ?? used.first?.name else { continue }
         if !mount.readOnly { return "\(spec.name) also writes to \(name), which can have no standby" }
-        // A read-only path ties the service only if exactly one node has the path. A path that every node has gets no
-        // record.
+        // A single record means that only one node has the read-only path. A path that all nodes have gets no record.
         if used.count == 1 { return "\(spec.name) also reads \(name), which only its node has" }
       }
     }
@@ -160,7 +158,7 @@ package struct StandbyPlacement {
       + "run three managers, or keep the data on a node that is not a manager"
   }
 
-  /// Describes a task that no fence would stop, such as a task of an earlier revision or a one-off command.
+  /// Describes a task that cannot be fenced off from the network, such as an old revision's task or a one-off command.
   package var unfencedTask: String? {
     view.tasks(using: records).first { usesHostNetwork($0.spec) || canRemoveFence($0.spec) }
       .map { "\($0.displayName) still runs with the host's network or NET_ADMIN" }
@@ -177,7 +175,7 @@ package struct StandbyPlacement {
     }
   }
 
-  /// The task, and the tasks whose network namespace it joins. The limit guards against a cycle.
+  /// The task, followed by the chain of tasks whose network namespace it joins. The length limit guards against cycles.
   private func withOwners(_ task: TaskSpec) -> [TaskSpec] {
     Array(sequence(first: task) { view.service(named: $0.networkOf)?.spec.task }.prefix(8))
   }

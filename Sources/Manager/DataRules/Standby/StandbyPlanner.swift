@@ -6,8 +6,7 @@ import Orchestration
 
 /// Creates and updates standby groups to match the volumes' policies, and chooses each group's standby node. Pure.
 package struct StandbyPlanner {
-  /// How long a standby's node may be unavailable, for example during a reboot, before all data is copied to another
-  /// node.
+  /// How long a standby node may be unavailable, as during a reboot, before a different node gets a new standby copy.
   static let longestAbsence = Duration.seconds(300)
 
   let now: Timestamp
@@ -53,8 +52,8 @@ package struct StandbyPlanner {
       group.members = Dictionary(uniqueKeysWithValues: members.map { ($0.id, $0.dataID) })
       group.policy = policy
       group.standbyNode = standbyNode(of: group, placement, in: view)
-      // If failover is impossible, fall back to manual mode. A fence would then have no benefit, and would stop the
-      // writer whenever the managers are unreachable.
+      // If failover is impossible, use manual mode. Automatic mode would gain nothing, and its fencing would stop the
+      // writing service whenever the managers are unreachable.
       let isFit = group.standbyNode.map { placement.lastingObstacle(on: $0) == nil } == true
       if !isFit || placement.obstacleToAuto != nil || placement.unfencedTask != nil { group.policy.failover = .manual }
       if view.node(primary)?.obstacleToStandbys != nil { group.policy.failover = .manual }
@@ -64,8 +63,8 @@ package struct StandbyPlanner {
     for group in unmatched { try transaction.remove(group) }
   }
 
-  /// Returns the group to keep in place while its primary is unreachable, since the standby may then be the only copy.
-  /// - Returns: nil if the primary is reachable, or if all of the group's volumes have other data by now.
+  /// Returns the group if it must be kept because its primary is unreachable, so the standby may be the only copy.
+  /// - Returns: nil if the primary is reachable, or if the data of all the group's volumes has since been replaced.
   private func stranded(_ group: StandbyGroup, in view: StoreView) -> StandbyGroup? {
     guard view.isStranded(group) || silent.contains(group.primary) else { return nil }
     let left = view.volumes(of: group).filter {
@@ -90,7 +89,7 @@ package struct StandbyPlanner {
     {
       return better
     }
-    // If the quorum depended on the standby's node, the writer would lose its lease whenever that node is down.
+    // Avoid a standby node that the quorum depends on. If it went down, the primary could not renew its write lease.
     if let current, group.policy.failover == .auto, !view.quorumSurvives(current.id),
       let better = placement.bestNode(for: group.policy), view.quorumSurvives(better)
     {
@@ -116,8 +115,7 @@ package struct StandbyPlanner {
     if let old, new.primary != old.primary {
       new.beginEpoch(after: old)
     } else if let old, new.standbyNode != old.standbyNode {
-      // Keep the earliest former standby. While a former standby is recorded, the node that replaced it has no complete
-      // copy yet.
+      // If a former standby is already recorded, keep it: its successor has no complete copy yet.
       let former = old.formerStandby ?? old.standbyNode
       new.formerStandby = former == new.standbyNode ? nil : former
     }
@@ -132,9 +130,9 @@ package struct StandbyPlanner {
     if new != old { try transaction.put(new) }
   }
 
-  /// The plans of the groups in which the node is the primary, or has a copy.
-  /// - Parameter sent: earlier plans, a fallback for keys that cannot be unsealed. Omitting a plan would make the node
-  ///   delete its copy.
+  /// The standby plans to send to `node`: one for each group in which it is the primary or holds a copy.
+  /// - Parameter sent: the plans sent earlier. If a group's key cannot be unsealed, the earlier key is reused, because
+  ///   omitting the plan would make the node delete its copy.
   package static func standbyPlans(
     of node: NodeID, sealer: SecretSealer, sent: [StandbyPlan] = [], in view: StoreView
   ) -> [StandbyPlan] {
@@ -146,7 +144,7 @@ package struct StandbyPlanner {
       var group = stored
       group.meta = Meta()
       group.sealedKey = []
-      // Until the group's next generation, a moved or replaced volume is sent with its former node and data id.
+      // Send the node and data id that the group has recorded, even if the volume has since been moved or replaced.
       let records = view.volumes(of: group).map { volume in
         var record = volume
         record.nodeID = group.primary

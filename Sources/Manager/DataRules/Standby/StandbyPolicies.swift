@@ -61,7 +61,7 @@ package enum StandbyPolicies {
     if needsPrimary, let node = volume.nodeID, !view.isReady(node) {
       throw refusal("its node \(node) is down; bring that back first")
     }
-    // An anonymous volume that has a standby pins its slot to its node.
+    // A standby pins a slot to its anonymous volume's node, so refuse if the slot's other data is elsewhere.
     if needsPrimary, let conflict = VolumeUsage.conflicts(ofUsersOf: volume.id, in: view).first {
       throw refusal(conflict)
     }
@@ -79,7 +79,7 @@ package enum StandbyPolicies {
     return StandbyReview.warnings(about: policy, placement, in: transaction.view).map { volume.finding(.standby, $0) }
   }
 
-  /// Ends the standby of the volume, and of the volumes that fail over with it.
+  /// Removes the standby policy from the volume, and from the volumes that fail over with it.
   package static func removeStandby(
     of name: String, force: Bool, in transaction: inout StoreTransaction
   ) throws -> [Finding] {
@@ -103,7 +103,7 @@ package enum StandbyPolicies {
     return texts.map { volume.finding(.standby, $0) }
   }
 
-  /// Forces a new standby copy after a path's files were replaced in place. Older copies never fail over automatically.
+  /// Forces a new standby copy after a path's files were replaced, so no automatic failover can use the older copy.
   package static func renewStandbys(overlapping path: ClusterVolume, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     for var group in view.standbyGroups where view.isReady(group.primary) {

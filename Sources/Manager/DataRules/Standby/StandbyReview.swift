@@ -3,10 +3,10 @@ import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Checks how a change of services affects standbys. Pure.
+/// Checks how a change to services affects the standby copies of their volumes. Pure.
 enum StandbyReview {
-  /// Stores the declared standbys. Only a fault that the change introduces is refused, so an urgent fix still deploys.
-  /// - Throws: `failedPrecondition` when the change asks for an automatic failover that cannot work, or breaks one.
+  /// Stores the services' standby policies. Problems that predate the change are allowed, so an urgent fix can deploy.
+  /// - Throws: `failedPrecondition` if the change enables an automatic failover that cannot work, or breaks one.
   static func apply(to ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     guard transaction.view.usesStandbys else { return [] }
     try StandbyPolicies.adoptDeclaredStandbys(in: &transaction)
@@ -29,7 +29,7 @@ enum StandbyReview {
     return findings
   }
 
-  /// Warns of whatever would keep this standby from helping in an outage.
+  /// Warns of problems that would make the standby copy useless in an outage.
   static func warnings(about policy: StandbyPolicy, _ placement: StandbyPlacement, in view: StoreView) -> [String] {
     var texts: [String] = []
     if let lack = placement.lackOfNode(for: policy, isLasting: false) {
@@ -40,7 +40,7 @@ enum StandbyReview {
     {
       texts.append("a service would not start after a failover of \(placement.title): \(obstacle)")
     }
-    // Once a standby exists, `warren status` says whether a backup includes it.
+    // For an existing standby, `warren status` already reports whether a backup of the cluster state includes it.
     let isNew = placement.records.allSatisfy { view.standbyGroup(of: $0.id)?.standbyNode == nil }
     if let node = view.onlyManager, node.isWorker, isNew || view.backupDestinations.isEmpty,
       [node.id, nil].contains(placement.primary)
@@ -59,8 +59,8 @@ enum StandbyReview {
     } else if placement.primary == nil {
       let fitting = view.nodes.map(\.id).filter { placement.lastingObstacle(on: $0) == nil }
       let vital = fitting.filter { !view.quorumSurvives($0) }
-      // The scheduler keeps data off the managers that the quorum depends on, so such a manager gets the standby if no
-      // other node fits.
+      // Predict the standby node. The scheduler puts the data on a node that the quorum does not depend on. If there is
+      // at most one such node, the standby must go to a manager that the quorum needs.
       let node = placement.namedNode(by: policy) ?? (fitting.count - vital.count < 2 ? vital.min() : nil)
       if let node, vital.contains(node) { texts.append(placement.warning(aboutVital: node)) }
     } else if let node = placement.namedNode(by: policy) ?? current ?? placement.bestNode(for: policy),
@@ -123,7 +123,7 @@ extension StandbyPlacement {
       + "run three managers"
   }
 
-  /// The policy, including declarations for volumes that have no record until their first task is placed.
+  /// The standby policy that will apply once the first tasks are placed and the declared volumes have been created.
   fileprivate var upcomingPolicy: StandbyPolicy? {
     let declared = users.flatMap { user in
       user.service.spec.task.container.mounts

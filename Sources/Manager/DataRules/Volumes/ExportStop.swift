@@ -2,15 +2,15 @@ package import ClusterModel
 import ClusterStore
 package import ManagerCore
 
-/// Keeps a volume's users stopped while clients read it.
+/// Keeps the containers that use a volume stopped while clients export the volume.
 ///
-/// The stored operation keeps the users stopped. Each export call only holds a lease, which is renewed as the export
-/// progresses. So the users start again even if a call hangs on a client that was cut off.
+/// A stored operation keeps them stopped as long as any export call holds a lease. A lease is renewed only while its
+/// export makes progress, so the containers restart even if a call hangs on a disconnected client.
 package struct ExportStop: Sendable {
   static let action = "exported"
   static let leaseDuration = Duration.seconds(60)
-  /// The lease duration for a client that never calls `RenewExport`. It is long because about 25 MiB of buffers hide
-  /// that client's progress.
+  /// The lease duration for a client that never calls `RenewExport`. It is long because up to about 25 MiB are buffered
+  /// on the way to the client, so the leader sees a slow client's progress late.
   static let unrenewedLeaseDuration = Duration.seconds(600)
 
   let context: OperationContext
@@ -18,11 +18,11 @@ package struct ExportStop: Sendable {
   private var store: ClusterStore { context.store }
   private var activity: OperationActivity { context.activity }
 
-  /// Runs `send` in the client's call while the volume's users are stopped. Concurrent exports share one stop.
+  /// Runs `send` while the containers that use the volume are stopped. They stop only once for concurrent exports.
   /// - Parameters:
   ///   - leaseID: chosen by a client that renews the lease; otherwise empty.
   ///   - send: must report progress for each chunk that the client has received.
-  /// - Throws: if `send` fails, or the users may have started before it was done.
+  /// - Throws: if `send` fails, or if the containers may have restarted before it finished.
   func read(
     _ volume: ClusterVolume, leaseID: String,
     send: (ClusterVolume, @escaping VolumeCopier.Report) async throws -> Void

@@ -2,13 +2,13 @@ package import ClusterModel
 package import ClusterStore
 package import ManagerCore
 
-/// Applies a client's file changes to the volume that holds their copy. The volume's node compares and writes them.
+/// Syncs a client's local file changes to the volume that holds a copy of the files. The volume's node does the work.
 package struct FileSyncer: Sendable {
   package struct Outcome: Sendable {
     package var report: FileSyncReport
-    /// Whether the sync has to stop the volume's users.
+    /// Whether the sync has to stop the containers that use the volume.
     package var restartsUsers: Bool
-    /// The trash entry with the cluster's versions of overwritten or removed files; empty when there are none.
+    /// The id of the trash entry that keeps the files this sync overwrote or removed; empty if there were none.
     package var trashID = ""
     package var notes: [String] = []
   }
@@ -46,7 +46,7 @@ package struct FileSyncer: Sendable {
       outcome.report = try await node.syncFiles(sync) { try await $0(contents) }
     }
     if !outcome.report.displaced.isEmpty { await trash(sync.displaced, on: node, &outcome) }
-    // A move that began meanwhile may have copied the old files.
+    // Fail if the volume started to move during the sync, because the move may have copied the old files.
     if !sync.isExclusive { try requireUnchanged(volume, in: store.view) }
     return outcome
   }
@@ -64,7 +64,8 @@ package struct FileSyncer: Sendable {
     return try copier.operations(on: node, for: volume.name)
   }
 
-  /// Whether users must restart: a database keeps its files open, and a single-file mount keeps showing the old file.
+  /// Whether containers must restart to see the changes, as they must if a database or a file mount was replaced. A
+  /// database keeps its files open, and a single-file mount keeps showing the old file.
   private func needsRestart(for report: FileSyncReport, of volume: ClusterVolume) -> Bool {
     let written = Set(report.written)
     let mounts = store.view.tasks(using: [volume]).flatMap(\.spec.namedVolumes)
@@ -94,8 +95,8 @@ package struct FileSyncer: Sendable {
 }
 
 extension VolumeOperations {
-  /// Copies the base of the last file sync to the target. Errors, such as those from a 0.2.0 node, are ignored: without
-  /// a base, the next sync treats differences as conflicts.
+  /// Copies the sync base (the state of the files at the last sync) to `target`. Errors, such as those from a 0.2.0
+  /// node, are ignored: without a base, the next sync treats differences as conflicts.
   func copySyncBase(of data: String, to target: any VolumeOperations, as copy: String) async {
     if let base = try? await syncBase(of: data) { try? await target.setSyncBase(base, of: copy) }
   }

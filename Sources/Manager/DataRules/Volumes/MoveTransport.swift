@@ -53,7 +53,8 @@ struct MoveTransport {
     return copied
   }
 
-  /// The standby group if its copy is on the target, or else a temporary group. Nil if the nodes cannot copy directly.
+  /// The group for a direct copy: the standby group if its standby is the target node, or else a temporary group. Nil
+  /// if the nodes cannot copy directly.
   private func group(in transaction: inout StoreTransaction) throws -> StandbyGroup? {
     let view = transaction.view
     let volumes = plan.volumes.filter(\.hasData)

@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 
 extension OperationContext {
-  /// Locks volumes for an operation, and waits until their users have stopped.
+  /// Locks volumes for an operation, and waits until the tasks that use them have stopped.
   /// - Parameter choose: finds the volumes, in the transaction that locks them.
   package func lockVolumes(
     for id: OperationID, action: String, isNewAttempt: Bool = true, choose: (StoreView) throws -> [ClusterVolume]
@@ -23,11 +23,11 @@ extension OperationContext {
     return try await store.stoppedVolumes(ids, lockedWith: prefix)
   }
 
-  /// Disposes of the directories that the operation has given up. Any that remain are listed as unknown volumes.
+  /// Trashes or deletes the directories in the operation's `garbage`. Any that remain show up as unknown volumes.
   package func collectGarbage(of id: OperationID) async throws {
     while let location = store.view.operation(id)?.garbage.first {
       while isReconnecting(location.node) { try await pause() }
-      // An administrator may have adopted the directory meanwhile. The node itself waits for tasks that are stopping.
+      // Keep a directory that an administrator has since adopted. Ignore stopping tasks: the node waits for those.
       let isKnown = store.view.knows(data: location.dataID, on: location.node, countsStoppingTasks: false)
       let result = isKnown ? .gone : await nodes.dispose(of: location, in: store.view)
       try Task.checkCancellation()

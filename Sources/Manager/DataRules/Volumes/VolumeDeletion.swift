@@ -31,15 +31,15 @@ package struct VolumeDeletion: Sendable {
         "volume \(volume.name) is on node \(location.node), which cannot be reached; nothing was deleted; "
           + "use --force to forget it and leave its data there")
     }
-    // Clients of 0.2.0 delete a stack's volumes with this call, which must work during an upgrade.
+    // During an upgrade, skip the stored operation instead of failing: 0.2.0 clients need this call to delete a stack.
     guard transaction.view.supports(.verification) else { return }
     var stored = ClusterOperation(id: .random(), .deleteVolume, subject: volume.name)
     stored.garbage = [location]
     operation = try Operations.start(stored, in: &transaction)
   }
 
-  /// Waits for the disposal. If no operation was stored, the node is asked only once, and any remaining data is listed
-  /// as unknown.
+  /// Waits until the directory is trashed or deleted. Without a stored operation the node is asked only once, and a
+  /// directory that remains shows up as an unknown volume.
   package func finish(_ context: OperationContext) async throws -> Outcome {
     guard let location else { return Outcome() }
     let findings: [Finding]
@@ -55,8 +55,8 @@ package struct VolumeDeletion: Sendable {
     return outcome
   }
 
-  /// Deletes an unknown volume. If `toTrash` is false, a volume in the trash can be deleted too. Nothing is written to
-  /// the store, so this works on a full disk.
+  /// Deletes a volume directory that has no record. If `toTrash` is false, this can also delete a directory from the
+  /// trash. Nothing is written to the store, so this works on a full disk.
   package static func deleteUnrecorded(
     _ id: String, toTrash: Bool, _ context: OperationContext, in currentView: () async throws -> StoreView
   ) async throws -> Outcome {

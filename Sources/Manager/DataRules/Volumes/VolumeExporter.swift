@@ -4,8 +4,8 @@ package import ManagerCore
 import NIOConcurrencyHelpers
 
 package enum VolumeExporter {
-  /// - Parameter announce: gets the volume's size before the first piece of the archive.
-  /// - Returns: nil when the volume's users were stopped.
+  /// - Parameter announce: called with the volume's size before the first chunk of the archive is written.
+  /// - Returns: how consistent the archive is, or nil if the containers that use the volume were stopped.
   package static func export(
     _ volume: ClusterVolume, stops: Bool, leaseID: String, _ context: OperationContext,
     announce: @escaping @Sendable (Int64) async throws -> Void, write: @escaping ArchiveWriter

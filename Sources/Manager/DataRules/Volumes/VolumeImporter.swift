@@ -14,7 +14,7 @@ package struct VolumeImporter: Sendable {
 
   package init(archive: @escaping ArchiveSource) { self.archive = archive }
 
-  /// Runs the import from the client's call. The operation is undone if the call ends before the switch.
+  /// Runs the import within the client's RPC. The import is undone if the RPC ends before the new data is in place.
   package func run(into name: String, _ context: OperationContext) async throws -> (volume: VolumeID, notes: [String]) {
     let store = context.store
     let survey = await context.nodes.survey(paths: [], in: store.view)
@@ -23,7 +23,7 @@ package struct VolumeImporter: Sendable {
     context.activity.offer({ try await write(volume, to: target, on: node, $0) }, for: id)
     defer {
       context.activity.offer(nil, for: id)
-      // Cancel the operation, which may be waiting for the volume's users and would not notice that the client is gone.
+      // Cancel the operation. It may be waiting for tasks to stop, and would not notice that the client is gone.
       if Task.isCancelled {
         Task { try? await store.update { try Operations.cancel(try $0.view.findOperation(id.rawValue), in: &$0) } }
       }
@@ -33,7 +33,7 @@ package struct VolumeImporter: Sendable {
     return (volume.id, try await context.findings(of: id).map(\.text))
   }
 
-  /// Performs the operation on the leader, with the upload that the client's call has offered.
+  /// Performs the stored operation on the leader, using the upload stream that the client's RPC registered.
   package static func perform(_ operation: ClusterOperation, _ context: OperationContext) async throws {
     guard let upload = context.activity.takeUpload(for: operation.id) else {
       throw WarrenError(

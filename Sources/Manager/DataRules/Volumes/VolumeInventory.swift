@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 package import ManagerCore
 
-/// The directories on the nodes' disks. Only the nodes know what is in their trash, so the trash survives a restore.
+/// The volume directories that nodes report. The store does not record the trash, so a restore does not affect it.
 package struct VolumeInventory: Sendable {
   package typealias Entry = (node: NodeID, copy: VolumeCopy)
 
@@ -26,7 +26,7 @@ package struct VolumeInventory: Sendable {
     }
   }
 
-  /// Finds a directory that no record refers to. Only its id is accepted, since several may share a name.
+  /// Finds a directory that no record refers to. It takes an id, because several directories may have the same name.
   package static func findUnknown(
     _ id: String, withSizes: Bool = false, _ copier: VolumeCopier, in currentView: () async throws -> StoreView
   ) async throws -> Entry {

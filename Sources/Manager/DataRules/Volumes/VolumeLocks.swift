@@ -45,8 +45,7 @@ extension ClusterStore {
     return volumes
   }
 
-  /// Retries for a minute. A manager that still fails has lost its quorum, in which case the next leader unlocks the
-  /// volumes.
+  /// Retries for a minute. If unlocking still fails, this manager has lost its quorum, and the next leader unlocks.
   func unlockVolumes(where isOver: @Sendable (ClusterVolume.Transfer) -> Bool) async {
     for _ in 0..<60 {
       do { return try await update { try $0.unlockVolumes(where: isOver) } } catch {
@@ -58,9 +57,8 @@ extension ClusterStore {
 
 /// Keeps tasks from using volumes while those volumes are being copied.
 package enum VolumeLocks {
-  /// Stops the volumes' users, and keeps new ones from being placed.
-  /// - Parameter prefix: identifies the lock, and is the prefix for the names of the directories that copies are
-  ///   written to.
+  /// Stops the tasks that use the volumes, and keeps new tasks that need them from being placed.
+  /// - Parameter prefix: identifies the lock. Copies are written to directories whose names start with it.
   package static func lock(
     _ volumes: [ClusterVolume], action: String, prefix: String, term: UInt64, now: Timestamp,
     in transaction: inout StoreTransaction
@@ -104,8 +102,8 @@ package enum VolumeLocks {
         + "wait for its end, or use 'warren task stop \(run.id)'")
   }
 
-  /// The tasks that must stop for the lock. An export spares a task that the operator has stopped, to preserve its
-  /// files; the lock keeps that task from starting.
+  /// The tasks that must be shut down for the lock. An export skips a task that the operator has already stopped, so
+  /// that its container's files are preserved. The lock prevents that task from starting.
   fileprivate static func tasksToStop(for locked: [ClusterVolume], in view: StoreView) -> [ClusterTask] {
     let onlyReads = locked.allSatisfy { $0.transfer?.action == ExportStop.action }
     return view.tasks(using: locked).filter {

@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 import Orchestration
 
-/// Which volumes have to move together with a given one, and to which node. Pure.
+/// The plan for moving a volume: the target node, and all the volumes that must move together. Pure.
 package struct VolumeMovePlan: Sendable {
   /// The volumes to move; empty if they are on the target already.
   package let volumes: [ClusterVolume]
@@ -20,7 +20,7 @@ package struct VolumeMovePlan: Sendable {
     if volume.isPath { try volume.requireOwnData(toBe: "moved") }
     try RestoreWait.refuse("move volume \(volume.name)", in: view)
     let group = DataGraph(view).sameNode(as: [volume])
-    // A related volume on another node was never used together with the volume being moved, so it does not move.
+    // Leave out related volumes on other nodes. No task can have used them together with this volume.
     let users = view.volumeUsers()
     let tied = group.records.filter {
       $0.nodeID == volume.nodeID && !$0.isPath && ($0.kind != .mount || $0.id == volume.id || users[$0.id] != nil)

@@ -18,7 +18,7 @@ package struct VolumeMover {
     self.requestedNode = requestedNode
   }
 
-  /// Attempts are limited because each one stops the volume's users.
+  /// Attempts are limited because each attempt stops the containers that use the volume.
   package static let mostAttempts = 5
   /// How long an interrupted move waits for its nodes. The volume is not locked meanwhile.
   package static let nodeWait = Duration.seconds(120)
@@ -162,7 +162,7 @@ package struct VolumeMover {
     let left = view.volumes.filter {
       $0.nodeID == node.id && !$0.isPath && $0.disposal == nil && !kept.contains($0.name)
     }
-    // Wait for any locked volume on the node, since it may have to move together with the next one.
+    // Wait while any of the node's volumes is locked, since it may have to move together with the next volume.
     if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
     if view.operation(copying: left.map(\.name), except: id) != nil { return .waitsForLock }
     if let name = left.map(\.name).min() { return .move(name) }

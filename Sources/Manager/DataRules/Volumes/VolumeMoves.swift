@@ -62,7 +62,7 @@ package enum VolumeMoves {
         for copy in copies { await VolumeDeletion.dispose(of: copy, context) }
         throw error
       }
-      // A failed update may still have been committed, so both copies are kept. One of them is listed as unknown.
+      // If this update throws, it may still have committed, so keep both copies. The unused copy shows up as unknown.
       try await store.update { [copied] transaction in
         for volume in volumes {
           try VolumeLocks.switchToCopy(

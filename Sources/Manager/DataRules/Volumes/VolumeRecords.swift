@@ -13,8 +13,7 @@ package enum VolumeRecords {
     try transaction.put(volume)
   }
 
-  /// Checks an anonymous volume that is created before its service: the slot must not already have a volume at the same
-  /// target.
+  /// Validates an anonymous volume that is created before its service. Its slot must have no volume at that target yet.
   package static func requireFreeMount(for volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
     guard let owner = volume.owner else { return }
     guard let node = volume.nodeID, owner.target.hasPrefix("/"), owner.target.utf8.count <= 4096,
@@ -30,13 +29,13 @@ package enum VolumeRecords {
       .alreadyExists, "service \(owner.serviceName) exists, or has a volume at \(owner.target); delete that first")
   }
 
-  /// Removes the record. The caller has the node dispose of the data afterwards.
+  /// Removes the record. The caller must then tell the node to trash or delete the data.
   /// - Throws: `failedPrecondition` naming the services that use the volume.
   package static func delete(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
     try volume.requireUnlocked()
     if volume.nodeID != nil { try RestoreWait.refuse("delete volume \(volume.name)", in: transaction.view) }
     let all = transaction.view.volumeUsers()
-    // A relative path also covers the paths inside it.
+    // A relative path is also in use if a service mounts a path inside it.
     let inner = transaction.view.volumes.filter { volume.kind == .relativePath && $0.isInside(volume) }
     let users = Set(([volume] + inner).flatMap { all[$0.id] ?? [] }).sorted()
     if !users.isEmpty {
@@ -56,10 +55,10 @@ package enum VolumeRecords {
 
   package static func discard(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
     try transaction.remove(volume)
-    // Do not record the discard for volumes of one-off commands. Their names would crowd out important ones, and no
-    // service adopts such volumes.
+    // Do not add the volumes of one-off commands to `discardedVolumes`. They would push more important names out of
+    // that list, and no service would reuse such a volume anyway.
     if volume.disposal != nil, volume.owner?.isRenewed == false { return }
-    // This record had no data, so deleting it must not discard a directory that is missing from a restored store.
+    // This record never had data. Marking its name as discarded could hide a directory that a restored store lacks.
     if volume.nodeID == nil, volume.kind == .relativeCopy || transaction.view.isOpen(volume) { return }
     try noteDiscard(of: volume, now: now, in: &transaction)
   }
@@ -74,7 +73,7 @@ package enum VolumeRecords {
     return volume.options.isEmpty ? findings : []
   }
 
-  /// Detaches the record's keys from its directory. Only a named volume keeps its record, for its settings.
+  /// Detaches the record from its directory and removes it. A named volume keeps its record, to keep its settings.
   @discardableResult
   static func unbind(_ record: ClusterVolume, _ rebinding: Rebinding, in transaction: inout StoreTransaction) throws
     -> [Finding]
@@ -123,7 +122,7 @@ package enum VolumeRecords {
     try transaction.put(cluster)
   }
 
-  /// Makes a directory the volume's data. If the volume is anonymous, it also becomes the volume that its slot mounts.
+  /// Makes a directory the volume's data. An anonymous volume also becomes its slot's current volume again.
   package static func makeCurrent(
     _ volume: ClusterVolume, data: String, on node: NodeID, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {

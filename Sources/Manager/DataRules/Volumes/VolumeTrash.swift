@@ -2,7 +2,7 @@ package import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// What becomes of a directory that no record names any more.
+/// The result of trashing or deleting a directory that no longer belongs to a volume.
 enum DisposalResult: Equatable, Sendable {
   case trashed
   /// The directory was deleted, or never existed.
@@ -50,8 +50,8 @@ extension VolumeCopier {
 }
 
 extension ClusterVolume {
-  /// The location to pass to `VolumeCopier.dispose`. For a path or a mount, the node keeps only a note, which is never
-  /// moved to the trash.
+  /// The location to pass to `VolumeCopier.dispose`. `toTrash` is ignored for a host path or a volume with mount
+  /// options, because the node keeps only metadata for those.
   package func location(toTrash: Bool, now: Timestamp) -> DataLocation? {
     var location = location
     if toTrash, !isPath, options.isEmpty { location?.trashed = VolumeCopy(self, deletedAt: now) }

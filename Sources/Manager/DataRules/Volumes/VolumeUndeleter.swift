@@ -71,7 +71,7 @@ package enum VolumeUndeleter {
       try transaction.advance(id) {
         $0.step = .cleaningUp
         $0.copies = []
-        // Replace the list, because an earlier attempt may have added the directory that is now in use.
+        // Overwrite the list: an earlier attempt may have listed the directory that the volume now uses.
         $0.garbage = replaced
       }
     }
@@ -87,8 +87,8 @@ package enum VolumeUndeleter {
     ).replaced.compactMap { $0.location(toTrash: true, now: now) }
   }
 
-  /// Makes a directory from the trash a volume again.
-  /// - Parameter name: nil for its former name. Under another name, an anonymous volume becomes a named one.
+  /// Turns a directory from the trash back into a volume.
+  /// - Parameter name: the new name, or nil to keep the old name. A renamed anonymous volume becomes a named volume.
   /// - Returns: the volume's id, and the records whose data it replaces.
   static func undelete(
     _ copy: VolumeCopy, on node: NodeID, as name: String?, replaces: Bool, now: Timestamp,

@@ -31,7 +31,7 @@ extension StoreView {
     return tasks.filter { !$0.status.state.isTerminal && !ids.isDisjoint(with: $0.volumeIDs) }
   }
 
-  /// For each volume, the sorted names of the services that mount it, or whose next task would.
+  /// For each volume, the sorted names of the services that mount it now or will mount it in their next task.
   package func volumeUsers() -> [VolumeID: [String]] {
     if volumes.isEmpty { return [:] }
     var users: [VolumeID: Set<String>] = [:]
@@ -69,7 +69,7 @@ extension StoreView {
     PathRecords(volumes).record(of: path, on: node) ?? ClusterVolume(id: .random(), path: path, on: node)
   }
 
-  /// Whether the report of an awaited node may still rebind the record's keys to another directory.
+  /// Whether, after a restore, a node that has not reported yet may still have newer data for this record.
   package func isOpen(_ record: ClusterVolume) -> Bool {
     guard let recovery = cluster?.dataRecovery, !recovery.awaited.isEmpty else { return false }
     return (DataBindings(self).record(record.id) ?? record).allKeys.contains(where: recovery.isOpen)
@@ -85,8 +85,8 @@ extension StoreView {
         + "\(record.name); nothing was changed; connect or remove it, or \(way)")
   }
 
-  /// The name of a volume that all of the service's slots use. Such a volume keeps the slots on one node, even before
-  /// it is placed.
+  /// The name of a volume that all of the service's replicas mount. Such a volume forces all replicas onto one node,
+  /// even if that node has not been chosen yet.
   func commonVolume(of service: ClusterService) -> String? {
     service.volumeNames(ofSlot: 1).filter(service.volumeNames(ofSlot: 2).contains).first {
       volume(named: $0)?.options.isShared != true
@@ -104,8 +104,8 @@ extension StoreView {
 }
 
 package enum VolumeUsage {
-  /// The services that keep each volume from being pruned: its users, and services that may need it again (for a
-  /// scaled-down slot, or as an anonymous volume that a failover left behind).
+  /// For each volume, the services that prevent it from being pruned. These are the services that mount it, and those
+  /// that may need it again because it belongs to a scaled-down replica or is an anonymous volume left by a failover.
   package static func volumeKeepers(in view: StoreView) -> [VolumeID: [String]] {
     var keepers = view.volumeUsers()
     let globals = view.services.filter { $0.spec.mode == .global }
@@ -118,7 +118,7 @@ package enum VolumeUsage {
       // Keep the volume that a global service had on a removed node, since `volume adopt` may still need it.
       let plain = volume.name.lowercased().prefix { $0 != "@" }
       names += globals.filter { $0.volumeNames(ofSlot: 0).contains(String(plain)) }.map(\.spec.name)
-      // A restore cancels the disposal of a renewed volume that may have been undeleted since the backup.
+      // After a restore, keep a replaced anonymous volume whose disposal was cancelled: it may have been undeleted.
       let isSpared = volume.disposal == nil && view.cluster?.restoration != nil
       if let owner = volume.owner, !owner.isRenewed || isSpared, let service = view.service(named: owner.serviceName) {
         names.append(service.spec.name)
@@ -128,12 +128,12 @@ package enum VolumeUsage {
     return keepers
   }
 
-  /// The slot numbers that these digits may end with. The name template may itself have a digit before the number.
+  /// The possible slot numbers in `digits`: every suffix, because the name template may have digits before the slot.
   private static func numbers(in digits: Substring) -> [Int] {
     (1...min(digits.count, 5)).compactMap { Int(digits.suffix($0)) }.filter { $0 > 0 }
   }
 
-  /// The nodes to which other data ties the slots that mount the named volume.
+  /// For the slots that mount the named volume, the nodes on which their other data requires them to run.
   static func homes(ofUsersOf name: String, in view: StoreView) -> [NodeID] {
     let resolver = MountResolver(view)
     let homes = view.services.filter { !$0.deleting }.flatMap { service in
@@ -143,7 +143,7 @@ package enum VolumeUsage {
     return Set(homes).sorted()
   }
 
-  /// A message for each user that cannot mount this volume, because its other data is on another node.
+  /// A message for each service that cannot mount this volume because the service's other data is on another node.
   package static func conflicts(ofUsersOf id: VolumeID, in view: StoreView) -> [String] {
     let resolver = MountResolver(view)
     return (view.volumeUsers()[id] ?? []).compactMap(view.service(named:)).compactMap { service in
@@ -182,7 +182,7 @@ package enum VolumeUsage {
     volumesMounted(report, of: task, in: view) + pathsMounted(report, of: task, in: view)
   }
 
-  /// The paths that now have data. A worker of 0.2.0 does not report mounts, but a running container implies them.
+  /// The path records that now have data. A 0.2.0 worker reports no mounts, so infer them if the container has run.
   private static func pathsMounted(_ report: TaskStatus, of task: ClusterTask, in view: StoreView) -> [ClusterVolume] {
     guard report.hasMountedVolumes || [.running, .complete].contains(report.state) else { return [] }
     let mounted = Set(task.paths.map(\.dataID))

@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 import Ingress
 
-/// The catalog that nodes serve through the Docker API.
+/// Builds the catalog: the nodes, networks, services and tasks that workers expose through their Docker API.
 package enum CatalogProjection {
   package static func catalogRecords(in view: StoreView) -> [CatalogRecord] {
     view.nodes.map(CatalogRecord.init) + view.networks.map(CatalogRecord.init) + view.services.map(CatalogRecord.init)
@@ -38,11 +38,9 @@ package enum CatalogProjection {
     return Changes(updated: latest.values.compactMap(\.self), removed: latest.filter { $0.value == nil }.map(\.key))
   }
 
-  /// Whether a task should keep serving briefly before it stops. That is the case if a proxy may still route to the
-  /// task, and has another task to switch to.
-  ///
-  /// Proxies select services by label, so a service with only Warren's own labels counts only if the ingress publishes
-  /// it.
+  /// Whether a stopping task should keep serving briefly, because a proxy may still route to it and can switch to
+  /// another task. The proxy is either the ingress, or a service that uses the Docker API to select services by label.
+  /// The latter cannot select a service that has only Warren's own labels.
   static func lingers(_ task: ClusterTask, reach: IngressReach, in view: StoreView) -> Bool {
     if task.run != nil { return false }
     guard !task.isMeantToRun, task.status.isServing, let labels = view.service(task.serviceID)?.spec.labels,

@@ -39,8 +39,7 @@ extension Dispatcher {
         case .task(let old, let new):
           if isNews(event, to: new?.nodeID ?? old?.nodeID) { NodeChanges.note(old: old, new: new, in: &changes) }
         case .secret(let old, let new):
-          // Registry logins and the memory-only setting are the only secret changes that reach a node without a change
-          // to its tasks.
+          // Most secret changes reach a node through its tasks. Registry logins and the memory-only flag do not.
           guard (new ?? old)?.kind == .registry || old?.isMemoryOnly != new?.isMemoryOnly else { break }
           for node in sessions.keys where changes[node] == nil { changes[node] = NodeChanges() }
         case .volume where change.changesCredentials:
@@ -48,8 +47,8 @@ extension Dispatcher {
         case .node(let old?, nil):
           if isNews(event, to: old.id) { endSession(ofRemoved: old.id) }
         case .node(let old?, let new?) where old.state != .down && new.state == .down:
-          // The write that marked the node down committed after its worker had reconnected. Ending the session makes
-          // the worker register again, which marks the node ready.
+          // If the node has a session, its worker reconnected just before the node was marked down. End the session, so
+          // that the worker registers again and the node is marked ready.
           if isNews(event, to: new.id) {
             sessions[new.id]?.end(
               WarrenError(.unavailable, "Node \(new.id) was marked down just as it returned. Open another session."))
@@ -62,8 +61,7 @@ extension Dispatcher {
                 .unavailable,
                 "Node \(new.id) has another role now. Renew its certificate, and open a session with that."))
           }
-          // A node that was only a manager now has to open its first session, and needs a grace period in case it never
-          // does.
+          // A manager that just became a worker has no session yet. Start a grace period in case it never opens one.
           isAnyExpected = true
         case .node(let old?, let new?) where old.state == .down && new.state == .ready: isAnyExpected = true
         default: break
@@ -73,7 +71,7 @@ extension Dispatcher {
     if isAnyExpected { expectAll(store.view) }
     guard let last = events.last?.index else { return }
     let view = store.view
-    // Standby plans go out before the tasks, which may need a plan's lease.
+    // Send standby plans before tasks, because a task may need the write lease of a standby group.
     if events.contains(where: { $0.changes.contains { [.standbyGroup, .volume].contains($0.kind) } }) {
       for node in Array(sessions.keys) { sessions[node]?.sendStandbyPlans(view, of: node) }
     }
@@ -97,8 +95,7 @@ extension Dispatcher {
     }
   }
 
-  /// Whether the node's session has yet to be sent this event. A session that began from a later view already includes
-  /// it.
+  /// Whether the event is newer than the state that the node's session has already been sent.
   private func isNews(_ event: StoreEvent, to node: NodeID?) -> Bool {
     guard let node, let session = sessions[node] else { return false }
     return event.index > session.toldUntil

@@ -2,7 +2,7 @@ package import ClusterModel
 import Protection
 
 extension Dispatcher {
-  /// Answers a worker's lease requests. Without a grantor, all are refused.
+  /// Answers a worker's lease requests. All are refused if this dispatcher has no `LeaderGrantor`.
   /// - Returns: one answer for each request, in the same order.
   package func answer(_ requests: [LeaseRequest], of node: NodeID) async throws -> [LeaseAnswer] {
     try await grantor?.answer(requests, of: node) ?? requests.map { _ in .refused }

@@ -5,10 +5,9 @@ import ManagerCore
 import NodeMembership
 
 extension Dispatcher {
-  /// The least time that a new leader gives workers to reconnect.
-  ///
-  /// A worker that lost all managers retries within 8 s, and each silent manager that it dials costs it 2 s more. While
-  /// there is a leader, only a minority of the managers can be silent.
+  /// The minimum time that a new leader gives workers to reconnect. A worker that lost contact with all managers
+  /// retries within 8 s, plus 2 s for each unresponsive manager that it dials. Since there is a leader, only a minority
+  /// of the managers can be unresponsive.
   static func freshGrace(managers: Int) -> Duration { .seconds(10 + 2 * ((max(managers, 1) - 1) / 2)) }
   /// The grace period after a cluster was recovered or restored. It is long because an administrator may have to give
   /// the workers the manager's new address.
@@ -28,8 +27,8 @@ extension Dispatcher {
     await waitForOrderedRestart(of: node)
     try? await clock.sleep(for: absence.grace)
     await LeaderLoop("mark-node-down", of: node.rawValue, in: loops, retryDelay: .seconds(1)).run {
-      // Decide for one node at a time. The decision for another node may already cover this one, and a second write
-      // could commit after one of those workers has returned.
+      // Mark nodes down one at a time. An earlier write may already have marked this node down, and a second write
+      // could commit after a worker has reconnected.
       let turn = await decisions.enter()
       defer { turn.leave() }
       guard !Task.isCancelled, absences[node]?.number == absence.number else { return .done }
@@ -41,8 +40,8 @@ extension Dispatcher {
       }
       try await markDown(missing.keys.sorted())
       for (node, absence) in missing where absences[node]?.number == absence.number { absences[node] = nil }
-      // If one worker has already returned, the other nodes may have been marked ready again. Nodes that are still
-      // absent need a new grace period.
+      // A worker that reconnected during the write may have caused other nodes to be marked ready again. Start a new
+      // grace period for each of those that is still absent.
       expectAll(store.view)
       return .done
     }
@@ -54,8 +53,8 @@ extension Dispatcher {
     store.view.node(node)?.restartTimeLeft(at: store.now()) ?? .zero
   }
 
-  /// Waits until a restart that the cluster ordered for the node has ended or timed out. Renewing the order does not
-  /// extend a wait that has begun.
+  /// Waits until the node's planned restart (`OrderedRestart`) has ended or timed out. The timeout is fixed when the
+  /// wait begins, even if the restart's deadline is extended later.
   private func waitForOrderedRestart(of node: NodeID) async {
     let timeLeft = restartTimeLeft(of: node)
     guard timeLeft > .zero else { return }

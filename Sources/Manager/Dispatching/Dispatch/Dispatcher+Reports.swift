@@ -24,7 +24,7 @@ extension Dispatcher {
     }
     try await withCheckedThrowingContinuation { continuation in
       if reports.add(ReportQueue.Report(node: node, updates: updates, continuation: continuation)) {
-        // An unstructured task, so that cancelling this caller does not fail the other reports in the batch.
+        // Use an unstructured `Task`, so that cancelling this caller does not fail the other reports in the batch.
         Task { await commitReports() }
       }
     }

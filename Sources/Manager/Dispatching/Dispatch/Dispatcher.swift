@@ -25,8 +25,8 @@ package actor Dispatcher {
   package typealias ReportBackups = @Sendable ([BackupRecord], NodeID) async throws -> Void
 
   let store: ClusterStore
-  /// The Raft term of this leadership. Task statuses and `down` marks are committed only in this term, so a deposed
-  /// leader cannot store them.
+  /// The Raft term that this dispatcher serves. Task statuses are stored, and nodes are marked down, only in this term,
+  /// so a deposed leader cannot do either.
   let term: UInt64?
   let clock: any Clock<Duration>
   let downAfter: Duration
@@ -43,7 +43,7 @@ package actor Dispatcher {
   package var connectedNodes: Set<NodeID> { Set(sessions.keys) }
   /// The running grace periods of nodes whose worker has no session.
   var absences: [NodeID: Absence] = [:]
-  /// The registrations of sessions that opened while the log had no room for them.
+  /// Node registrations that could not be stored when the session opened, because the Raft log had no disk space.
   private var postponed: [NodeID: Registration] = [:]
   var reports = ReportQueue()
   /// Serializes the decisions to mark nodes down.
@@ -55,7 +55,7 @@ package actor Dispatcher {
   private let eventSink: AsyncStream<Event>.Continuation
 
   struct Absence: Sendable {
-    /// Identifies this absence, so that the timer of an earlier one has no effect.
+    /// Identifies this absence, so that a timer left over from the node's earlier absence has no effect.
     let number: UInt64
     let grace: Duration
   }
@@ -109,7 +109,7 @@ package actor Dispatcher {
     node: ClusterNode, isHere: Bool = true, isManager: Bool? = nil,
     silence: @escaping @Sendable () -> Duration = { .zero }
   ) async throws -> AsyncThrowingStream<Assignment, any Error> {
-    // An earlier decision to mark the node down may commit after `register` has found it ready, so register again.
+    // Repeat if the node is down afterwards: a pending write may have marked it down after `register` saw it as ready.
     do {
       repeat {
         try await register(node, isHere: isHere, isManager: isManager)
@@ -121,8 +121,8 @@ package actor Dispatcher {
       eventSink.yield(.registrationPostponed(node.id))
     }
     try checkRunning()
-    // The role may have changed since the certificate was checked. A node learns of a new role by losing its session,
-    // but this session would start after the change, and so would never be ended for it.
+    // Check the role again, since it may have changed after the certificate was checked. A role change ends the node's
+    // open session to notify the node, but this session was not open yet.
     if let isManager, store.view.node(node.id)?.isManager == !isManager {
       throw WarrenError(
         .unavailable, "Node \(node.id) has another role now. Renew its certificate, and open a session with that.")
@@ -196,7 +196,7 @@ package actor Dispatcher {
     postponed[node.id] = nil
   }
 
-  /// Retries a postponed registration until one has been stored for the node, or its session has ended.
+  /// Retries a postponed registration until the node is registered or its session has ended.
   private func registerLater(_ id: NodeID) async {
     while (try? await clock.sleep(for: .seconds(2))) != nil, let waiting = postponed[id], sessions[id] != nil {
       try? await register(waiting.node, isHere: waiting.isHere, isManager: waiting.isManager)
@@ -256,7 +256,7 @@ extension Dispatcher: Service {
     noteAbsence(of: node, grace: isRestarting(node) ? usualGrace : max(downAfter - silence, .zero))
   }
 
-  /// Starts the grace period of a node that has no session, replacing any earlier one.
+  /// Starts or restarts the grace period of a node that has no session.
   func noteAbsence(of node: NodeID, grace: Duration) {
     let absence = Absence(number: nextNumber(), grace: grace)
     absences[node] = absence

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import Ingress
 
-/// A change to the view of the cluster network. It is computed once and then filtered for each node.
+/// A change to one of the network records that nodes receive. It is computed once, then filtered for each node.
 struct NetworkChange {
   /// The record before and after the store's change.
   private let versions: [NetworkRecord]
@@ -27,7 +27,7 @@ struct NetworkChange {
   }
 
   /// Returns the record changes to send to a node that has tasks in `networks`.
-  /// - Parameter left: networks that the node has left, but of which it may still hold records.
+  /// - Parameter left: networks that the node has left, but whose records it may still have.
   static func filter(
     _ changes: [NetworkChange], for networks: Set<String>, left: Set<String> = [], reach: IngressReach = .init()
   ) -> Changes<NetworkRecord> {

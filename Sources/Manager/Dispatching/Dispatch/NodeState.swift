@@ -7,12 +7,12 @@ import Orchestration
 struct NodeState: Equatable {
   /// Sorted by id.
   var tasks: [ClusterTask] = []
-  /// The secret values that the node may hold. A value is sent again when its grant changes.
+  /// The secret values that the node may hold. A value is sent again whenever its `SecretGrant` changes.
   var secrets: [SecretValue.ID: SecretGrant] = [:]
 
   struct SecretGrant: Equatable {
     var isMemoryOnly: Bool
-    /// The sealed bytes of a volume's credentials, kept because they can change under the same id.
+    /// A volume's encrypted credentials. They are compared to detect a change, since their id stays the same.
     var sealed: [UInt8] = []
   }
 

@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Status reports that wait to be stored (group commit). The next batch collects while one is being committed, so a
-/// burst needs few commits, and a lone report does not wait.
+/// Status reports waiting to be stored, with group commit. Reports that arrive during a commit form the next batch, so
+/// a burst needs few commits, and a single report is not delayed.
 struct ReportQueue {
   struct Report {
     var node: NodeID

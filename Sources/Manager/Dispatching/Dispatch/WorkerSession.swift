@@ -7,7 +7,7 @@ import Orchestration
 import Protection
 import Raft
 
-/// One worker's stream of assignments, and the record of what it has been sent, from which changes are computed.
+/// The stream of assignments to one worker. It remembers what was sent, so that later messages carry only changes.
 struct WorkerSession {
   typealias Stream = AsyncThrowingStream<Assignment, any Error>
 
@@ -29,12 +29,12 @@ struct WorkerSession {
 
   /// The networks whose records the worker has been sent; nil if its feature level predates networks.
   var networks: Set<String>?
-  /// Networks that the node has left, each with the log index of the view that showed the departure. That view may be
-  /// ahead of the watch's events, so removals of these networks' records are still sent until the events catch up.
+  /// The networks that the node has left, with the log index at which that was noticed. The store watch may lag behind
+  /// that index, so removals of these networks' records are still sent until the watch catches up.
   var leftNetworks: [String: LogIndex] = [:]
   var hasCatalog = false
   var age: Stopwatch?
-  /// The ingress reach from which the network records sent so far were computed.
+  /// The set of proxy-to-service networks that was used to compute the network records sent so far.
   var reach = IngressReach()
   var sentIngress: Set<IngressRecord> = []
   /// Decrypts the credentials in the plans and ingress records that are sent.
@@ -119,7 +119,7 @@ struct WorkerSession {
     send(assignment)
   }
 
-  /// Sends the ingress records that have changed, or the complete state if the proxy's reach has changed.
+  /// Sends the changed ingress records. If the proxy must now reach different services, sends the complete state.
   /// - Returns: whether it sent the complete state.
   mutating func sendIngress(_ ingress: IngressProjection, of node: NodeID, in view: StoreView) -> Bool {
     guard ingress.reach == reach else {
@@ -135,8 +135,7 @@ struct WorkerSession {
     return false
   }
 
-  /// Adds the records of the networks that the node has joined, and removes the records of the networks that the node
-  /// has left.
+  /// Adds to `changes` the records of newly joined networks, and removals for the networks that the node has left.
   private mutating func join(_ new: Set<String>, _ view: StoreView, adding changes: inout Changes<NetworkRecord>) {
     guard let old = networks, old != new else { return }
     networks = new
@@ -144,7 +143,7 @@ struct WorkerSession {
     let differing = NetworkProjection.networkRecords(reach: reach, in: view).filter {
       $0.isVisible(in: old) != $0.isVisible(in: new)
     }
-    // A worker applies removals before updates, so an update to a record that is no longer visible must be dropped.
+    // Drop updates to records that are no longer visible. A worker applies removals first, and would add them back.
     changes.updated = changes.updated.filter { $0.isVisible(in: new) } + differing.filter { $0.isVisible(in: new) }
     changes.removed += differing.filter { !$0.isVisible(in: new) }.map(\.id)
   }
@@ -177,8 +176,8 @@ struct NodeChanges {
   private(set) var updated: [TaskID: ClusterTask] = [:]
   private(set) var removed: Set<TaskID> = []
 
-  /// Records a task's change if its worker needs to know of it. A change of the status alone, which is usually the
-  /// worker's own report, does not send the task again.
+  /// Records a task's change if its worker needs to know of it. The task is not resent if only its status changed,
+  /// since that usually comes from the worker's own report.
   static func note(old: ClusterTask?, new: ClusterTask?, in changes: inout [NodeID: NodeChanges]) {
     let was = old.flatMap { $0.isPlaced ? $0 : nil }
     if let new, new.isPlaced, let node = new.nodeID {

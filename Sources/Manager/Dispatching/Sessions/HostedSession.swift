@@ -7,7 +7,7 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// The manager's end of one worker's session, from the worker's first message to the end.
+/// The manager's side of one worker's gRPC session, from the first message until the stream closes.
 struct HostedSession: Sendable {
   typealias Messages = RPCAsyncSequence<Warren_V1_WorkerMessage, any Error>
 
@@ -43,8 +43,7 @@ struct HostedSession: Sendable {
     }
   }
 
-  /// Checks the worker's silence on each tick. This is separate from `beat()`, which blocks while the worker does not
-  /// read.
+  /// Throws if the worker is silent for too long. `beat()` cannot check that: it blocks if the worker stops reading.
   private func watch() async throws {
     while true {
       try await service.clock.tick(every: service.timing.managerInterval)
@@ -67,12 +66,11 @@ struct HostedSession: Sendable {
         $0.opened.founder = dispatcher.store.view.cluster?.founder ?? 0
       })
     let (requests, queue) = AsyncStream<(SessionGate.Request, UInt64)>.makeStream()
-    // Only the first two of these tasks end by themselves: one reads the worker's messages, and one forwards the
-    // dispatcher's assignments.
+    // Only the first two closures return on their own: when the worker's messages end, or the assignments end.
     try await firstToEnd(
       {
         while let message = try await messages.next() {
-          // The queue stays short, because the gate limits unanswered requests.
+          // The queue stays short, because `SessionGate` limits the number of unanswered requests.
           if case .request(let request, let number) = try take(message) { queue.yield((request, number)) }
         }
       },

@@ -4,7 +4,7 @@ import NIOConcurrencyHelpers
 import NodeMembership
 import ServiceLifecycle
 
-/// Sends sessions the list of managers whenever it changes. One watch of the store serves all sessions.
+/// Sends the list of managers to every worker session whenever it changes. All sessions share one store watch.
 package final class ManagerListFeed: Service {
   private struct State {
     var list: [ManagerAddress]
@@ -20,7 +20,7 @@ package final class ManagerListFeed: Service {
     state = NIOLockedValueBox(State(list: store.view.managerAddresses))
   }
 
-  /// Sends the current list, and the latest after each change, until the task is cancelled.
+  /// Calls `send` with the current list, and again after each change, until the task is cancelled.
   func follow(_ send: ([ManagerAddress]) async throws -> Void) async rethrows {
     let (stream, continuation) = AsyncStream<[ManagerAddress]>.makeStream(bufferingPolicy: .bufferingNewest(1))
     let reader = state.withLockedValue { state in
@@ -50,8 +50,7 @@ package final class ManagerListFeed: Service {
 }
 
 extension StoreView {
-  /// The managers that a worker can dial. A manager that is known to be down gets weight 0, so that workers dial it
-  /// last.
+  /// The managers that a worker can dial. A manager that is down gets weight 0, so that workers dial it last.
   package var managerAddresses: [ManagerAddress] {
     nodes.filter { $0.isLastingManager && !$0.apiAddress.isEmpty }.sorted { $0.id < $1.id }.map {
       ManagerAddress(node: $0.id, address: $0.apiAddress, weight: $0.state == .down ? 0 : 1)

@@ -21,8 +21,8 @@ struct SessionGate {
     case request(Request, number: UInt64)
   }
 
-  /// The most unanswered requests that a worker may have. Warren's worker has one status report in flight at a time,
-  /// and sometimes a node update as well. Two more requests are allowed for leases and backups.
+  /// The most unanswered requests that a worker may have. A normal worker has one status report in flight at a time,
+  /// and sometimes a node update as well. The limit also leaves room for requests about leases and backups.
   static let mostRequests = 6
   /// The most heartbeats that a worker may send within one manager interval. This is generous even for a worker whose
   /// interval is as short as the manager's.
@@ -37,7 +37,7 @@ struct SessionGate {
   /// The number of ticks since the last message from the worker.
   private var missed = 0
   private var receivedBytes = 0
-  /// The number of ticks since the last heartbeat in which data arrived. Heartbeats may be queued behind that data.
+  /// The number of ticks that brought data since the last heartbeat. Heartbeats may be queued behind that data.
   private var busyTicks = 0
 
   init(peer: NodeID, timing: SessionTiming) {

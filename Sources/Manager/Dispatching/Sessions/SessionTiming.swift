@@ -4,9 +4,9 @@ package struct SessionTiming: Sendable, Equatable {
   /// same number; see worker.proto.
   static let patience = 3
 
-  /// The worker's interval can be long, because a silent worker is marked down only after its grace period anyway.
+  /// The time between a worker's heartbeats. It can be long, since a node is marked down only after a grace period.
   package var workerInterval = Duration.seconds(2)
-  /// The manager's interval is short, so that a worker leaves a silent manager in less than 2 s.
+  /// The time between a manager's heartbeats. It is short, so that a worker abandons a dead manager within 2 s.
   package var managerInterval = Duration.milliseconds(500)
 
   package init() {}

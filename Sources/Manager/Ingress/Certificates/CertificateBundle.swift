@@ -67,8 +67,7 @@ struct CertificateBundle {
     for case .dnsName(let text) in (try? leaf.extensions.subjectAlternativeNames) ?? SubjectAlternativeNames() {
       if let name = try? HostName.normalized(text), !issued.names.contains(name) { issued.names.append(name) }
     }
-    // Sort names with a dot first, because the first name identifies the certificate, and many certificates also list
-    // `localhost`.
+    // The first name identifies the certificate, so put names with a dot before names such as `localhost`.
     issued.names = issued.names.filter { $0.contains(".") } + issued.names.filter { !$0.contains(".") }
     if issued.names.isEmpty {
       throw .invalid(

@@ -7,7 +7,7 @@ import WarrenAPI
 package enum CertificateChanges {
   private static let mostCertificateNames = 25
 
-  /// Adds a certificate to order. An existing one with the same first name is replaced once the order succeeds.
+  /// Adds a certificate for the leader to order. Once issued, it replaces any certificate with the same first name.
   package static func addCertificate(
     names given: [String], dns: DNSChallenge?, sealer: SecretSealer, in transaction: inout StoreTransaction
   ) throws -> IngressCertificate.ID {

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// Which certificate belongs to which host name.
+/// Maps host names to the certificates that cover them.
 package struct CertificateCoverage {
   private var issued: [String: [IngressCertificate]] = [:]
   private var declared: [String: [IngressCertificate]] = [:]
@@ -12,7 +12,7 @@ package struct CertificateCoverage {
     }
   }
 
-  /// Returns the certificate that is sent to the proxies for this host.
+  /// Returns the best issued certificate for this host. Warren sends this certificate to the proxies.
   func preferred(for host: String) -> IngressCertificate? { Self.best(in: issued, for: host) }
 
   /// Returns the certificate that the proxies present. If several certificates match, Traefik 3.7 picks the one whose
@@ -31,15 +31,15 @@ package struct CertificateCoverage {
       + "replace or delete that one"
   }
 
-  /// Returns the certificate responsible for the host: the served certificate if its next order still covers the host,
-  /// or else the best declared certificate.
+  /// Returns the certificate that should cover the host from now on: the served certificate if its renewal will still
+  /// cover the host, or else the best certificate whose requested names cover the host.
   func responsible(for host: String) -> IngressCertificate? {
     if let served = served(for: host), Self.patterns(of: host).contains(where: served.names.contains) { return served }
     return Self.best(in: declared, for: host)
   }
 
-  /// Whether the certificate is the preferred one for at least one of its names. The proxies must not get any other
-  /// certificate, because Traefik would choose it for an exact name match even after it has expired.
+  /// Whether the certificate is sent to the proxies, which requires it to be the best for at least one of its names.
+  /// Other certificates are withheld, because Traefik would choose them on an exact name match even after they expire.
   func isServed(_ certificate: IngressCertificate) -> Bool {
     certificate.issued?.names.contains { preferred(for: $0)?.id == certificate.id } ?? false
   }

@@ -51,8 +51,8 @@ package actor CertificateLoop {
     }
     let nodes = await connected()
     gate.observe(store.view, connected: nodes, after: Self.step)
-    // Start no order while `running` still lists a finished one, because that entry would be mistaken for the
-    // certificate's next order.
+    // Start no order until finished orders have left `running`. A stale entry there would be mistaken for a new order
+    // of the same certificate.
     if running.contains(where: { store.view.certificates[$0]?.isOrdering != true }) { return [] }
     let hasLego = client.isInstalled
     return try await store.update(in: loops.term) {
@@ -72,7 +72,7 @@ package actor CertificateLoop {
     loops.logger.info("certificate.ordering", metadata: fields)
     let result: Result<IssuedCertificate, OrderError>
     do {
-      // The leader's DNS may differ from public DNS, so an unresolved name blocks only the first two attempts.
+      // Fail an order for an unresolvable name only on the first two attempts: public DNS may differ from the leader's.
       let isEarly = order.certificate.issued == nil && order.certificate.failure?.count ?? 0 < 2 && !order.wasRequested
       if order.addresses == "", isEarly { throw OrderError(.unresolved) }
       result = .success(try await withCancellation(when: { await self.obsolete(order) }, { try await self.get(order) }))

@@ -16,7 +16,7 @@ struct StartedOrder: Sendable {
   var addresses: String?
 }
 
-/// The leader's transactions before and after certificate orders.
+/// The store transactions that the leader runs before and after it orders a certificate.
 enum CertificateOrders {
   /// Updates the ACME account and the list of certificates to match the plan. Writes nothing if they already do.
   /// - Parameter running: the orders that this leader is running. Any other open order was interrupted.
@@ -34,7 +34,7 @@ enum CertificateOrders {
       try setAccountKey(P256.Signing.PrivateKey(), email: settings.email, sealer: sealer, in: &transaction)
     }
     try clampOrderTimes(to: now, in: &transaction)
-    // Clear the failure once a mistyped server is corrected, so that an existing certificate is not ordered again.
+    // Once a wrong ACME server URL is corrected, clear the failure, or an existing certificate would be ordered again.
     for var certificate in transaction.view.certificates where certificate.failure?.knownCause == .acmeServer {
       guard certificate.failure?.inputs != transaction.view.orderInputs(of: certificate) else { continue }
       certificate.failure = nil
@@ -127,8 +127,7 @@ enum CertificateOrders {
     try transaction.put(account)
   }
 
-  /// Resets times that lie in the future. A time stored by a clock that was ahead would otherwise delay orders until
-  /// that time.
+  /// Resets timestamps that a fast clock stored in the future, which would otherwise delay orders until then.
   private static func clampOrderTimes(to now: Timestamp, in transaction: inout StoreTransaction) throws {
     let latest = now + .seconds(60)
     for var certificate in transaction.view.certificates where (certificate.failure?.lastAt ?? now) > latest {
@@ -146,7 +145,7 @@ enum CertificateOrders {
 extension IngressCertificate {
   fileprivate mutating func fail(_ error: OrderError, inputs: String, at now: Timestamp) {
     var next = failure ?? OrderFailure(since: now)
-    // If the previous cause kept orders from reaching the server, a new cause resets the backoff.
+    // Reset the backoff if earlier orders never reached the ACME server, and this order failed for another reason.
     let wasBlocked = [.legoMissing, .acmeServer].contains(next.knownCause) && next.knownCause != error.cause
     next.count = next.inputs == inputs && !wasBlocked ? next.count + 1 : 1
     next.cause = error.cause.rawValue

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import Lego
 
-/// What is wrong with a certificate. Alerts send these texts, so they do not quote lego.
+/// Describes what is wrong with a certificate. The texts go into alerts, so they omit the output of lego.
 package struct CertificateProblem {
   /// The kind of the condition that reports the problem; nil if it raises no condition.
   package var kind: String? = "certificate-failed"
@@ -12,7 +12,7 @@ package struct CertificateProblem {
 
 extension CertificateProblem {
   init(_ failure: OrderFailure, of certificate: IngressCertificate) {
-    // The address that the ACME server tried distinguishes a wrong DNS record from a closed port.
+    // Extract the address that the ACME server dialed. It helps the user tell a wrong DNS record from a closed port.
     let tried = failure.detail.firstMatch(of: /(?:dial tcp \[?|:: )([0-9a-f]+[.:][0-9a-f.:]+?)\]?(?::80)?:\s/)
     let address = tried.map { String($0.1) } ?? "its address"
     let retry = ", then run: warren certificate renew \(certificate.argument)"
@@ -75,7 +75,7 @@ extension CertificateProblem {
 }
 
 extension OrderPlanner {
-  /// Returns why the name has no certificate, or nil if it is about to get an automatic one.
+  /// Returns why the host name has no certificate, or nil if a certificate will be issued automatically.
   package func problem(ofUncovered name: String) -> CertificateProblem? {
     let isWildcard = HostName.isWildcard(name) && !isIssuedHere(name)
     guard isWildcard || view.certificates.count >= Self.mostCertificates else { return nil }

@@ -43,7 +43,7 @@ package struct CertificateReport {
         summary: problem?.summary ?? "\(waits) for the rate limits",
         nextStep: "the rate limits allow the next attempt at \(limit.wire.rfc3339)")
     } else if certificate.dns == nil, !planner.view.proxyTasks.contains(where: \.status.isServing) {
-      // No condition is raised here, because the proxy's service already has one.
+      // Raise no condition here, because the failure of the proxy service is reported separately.
       let step = "see: warren service ps \(IngressProxy.service)"
       problem = problem ?? CertificateProblem(kind: nil, summary: "\(waits) for a proxy", nextStep: step)
     }

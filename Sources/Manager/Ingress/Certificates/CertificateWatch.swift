@@ -4,8 +4,7 @@ import Lego
 import ManagerCore
 import X509
 
-/// Looks for reasons to order a certificate sooner: the DNS records of its names have changed, or the ACME server asks
-/// for a renewal.
+/// Looks for reasons to order a certificate early: changed DNS records, or a renewal request from the ACME server.
 struct CertificateWatch {
   private static let lookupInterval = Duration.seconds(20)
   private static let renewalInterval = Duration.seconds(6 * 3600)

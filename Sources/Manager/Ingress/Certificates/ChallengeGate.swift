@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// Holds HTTP orders back until the proxies can answer a challenge, which may arrive at any of them.
+/// Delays orders that use the HTTP challenge until the proxies can answer it. The challenge may reach any proxy.
 struct ChallengeGate {
   private enum Proxies { case noneReady, someReady, allReady }
 
@@ -10,14 +10,14 @@ struct ChallengeGate {
   private var thumbprint: String?
   private var age = Duration.zero
 
-  /// Whether HTTP orders may start. If all proxies are ready, orders wait 6 s for the thumbprint and the floating
-  /// address to take effect. If only some are ready, orders start after 60 s anyway, because one broken proxy must not
-  /// stop renewals.
+  /// Whether HTTP-challenge orders may start. If all proxies are ready, orders wait 6 s for the ACME account's
+  /// thumbprint and the floating address to take effect. If only some are ready, orders start after 60 s anyway,
+  /// because one broken proxy must not stop renewals.
   var isOpen: Bool {
     thumbprint != nil && proxies != .noneReady && age >= .seconds(proxies == .allReady ? 6 : 60)
   }
 
-  /// - Parameter connected: the nodes that have a session, and so have been sent the thumbprint.
+  /// - Parameter connected: the nodes that have a session, and so have been sent the ACME account's key thumbprint.
   mutating func observe(_ view: StoreView, connected: Set<NodeID>, after step: Duration) {
     let tasks = view.proxyTasks
     let ready = connected.intersection(tasks.filter(\.status.isServing).compactMap(\.nodeID))

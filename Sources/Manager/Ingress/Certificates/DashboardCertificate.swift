@@ -6,21 +6,21 @@ import SwiftASN1
 
 /// Chooses the certificate of the managers' dashboard.
 package enum DashboardCertificate {
-  /// The names for which `OrderPlanner` obtains a certificate. Orders for a public name need the ingress.
+  /// The dashboard names for which `OrderPlanner` gets certificates. A public name needs the ingress to be enabled.
   static func names(in view: StoreView) -> [String] {
     guard let host = view.cluster?.dashboard?.host else { return [] }
     let canBeIssued = !host.isEmpty && (HostName.isPrivate(host) || view.cluster?.ingress != nil)
     return [DashboardSettings.fallbackName] + (canBeIssued ? [host] : [])
   }
 
-  /// The certificate of the dashboard's host, or else the fallback. Nil until the leader has issued one.
+  /// The certificate for the dashboard's host name, or else for its fallback name. Nil if neither is issued yet.
   package static func served(in view: StoreView) -> IssuedCertificate? {
     guard let host = view.cluster?.dashboard?.host else { return nil }
     let coverage = CertificateCoverage(view.certificates)
     return (coverage.preferred(for: host) ?? coverage.preferred(for: DashboardSettings.fallbackName))?.issued
   }
 
-  /// Whether the private authority is about to issue a certificate that replaces the fallback.
+  /// Whether the cluster's own CA has yet to issue the certificate for the dashboard's private host name.
   package static func isDue(in view: StoreView) -> Bool {
     guard let host = view.cluster?.dashboard?.host, !host.isEmpty, HostName.isPrivate(host) else { return false }
     return CertificateCoverage(view.certificates).preferred(for: host) == nil
@@ -38,8 +38,7 @@ package enum DashboardCertificate {
     return "\(host) has no certificate, so browsers warn; \(next)"
   }
 
-  /// The SHA-256 fingerprint that a browser shows for a certificate of the private authority. Nil for any other
-  /// certificate.
+  /// The certificate's SHA-256 fingerprint as a browser shows it. Nil unless the cluster's own CA issued it.
   package static func fingerprint(of certificate: IssuedCertificate) -> String? {
     guard certificate.server == PrivateAuthority.server,
       let leaf = try? CertificateBundle.documents(in: Array(certificate.chain.utf8), what: "").first

@@ -1,12 +1,12 @@
 import ClusterModel
 import Lego
 
-/// Let's Encrypt's rate limits, which are applied to every server, and the backoff after failures.
+/// Rate limits and retry backoff for certificate orders. Let's Encrypt's limits are applied to every ACME server.
 enum OrderLimits {
   private static let hour = Duration.seconds(3600)
   private static let accountWindow = hour * 3
 
-  /// The time before which an order for these names could exceed a limit.
+  /// The earliest time at which an order for these names stays within all rate limits.
   static func earliest(for names: [String], at server: String, after orders: [ACMEAccount.Order]) -> Timestamp {
     func opening(of orders: [ACMEAccount.Order], limit: Int, window: (ACMEAccount.Order) -> Duration) -> Timestamp {
       orders.count < limit ? .epoch : orders.map { $0.startedAt + window($0) }.sorted(by: >)[limit - 1]
@@ -32,13 +32,12 @@ enum OrderLimits {
     min(hour * 168, max(order.lifetime ?? .zero, .seconds(30)))
   }
 
-  /// Returns the delay before the next attempt. There are four attempts in the first hour, so the rate limit still
-  /// allows one manual retry.
+  /// Returns the delay before the next attempt. The delays allow four attempts in the first hour, which leaves one of
+  /// the five permitted failures for a manual retry.
   /// - Parameter lifetime: the lifetime of the certificate that is being renewed, if any.
   static func backoff(after failure: OrderFailure, lifetime: Duration?) -> Duration {
     let steps: [Duration] = [.seconds(30), .seconds(300), .seconds(1200), hour, hour * 2, hour * 4]
-    // After many failures, retry only daily, because Let's Encrypt suspends a name that keeps failing more than once a
-    // day.
+    // After many failures, retry only daily. Let's Encrypt suspends a name that keeps failing more often than that.
     var delay = failure.count > 40 ? hour * 24 : steps[min(max(failure.count, 1), steps.count) - 1]
     if let lifetime { delay = min(delay, max(lifetime / 24, steps[0])) }
     switch failure.knownCause {

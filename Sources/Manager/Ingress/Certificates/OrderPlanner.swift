@@ -59,8 +59,8 @@ package struct OrderPlanner {
 
   func isIssuedHere(_ name: String) -> Bool { HostName.isPrivate(name) && view.supports(.verification) }
 
-  /// Whether the cluster's own authority issues this certificate. Certificates that a private ACME server issued, or
-  /// that were added explicitly, stay with the ACME server.
+  /// Whether the cluster's own CA issues this certificate, instead of the ACME server. False if the user added the
+  /// certificate explicitly, or if the configured ACME server has already issued it.
   func isIssuedHere(_ certificate: IngressCertificate) -> Bool {
     certificate.source == .automatic && certificate.names.allSatisfy(isIssuedHere)
       && certificate.issued?.server != server
@@ -102,7 +102,7 @@ package struct OrderPlanner {
     // Switching to a staging server must not replace certificates that browsers trust, so only other server changes
     // trigger an order.
     if issued.server != server, !server.contains("staging") { return now }
-    // If the clock is far ahead, every new certificate would be due at once, so count from the time when it was stored.
+    // With a clock far ahead, every new certificate looks due for renewal, so count from when it was stored instead.
     if issued.arrivedDue(by: now) { return issued.storedAt + issued.lifetime / 3 }
     // Renew no later than 3/4 into the lifetime, which leaves time for retries and avoids the expiry warning.
     return min(issued.renewAt ?? issued.renewalTime, issued.notBefore + issued.lifetime / 4 * 3)
@@ -120,8 +120,8 @@ extension IssuedCertificate {
   var lifetime: Duration { notAfter - notBefore }
   var renewalTime: Timestamp { notBefore + lifetime / 3 * 2 }
 
-  /// Whether the certificate was due for renewal when it was stored, which means that the clock is far ahead. False
-  /// again once the clock has been set back.
+  /// Whether the certificate was already due for renewal when it was stored, which means that the clock is far ahead.
+  /// Becomes false once the clock is set back.
   func arrivedDue(by now: Timestamp) -> Bool { !server.isEmpty && renewalTime <= storedAt && storedAt <= now }
 }
 
@@ -134,8 +134,7 @@ extension StoreView {
   var acmeAccount: ACMEAccount? { acmeAccounts.first }
   package var needsCertificates: Bool { cluster?.ingress != nil || cluster?.dashboard != nil }
 
-  /// Returns a hash of an order's inputs. When the hash changes, a failed order is retried and a running one is
-  /// cancelled.
+  /// Hashes the settings of an order. If the hash changes, a failed order is retried and a running order is cancelled.
   func orderInputs(of certificate: IngressCertificate) -> String {
     guard let settings = cluster?.ingress, certificate.source != .imported else { return "" }
     var parts = certificate.names + [settings.acmeServer, settings.acmeCA, acmeAccount?.thumbprint ?? ""]

@@ -7,13 +7,11 @@ import ManagerCore
 import SwiftASN1
 import X509
 
-/// Issues the certificates of private names from the cluster's `PrivateAuthority`.
-///
-/// Devices trust that root, so name constraints (RFC 5280, 4.2.1.10) keep it from vouching for any public site.
+/// Issues certificates for private host names, signed by the cluster's `PrivateAuthority`. Users install that CA on
+/// their devices, so name constraints (RFC 5280, 4.2.1.10) make it invalid for public names.
 struct PrivateIssuer {
   private static let rootLifetime = Duration.seconds(20 * 365 * 86_400)
-  /// A certificate's lifetime. It is long enough to outlast managers that are switched off for months, and below
-  /// Apple's limit of 825 days.
+  /// A certificate's lifetime: long enough that managers can be off for months, and below Apple's limit of 825 days.
   private static let lifetime = Duration.seconds(365 * 86_400)
   private static let clockTolerance = Duration.seconds(86_400)
 
@@ -21,8 +19,7 @@ struct PrivateIssuer {
   private let name: DistinguishedName
   private let now: Timestamp
 
-  /// Creates the authority if needed. If the root certificate does not permit one of the names, it is reissued with the
-  /// same key.
+  /// Creates the CA if needed. Reissues the root certificate, with the same key, if it does not permit all `names`.
   init(for names: [String], sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction) throws {
     guard var cluster = transaction.view.cluster else {
       throw WarrenError(.unavailable, "the cluster has no state yet")
@@ -43,8 +40,7 @@ struct PrivateIssuer {
     try transaction.put(cluster)
   }
 
-  /// Whether the root certificate must list the name explicitly: true for a single-label name that is not a private
-  /// domain.
+  /// Whether the root's name constraints must list the name: true if it has no dot and is not a known private domain.
   static func mustList(_ name: String) -> Bool { !name.contains(".") && !HostName.privateDomains.contains(name) }
 
   func issue(for names: [String]) throws -> CertificateBundle {
@@ -62,9 +58,8 @@ struct PrivateIssuer {
   }
 
   private func root(_ labels: [String]) throws -> String {
-    // A name such as `app` may also be a public top-level domain, so the names below it are excluded. Python's
-    // `cryptography` rejects the leading dot, but no other form excludes the subdomains while still permitting the name
-    // itself.
+    // A name such as `app` may also be a public top-level domain, so exclude its subdomains with `.app`. Python's
+    // `cryptography` rejects the leading dot, but no other form excludes the subdomains and still permits `app`.
     let constraints = NameConstraints(
       permittedDNSDomains: HostName.privateDomains + labels, excludedDNSDomains: labels.map { ".\($0)" },
       excludedIPRanges: [8, 32].map { ASN1OctetString(contentBytes: ArraySlice(repeating: 0, count: $0)) })

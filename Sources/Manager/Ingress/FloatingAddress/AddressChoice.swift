@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 import ManagerCore
 
-/// Accepts or refuses a floating address, based on the nodes' probes of their LANs.
+/// Validates a requested floating IP address against the results of probing each node's LAN.
 package struct AddressChoice: Sendable {
   package let address: FloatingAddress
   package let warnings: [String]

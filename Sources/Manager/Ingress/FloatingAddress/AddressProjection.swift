@@ -1,12 +1,11 @@
 package import ClusterModel
 package import ClusterStore
 
-/// Which nodes may hold the floating address, and which one does.
+/// Computes the floating address's plan for each node, and reads from the nodes' reports which node holds it.
 package enum AddressProjection {
-  /// Returns the floating address's plan for a node that runs a proxy.
-  ///
-  /// Every worker on the LAN is a peer, even one that is down or has no proxy. A node whose keepalived starts later
-  /// therefore receives the holder's advertisements at once, even if no manager is reachable.
+  /// Returns the floating address's plan for a node that runs a proxy. Every worker on the LAN is listed as a VRRP
+  /// peer, even if it is down or has no proxy. So a node that starts keepalived later hears from the address's current
+  /// holder at once, even if no manager is reachable.
   static func addressRecords(of id: NodeID, in view: StoreView) -> [IngressRecord] {
     guard let address = view.cluster?.ingress?.address else { return [] }
     let others = view.nodes.filter { $0.id != id && $0.isWorker }

@@ -10,8 +10,7 @@ package struct IngressHost: Hashable, Sendable {
   /// The container port that serves the host; 0 if it is not known.
   package var port: UInt16
   package var isFromLabels = false
-  /// Whether the host needs a certificate. False if the proxy has no route for the host, or passes the host's TLS
-  /// traffic through.
+  /// Whether the host needs a certificate. False if the proxy has no route for it, or uses TLS passthrough for it.
   package var needsCertificate = true
   /// What is wrong with the host's route, and what to do; empty if nothing is wrong.
   package var problem = ""
@@ -24,7 +23,7 @@ package struct IngressHost: Hashable, Sendable {
     let defined = Set(published.compactMap(\.labels).flatMap { $0.middlewares + $0.definitions })
     var hosts: [String: IngressHost] = [:]
     for service in published {
-      // Conflicts can exist, because labels from before the ingress was enabled were never checked.
+      // Services can conflict here, because labels that were set before the ingress was enabled were never validated.
       let rivals = service.claims.sorted().flatMap { claim in
         bySubject[claim.subject, default: []].filter { $0.owner != service.name && claim.conflicts(with: $0.claim) }
       }

@@ -13,7 +13,7 @@ package struct IngressProjection {
     guard view.cluster?.ingress != nil, let proxy = view.ingressProxy else { return }
     let published = view.publishedServices
     reach = IngressReach(published, proxy: proxy.id)
-    // Nodes without a proxy task get the records too: a node that was down may still run a proxy that needs
+    // Include eligible nodes that have no proxy task. After an outage, such a node may still run a proxy that needs
     // certificates.
     let eligible = view.workers(matching: proxy.spec.task.placement.constraints).filter {
       $0.availability == .active && $0.description.featureLevel >= .availability
@@ -42,8 +42,7 @@ extension StoreChange {
   package func affectsIngress(in view: StoreView) -> Bool {
     guard case .task(let old, let new) = self, let task = new ?? old else { return true }
     if task.isIngressProxy { return true }
-    // A task change matters only if it changes the task's readiness or its image's ports, since those can determine the
-    // route's port.
+    // A task affects routes only through its readiness and its image's exposed ports, which select the route's port.
     if old?.status.exposedPorts == new?.status.exposedPorts, old?.status.isServing == new?.status.isServing {
       return false
     }

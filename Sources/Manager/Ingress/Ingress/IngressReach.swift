@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Lets the proxy reach the published services. Each service shares a private network with the proxy. That network
-/// exists only in the records sent to nodes, so publishing changes no task and connects no two stacks.
+/// Connects the proxy to each published service through a separate private network. These networks exist only in the
+/// records sent to nodes, so publishing a service does not change its tasks or connect it to other stacks.
 package struct IngressReach: Equatable {
   private var proxy: ServiceID?
   private var backends: Set<ServiceID> = []
@@ -13,8 +13,7 @@ package struct IngressReach: Equatable {
     if !backends.isEmpty { self.proxy = proxy }
   }
 
-  /// The records of the networks shared with the proxy. They are internal, so that a service with only internal
-  /// networks stays confined.
+  /// The networks shared with the proxy. They are `internal`, so that they give an isolated service no outside access.
   package var records: [NetworkRecord] { backends.map { .internalNetwork(Self.network(of: $0)) } }
 
   package func contains(_ service: ServiceID) -> Bool { backends.contains(service) }
@@ -27,8 +26,7 @@ package struct IngressReach: Equatable {
   package func extend(_ record: NetworkRecord) -> NetworkRecord {
     switch record {
     case .service(var service) where contains(service.id):
-      // Keep the service's aliases: a middleware such as forwardAuth calls the service by the name used within its
-      // stack.
+      // Keep the service's aliases: a middleware such as forwardAuth calls the service by its name within the stack.
       let aliases = Set(service.networks.flatMap(\.aliases)).sorted()
       service.networks.append(NetworkAttachment(name: Self.network(of: service.id), aliases: aliases))
       return .service(service)
@@ -39,7 +37,6 @@ package struct IngressReach: Equatable {
     }
   }
 
-  /// The name of the network that the service shares with the proxy. User networks cannot contain a slash, so the name
-  /// never clashes.
+  /// The name of the network between the service and the proxy. It cannot clash, as user network names have no slash.
   private static func network(of service: ServiceID) -> String { "ingress/\(service)" }
 }

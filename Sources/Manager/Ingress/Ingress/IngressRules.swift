@@ -1,7 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 
-/// Keeps deploys and the ingress's settings consistent.
+/// Validates deploys against the ingress's settings, and stores those settings.
 package enum IngressRules {
   /// Checks the host names of changed services. Call this after all the services are stored, so that a host name can
   /// move from one service to another.
@@ -29,8 +29,7 @@ package enum IngressRules {
     return lost + broken + hostsThatChangeTheRoot(hosts, in: transaction.view)
   }
 
-  /// Warns of names that need a new root certificate. Devices refuse such a name until the new root is installed on
-  /// them.
+  /// Warns of host names that require a new root certificate, which the user must then install on each device.
   private static func hostsThatChangeTheRoot(_ hosts: [IngressHost], in view: StoreView) -> [Finding] {
     guard let listed = view.cluster?.privateAuthority?.singleLabels else { return [] }
     let coverage = CertificateCoverage(view.certificates)
@@ -68,7 +67,7 @@ package enum IngressRules {
         + "nothing was changed; to remove the proxy, run 'warren ingress disable'")
   }
 
-  /// Refuses to deploy another project under the name of the ingress's stack, which `ingress disable` would delete.
+  /// Refuses to deploy an unrelated project under the ingress's stack name, since `ingress disable` would delete it.
   package static func checkDeploy(ofStack name: String?, specs: [ServiceSpec], in view: StoreView) throws(WarrenError) {
     guard name == IngressProxy.stack, view.cluster?.ingress != nil else { return }
     if specs.contains(where: \.isIngressProxy) { return }
@@ -110,8 +109,8 @@ extension IngressHost {
 }
 
 extension PublishedService {
-  /// Refuses a host whose port is ambiguous in the spec. The image's ports are known only later, so an ambiguity there
-  /// raises a condition instead.
+  /// Refuses a host name without a port if the spec declares several HTTP ports. Ports that only the image exposes are
+  /// not known yet, so an ambiguity among those is reported later, as a condition.
   fileprivate func requirePort() throws(WarrenError) {
     guard service.spec.task.declaredHTTPPorts != nil, let portProblem,
       let host = names.first(where: { $0.port == 0 })?.host

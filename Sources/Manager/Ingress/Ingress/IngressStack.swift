@@ -2,7 +2,7 @@ package import ClusterModel
 import FoundationEssentials
 import WarrenAPI
 
-/// The proxy's stack, as a spec and as the Compose file that produces the same spec.
+/// The ingress proxy's stack, available both as a service spec and as an equivalent Compose file.
 package struct IngressStack {
   package static let labels = [ServiceSpec.stackLabel: IngressProxy.stack]
   package static let network = "\(IngressProxy.stack)_default"
@@ -28,7 +28,7 @@ package struct IngressStack {
     IngressProxy.fileProviderArgument,
     "--providers.swarm.endpoint=unix://\(IngressProxy.directory)/docker.sock",
     "--providers.swarm.refreshSeconds=2",
-    // A rule that matches nothing. Traefik's default would publish a service without a rule under its own name.
+    // The default rule matches nothing. Otherwise Traefik would publish a service that has no rule under its own name.
     "--providers.swarm.defaultRule=ClientIP(`0.0.0.0`)",
   ]
 
@@ -70,7 +70,7 @@ package struct IngressStack {
       .filter { $0 != IngressProxy.loopbackSource }
   }
 
-  /// Returns the arguments, changed so that only `networks` may set a client's address and scheme in headers.
+  /// Returns the arguments, changed so that Traefik trusts forwarded headers only from `networks`.
   package static func arguments(_ arguments: [String], trusting networks: [String]) -> [String] {
     let trusted = networks + (includesLoopback(networks) ? [IngressProxy.loopbackSource] : [])
     return ["web", "websecure"].reduce(arguments) {
@@ -112,15 +112,14 @@ package struct IngressStack {
     return given.flatMap { $0.value.split(separator: ",").map(String.init) }
   }
 
-  /// Sets an option. If the option already has these values, the arguments are left unchanged, so that repeating a
-  /// command replaces no task.
+  /// Sets an option, or returns the arguments unchanged if it already has these values, so the proxy is not restarted.
   private static func setting(_ option: String, to values: [String], in arguments: [String]) -> [String] {
     if self.values(of: option, in: arguments) == values { return arguments }
     return arguments.filter { $0.keyAndValue.key.lowercased() != option.lowercased() }
       + (values.isEmpty ? [] : ["\(option)=\(values.joined(separator: ","))"])
   }
 
-  /// - Parameter deployed: the running proxy's spec; nil to get the file that `enable` would deploy.
+  /// - Parameter deployed: the running proxy's spec, or nil for the file that `ingress enable` would deploy.
   package static func composeFile(of deployed: ServiceSpec?) throws -> String {
     let stack = IngressStack(following: deployed)
     let differences = try SpecFields.differences(stack.spec, deployed ?? stack.spec)

@@ -2,9 +2,9 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// A service that asks the ingress for routes, with `https` or with Traefik's labels.
+/// A service that the ingress routes to, because it sets the `https` field or has Traefik labels.
 struct PublishedService {
-  /// A host name or a Traefik definition that only one service may have.
+  /// Something that only one service may define: a host name, or the name of a Traefik router, service or middleware.
   enum Claim: Hashable, Comparable, CustomStringConvertible {
     /// A host name combined with a router's other matchers; see `TraefikRule.condition`.
     case host(String, condition: String)
@@ -57,7 +57,7 @@ struct PublishedService {
       .union(labels?.middlewares.map { .middleware($0, options: labels?.options(ofMiddleware: $0) ?? "") } ?? [])
   }
 
-  /// The service's `https` and `http` names. A name without a port gets `evidentPort`.
+  /// The host names in the service's `https` and `http` fields. A name without a port gets the only HTTP port, if any.
   var names: [HTTPSName] { withPorts(service.spec.publishedNames) }
 
   private func withPorts(_ names: [HTTPSName]) -> [HTTPSName] {
@@ -80,8 +80,8 @@ struct PublishedService {
     return ports.isEmpty ? "the service exposes no HTTP port" : "the service has the ports \(ports.abridgedList)"
   }
 
-  /// Returns the image's HTTP ports. Serving tasks take priority, so a new image whose task never becomes ready does
-  /// not change the route.
+  /// Returns the HTTP ports that the image exposes. Ports are read from a serving task if there is one, so that a new
+  /// image that never becomes ready does not change the route.
   private static func imagePorts(of service: ClusterService, in view: StoreView) -> [UInt16]? {
     let created = view.tasks(ofService: service.id).filter {
       $0.status.state == .running || !$0.status.exposedPorts.isEmpty
@@ -94,7 +94,7 @@ struct PublishedService {
 }
 
 extension TaskSpec {
-  /// The HTTP ports of `expose`, or else of `ports`; nil if the template has neither.
+  /// The HTTP ports in the `expose` field, or else in the `ports` field; nil if the spec has neither.
   var declaredHTTPPorts: [UInt16]? {
     let published = ports.map { ExposedPort(number: $0.containerPort, transport: $0.transport) }
     return [container.options.exposedPorts.compactMap(ExposedPort.init), published].map(\.httpPorts)

@@ -13,7 +13,8 @@ extension StoreView {
     return Set(placedTasks(of: proxy).compactMap(\.nodeID))
   }
 
-  /// The settings with the proxy's current image, constraints and trusted proxies, which a rollback may have changed.
+  /// The ingress settings. The image, constraints and trusted proxies are read from the proxy service, because a
+  /// rollback may have changed them.
   package var ingressSettings: IngressSettings? {
     guard var settings = cluster?.ingress else { return nil }
     guard let task = ingressProxy?.spec.task else { return settings }
@@ -29,8 +30,8 @@ extension StoreView {
   /// One entry for each host name and service, sorted.
   package var declaredHosts: [IngressHost] { IngressHost.list(publishedServices) }
 
-  /// The services that ask for routes, sorted by name. Labels count only while the ingress is on. If a user's own
-  /// Traefik reaches a service, only the labels for its `https` names count.
+  /// The services that the ingress routes to, sorted by name. Traefik labels are ignored while the ingress is off. If
+  /// the user's own Traefik can reach a service, the ingress uses only the labels for the service's `https` names.
   var publishedServices: [PublishedService] {
     let proxy = cluster?.ingress == nil ? nil : ingressProxy
     let entryPoints = proxy?.spec.task.container.entryPoints ?? []
@@ -48,8 +49,7 @@ extension StoreView {
     }.sorted(on: \.name)
   }
 
-  /// Maps the name of each service with Traefik labels to the user's own Traefik, if such a Traefik can reach the
-  /// service. Empty while the ingress is off.
+  /// Maps each service with Traefik labels to a user's own Traefik that can reach it. Empty while the ingress is off.
   var servicesOfOtherTraefiks: [String: String] {
     let others = cluster?.ingress == nil ? [] : services.map(\.spec).filter(\.isOtherTraefik)
     if others.isEmpty { return [:] }
@@ -85,7 +85,7 @@ extension StoreView {
     return faults + left.sorted()
   }
 
-  /// Why requests for the name fail, apart from its certificate.
+  /// Why requests for the host name fail, or nil. Certificate problems are not included.
   package func problem(of host: IngressHost) -> String? {
     guard cluster?.ingress != nil, let proxy = ingressProxy else { return IngressHost.offProblem }
     if !host.problem.isEmpty { return host.problem }
@@ -103,8 +103,8 @@ extension StoreView {
 }
 
 extension ServiceSpec {
-  /// Whether the service looks like a user's own Traefik. Only an administrator can put such a service in another
-  /// stack's network, because that gives the service's stack new access.
+  /// Whether the service appears to be a Traefik that the user deployed, rather than the ingress. Only an administrator
+  /// can attach such a service to another stack's network, because that grants new access.
   package var isOtherTraefik: Bool {
     if isIngressProxy { return false }
     let container = task.container

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// A service's Traefik labels, which were usually written for another Traefik, adapted to the ingress.
+/// A service's Traefik labels, adapted for Warren's ingress. They were usually written for the user's own Traefik.
 struct TraefikLabels {
   struct Router {
     /// The prefix of the router's labels, such as `traefik.http.routers.app`.
@@ -14,7 +14,7 @@ struct TraefikLabels {
     /// Whether the router has an entry point besides `web`, which only redirects.
     var isServed: Bool { !entryPoints.subtracting(["web"]).isEmpty }
 
-    /// Returns the label prefix that defines a middleware or service which this router refers to.
+    /// Returns the label prefix under which a referenced middleware or Traefik service is defined.
     func definition(of reference: String, in section: String) -> String {
       let name = TraefikLabels.withOwnProvider(reference).replacing("@swarm", with: "")
       return "traefik.\(isHTTP ? "http" : "tcp").\(section).\(name)"
@@ -56,8 +56,8 @@ struct TraefikLabels {
         entryPoints: Set(named.compactMap { known.contains($0) ? $0 : Self.entryPointAliases[$0] }),
         isPassthrough: Self.isTrue(labels["\(prefix).tls.passthrough"]))
     }
-    // Port 80 only redirects, so an HTTP-only router moves to HTTPS. If an HTTPS router already has its hosts, the
-    // HTTP-only router usually just redirects, and is dropped.
+    // The ingress only redirects on port 80, so move an HTTP-only router to HTTPS. If an HTTPS router already serves
+    // the same hosts, drop the HTTP-only router instead, since it is usually just a redirect.
     let secured = Set(routers.filter { $0.entryPoints != ["web"] }.flatMap(\.rule.hosts))
     for (index, router) in routers.enumerated() where router.isHTTP && router.entryPoints == ["web"] {
       if !secured.isSuperset(of: router.rule.hosts) { routers[index].entryPoints = ["websecure"] }
@@ -85,7 +85,7 @@ struct TraefikLabels {
     }
   }
 
-  /// Returns a common mistake for which Traefik disables the router, with its remedy.
+  /// Checks the router for common mistakes that make Traefik disable it. Returns the mistake and its fix, or nil.
   /// - Parameter defined: the middlewares and Traefik services of all published services.
   func mistake(in router: Router, defined: Set<String>) -> String? {
     if !router.isServed { return "\(router.prefix.quoted) names no entry point of the ingress; use websecure" }
@@ -149,7 +149,7 @@ struct TraefikLabels {
     return Set(keys.map { $0.prefix(4).joined(separator: ".") }).sorted()
   }
 
-  /// Lower-cases a label's key, except for names and a middleware's options, whose case matters to Traefik.
+  /// Lower-cases a label's key, except for the case-sensitive parts: user-chosen names and middleware options.
   private static func normalized(_ key: String) -> String {
     let parts = key.fields(separator: ".")
     let isMiddleware = parts.count > 2 && parts[2].lowercased() == "middlewares"

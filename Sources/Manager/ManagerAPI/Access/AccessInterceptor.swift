@@ -24,8 +24,8 @@ struct AccessInterceptor: ServerInterceptor {
   let now: @Sendable () -> Timestamp
   /// The monotonic clock for throttling failed callers. `now` is unsuitable, because the wall clock can be set back.
   let uptime: @Sendable () -> ContinuousClock.Instant
-  /// Brings the local store up to date with the cluster. It runs before a caller is refused because of the stored
-  /// state, because the caller may have just joined through another manager.
+  /// Brings the local store up to date. It runs before a caller is refused, because the caller may have just joined
+  /// through another manager, and so be missing from the local store.
   let refresh: @Sendable () async throws -> Void
   private let throttle = NIOLockedValueBox(JoinThrottle())
   private let recordedContexts = NIOLockedValueBox<[String: ContinuousClock.Instant]>([:])
@@ -65,8 +65,8 @@ struct AccessInterceptor: ServerInterceptor {
     }
   }
 
-  /// Audits a call with a revoked or expired context. Its holder is no longer trusted, and must not be able to push
-  /// other refusals out of the log, so each context gets one record for each `invalidContextInterval`.
+  /// Writes an audit record for a call with a revoked or expired client certificate. Each certificate gets at most one
+  /// record per `invalidContextInterval`, so that its holder cannot push other records out of the audit log.
   private func recordInvalidContext(
     _ identity: NodeIdentity, serial: String, _ refusal: WarrenError, _ context: ServerContext
   ) async {
@@ -108,9 +108,9 @@ struct AccessInterceptor: ServerInterceptor {
       try await checkStanding(peer, mayChangeRole: policy.has(.allowsChangedRole) && forwarded.isEmpty)
       if !forwarded.isEmpty { certificate = try await forwardedCertificate(metadata, of: caller) }
     }
-    // During a rotation, users with a certificate from the old authority are refused. Otherwise anyone who stole the
-    // old authority's key could pose as an administrator and get a new certificate or a token. Such users may still
-    // watch the rotation's progress.
+    // During a CA rotation, refuse users whose certificate is from the old CA. Otherwise anyone who stole the old CA's
+    // key could pose as an administrator and get a new certificate or a token. Such users may still watch the
+    // rotation's progress.
     if let certificate, !certificate.identity.role.isNode, !policy.has(.allowsOldAuthority),
       trust.isOutdated(certificate)
     {
@@ -118,7 +118,7 @@ struct AccessInterceptor: ServerInterceptor {
     }
     var call = AuthorizedCall(method: method, caller: caller, scope: .own, certificate: certificate, source: source)
     try await identify(&call, metadata)
-    // Errors name the command for a viewer or a deployer, and the RPC for other callers.
+    // Error messages name the CLI command if the caller is a viewer or a deployer, and the RPC method otherwise.
     let name = call.context == nil ? method : RPCPolicy.action(of: method).quoted
     do throws(WarrenError) {
       call.scope = try policy.access.check(name, by: caller, now: now())
@@ -130,7 +130,7 @@ struct AccessInterceptor: ServerInterceptor {
     return call
   }
 
-  /// Fills in the caller's name, and the serial and the stored record of the caller's context.
+  /// Fills in the caller's name, its certificate's serial number and, for a viewer or deployer, the stored record.
   private func identify(_ call: inout AuthorizedCall, _ metadata: Metadata) async throws {
     switch call.caller {
     case .stranger: call.name = { [source = call.source] in source }
@@ -193,8 +193,8 @@ struct AccessInterceptor: ServerInterceptor {
     return response
   }
 
-  /// The peer's address, such as `ipv4:10.0.0.1:4711`, without the port. `IPAddressText.source` is not used, because it
-  /// groups addresses: a node that is always refused would then get its neighbours throttled.
+  /// The peer's address without the port, such as `ipv4:10.0.0.1`. `IPAddressText.source` is not used because it groups
+  /// nearby addresses, so one node's repeated failures would get its neighbours throttled too.
   private static func source(_ context: ServerContext) -> String {
     let peer = context.remotePeer
     return peer.lastIndex(of: ":").map { String(peer[..<$0]) } ?? peer

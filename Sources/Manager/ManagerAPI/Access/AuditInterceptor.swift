@@ -28,7 +28,7 @@ struct AuditInterceptor: ServerInterceptor {
     let subject = CallSubject(of: first)
     if call.deployer != nil, !ReadConsistency.mayBeStale { _ = try await log.readBarrier() }
     let audit = auditedCall(call, subject, policy)
-    // Until the request is admitted, an error quotes only the caller's own request, and needs no filtering.
+    // Errors thrown before the request is admitted quote only the request itself, so they need no filtering.
     var isAdmitted = false
     do {
       if let role = call.context?.role, var message = first {
@@ -40,7 +40,7 @@ struct AuditInterceptor: ServerInterceptor {
         first = message
       }
       isAdmitted = true
-      // A viewer's answers are masked, so its reads need no record.
+      // Sensitive fields are masked in the responses to a viewer, so a viewer's reads need no audit record.
       if policy.actsOutsideStore, !subject.isHarmless, call.context?.role != .viewer { await audit.begin() }
       let admitted = StreamingServerRequest(metadata: request.metadata, messages: messages.resumed(with: first))
       var response = try await ClusterStore.$reviewer.serve(with: audit) { try await next(admitted, context) }
@@ -52,7 +52,7 @@ struct AuditInterceptor: ServerInterceptor {
           await audit.end(nil)
           return trailers
         } catch {
-          // A client ends an interactive session by closing it, usually as soon as it has the exit code.
+          // Do not audit a cancelled interactive session as a failure: clients close it once they have the exit code.
           let isSession = ["Exec", "AttachRun"].contains(call.method)
           let wasClosed = error.original is CancellationError || (error.original as? WarrenError)?.code == .cancelled
           await audit.end(isSession && wasClosed ? nil : error.original)
@@ -76,7 +76,7 @@ struct AuditInterceptor: ServerInterceptor {
     await auditedCall(call, CallSubject(of: first), try RPCPolicy.of(call.method)).end(refusal)
   }
 
-  /// Audits a call whose context is no longer valid, without reading the request.
+  /// Audits a call whose client certificate was revoked or has expired, without reading the request.
   func record(_ refusal: WarrenError, of method: String, by caller: String, serial: String) async {
     var record = AuditRecord(id: .random(), caller: caller, action: RPCPolicy.action(of: method))
     record.serial = serial

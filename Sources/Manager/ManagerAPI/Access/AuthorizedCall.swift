@@ -4,10 +4,9 @@ package import ClusterSecurity
 package import GRPCCore
 package import GRPCSupport
 
-/// The caller of the current call and its access scope. `AccessInterceptor` sets this for later interceptors and
-/// handlers.
+/// Who made the current RPC, and what they may access. `AccessInterceptor` sets it for later interceptors and handlers.
 package struct AuthorizedCall: Sendable {
-  /// The call that this task serves. The value is set from the time of the access check until the response ends.
+  /// The RPC that the current Swift task serves. It is set from the access check until the response ends.
   @TaskLocal package static var current: AuthorizedCall?
 
   package let method: String
@@ -18,14 +17,13 @@ package struct AuthorizedCall: Sendable {
   package let certificate: VerifiedCertificate?
   /// The address that the call came from, without its port.
   package let source: String
-  /// The traffic of the call's connection; nil if the connection has no certificate.
+  /// The traffic counter of the call's connection; nil if the peer presented no certificate.
   package var traffic: ConnectionTraffic?
-  /// The serial number of the caller's context; nil if the caller uses no context.
+  /// The serial number of a user's client certificate; nil if the caller is not a user with such a certificate.
   var serial: String?
-  /// The record of a viewer's or a deployer's context.
+  /// The stored record of the caller's client certificate. Set only for viewers and deployers.
   var context: IssuedContext?
-  /// Computes `callerName` on demand, because finding a local caller's name reads files, and most calls do not need the
-  /// name.
+  /// Computes `callerName` lazily, because looking up a local user's name reads files, and few calls need it.
   var name: @Sendable () -> String = { "" }
 
   /// The caller's name, in the form of `AuditRecord.caller`.
@@ -33,7 +31,7 @@ package struct AuthorizedCall: Sendable {
   var isBrowser: Bool { caller.identity?.isBrowser == true }
   var deployer: Deployer? { context.flatMap { $0.role == .deployer ? Deployer($0) : nil } }
 
-  /// The node to whose objects the caller is restricted; nil if no such restriction applies.
+  /// If the caller may access only one node's objects, returns that node; otherwise nil.
   /// - Throws: `permissionDenied` if the call has not passed the access check.
   package static func ownNode() throws(WarrenError) -> NodeID? {
     guard let call = current else {
@@ -65,7 +63,7 @@ extension AuthorizedCall {
     metadata.addString(try caller.forwardedValue(by: manager), forKey: Caller.forwardedKey)
     if caller.role?.isNode != true { metadata.addString(callerName, forKey: Self.forwardedNameKey) }
     if let serial { metadata.addString(serial, forKey: Self.forwardedSerialKey) }
-    // A renewal depends on the certificate itself, so the leader gets the chain and verifies it again.
+    // To renew a certificate the leader needs the certificate itself, so forward the chain for it to verify again.
     if try RPCPolicy.of(method).access.allowsExpired, let certificate {
       for part in certificate.chain { metadata.addBinary(try part.der, forKey: Self.forwardedCertificateKey) }
     }

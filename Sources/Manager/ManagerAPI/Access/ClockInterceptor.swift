@@ -3,8 +3,8 @@ import Consensus
 import GRPCCore
 import NodeMembership
 
-/// Refuses calls that depend on the time while this manager's clock is wrong. This interceptor runs before the access
-/// check, which would wrongly report the caller's certificate as invalid.
+/// Refuses time-dependent calls while this manager's clock is wrong. This must run before the access check, which would
+/// otherwise report the wrong clock as an invalid certificate.
 struct ClockInterceptor: ServerInterceptor {
   let origin: AccessInterceptor.Origin
   let overview: @Sendable () -> RaftOverview

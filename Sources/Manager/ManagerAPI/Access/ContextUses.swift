@@ -5,7 +5,7 @@ import ManagerCore
 import NIOConcurrencyHelpers
 import NodeMembership
 
-/// Stores when each context was last used: at most once an hour, and without delaying the call.
+/// Records when each user's client certificate was last used. Writes at most hourly, without delaying the call.
 struct ContextUses: Sendable {
   private static let retryDelay = Duration.seconds(60)
 
@@ -17,8 +17,7 @@ struct ContextUses: Sendable {
   func note(_ peer: VerifiedCertificate) {
     let now = store.now()
     let view = store.view
-    // Only an administrator's context can lack a record, because `AccessInterceptor` refuses contexts of other roles
-    // that have no record.
+    // If there is no stored record, the user is an administrator: `AccessInterceptor` refuses other roles without one.
     let context = IssuedContext(
       serial: peer.serial, name: peer.identity.node.rawValue, role: .admin, expiresAt: peer.expiresAt)
     if let last = view.contexts[context.id]?.lastUsedAt, now - last < ContextRules.usePrecision { return }

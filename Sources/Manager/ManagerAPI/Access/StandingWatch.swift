@@ -5,8 +5,8 @@ package import ClusterTLS
 package import RaftTransport
 import ServiceLifecycle
 
-/// Watches the store, and closes the connections of peers that are no longer trusted: nodes that were removed or have
-/// rejoined, and certificates that were revoked or whose authority was replaced.
+/// Watches the store, and closes the connections of peers that are no longer trusted. A peer loses trust if its node
+/// was removed or has rejoined, if its certificate was revoked, or if the CA that signed it was replaced.
 package struct StandingWatch: Service {
   private let store: ClusterStore
   private let gate: ConnectionGate

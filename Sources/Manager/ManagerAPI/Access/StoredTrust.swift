@@ -3,7 +3,7 @@ package import ClusterSecurity
 package import ClusterStore
 import NIOConcurrencyHelpers
 
-/// Reads the trusted authorities, and the standing of peers, from the store's current state.
+/// Reads from the store which CAs are trusted, and whether a peer's certificate is still accepted.
 package final class StoredTrust: Sendable {
   private let store: ClusterStore
   /// A cache of the last parsed authority record.
@@ -11,7 +11,7 @@ package final class StoredTrust: Sendable {
 
   package init(_ store: ClusterStore) { self.store = store }
 
-  /// The trusted roots; nil while the store has no authority, or an unreadable one.
+  /// The trusted root certificates; nil if the store has no CA, or its record cannot be parsed.
   package var trust: TrustBundle? {
     guard let record = store.view.cluster?.authority else { return nil }
     return parsed.withLockedValue { parsed in
@@ -34,8 +34,8 @@ package final class StoredTrust: Sendable {
 
   package var standing: Standing { store.view.standing }
 
-  /// Records a worker's key if its node was restored from a backup that predates the key (see `Standing`). From then on
-  /// the node accepts only this key.
+  /// Stores a worker's key if the cluster was restored from a backup that predates that key (see `Standing`). From then
+  /// on, only this key can authenticate as that node.
   /// - Throws: `unauthenticated` if another machine has claimed the node meanwhile, or the error of the write.
   func keepKey(of peer: VerifiedCertificate) async throws {
     guard peer.identity.role == .worker,

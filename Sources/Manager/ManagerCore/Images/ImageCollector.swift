@@ -2,14 +2,14 @@ package import ClusterModel
 import ClusterStore
 import Logging
 
-/// The leader's loop that removes images as `ImageRetention` decides.
+/// A loop on the leader that removes from the nodes the images that `ImageRetention` considers expired.
 package struct ImageCollector: Sendable {
-  /// Returns the operations of a node, or nil if the node has no session.
+  /// Returns an interface for calling a node, or nil if the node has no session.
   package typealias Reach = @Sendable (NodeID) -> (any NodeOperations)?
 
   /// The least time between passes. A pass reads all services, so it does not run for each change.
   private static let interval = Duration.seconds(2)
-  /// The time between passes while the store is unchanged. Images can then expire only because of their age.
+  /// The time between passes while the store is unchanged. Such passes find the images that have expired with age.
   private static let idleInterval = Duration.seconds(60)
 
   private let loops: LoopContext
@@ -42,7 +42,7 @@ package struct ImageCollector: Sendable {
     let retention = ImageRetention(now: store.now())
     try await store.update(in: loops.term) { try retention.noteUses(in: &$0) }
     await withDiscardingTaskGroup { group in
-      // Older nodes are skipped, because they would remove all their unused images.
+      // Skip nodes of older versions, which would ignore the list of names and remove all their unused images.
       for (node, names) in retention.expired(in: store.view) where store.view.featureLevel(of: node) >= .verification {
         group.addTask {
           do { try await remove(names, from: node) } catch {
@@ -58,8 +58,8 @@ package struct ImageCollector: Sendable {
     let gone = try await withDeadline(.seconds(300), clock: loops.clock) { () -> Set<String> in
       let removed = try await operations.pruneImages(only: names).references
       if removed.count == names.count { return Set(names) }
-      // An image that is still listed is in use on the node. Any other was removed just now, or earlier by another
-      // program.
+      // An image that the node still lists was kept because it is in use. An image that is not listed is gone, whether
+      // this call or another program removed it.
       return Set(names).subtracting(try await operations.listImages().map(\.reference))
     }
     try await store.update(in: loops.term) { try ImageRecords.forgetImages(gone, on: node, in: &$0) }

@@ -3,8 +3,8 @@ package import ClusterStore
 
 /// Stores which nodes have a loaded image.
 package enum ImageRecords {
-  /// Records that an administrator has loaded this image on the node. Older content under that name is no longer copied
-  /// between nodes.
+  /// Records that an administrator has loaded this image on the node. If the name referred to a different image before,
+  /// the nodes that have that older image are dropped from the record, so that nobody copies it from them.
   package static func record(_ loaded: ImageRecord, on node: NodeID, in transaction: inout StoreTransaction) throws {
     var record = transaction.view.images[loaded.id] ?? loaded
     if record.digests != loaded.digests || record.nodes.isEmpty {
@@ -20,9 +20,8 @@ package enum ImageRecords {
     try transaction.put(record)
   }
 
-  /// Records that the images of this name are copies from their registry, so that updates follow the tag.
-  /// - Parameter digest: if not empty, updates start following the tag only after a check has found this digest in the
-  ///   registry.
+  /// Marks the loaded images of this name as copies of a registry's image, so that updates check the registry's tag.
+  /// - Parameter digest: if not empty, the mark takes effect only after a check has found this digest in the registry.
   package static func follow(_ image: String, ifRegistryHas digest: String, in transaction: inout StoreTransaction)
     throws
   {
@@ -73,14 +72,14 @@ package enum ImageRecords {
     }
   }
 
-  /// Records that the node has a copy, unless the name was loaded with other content during the copying.
+  /// Records that the image was copied to the node, unless a different image was loaded under its name in the meantime.
   package static func noteCopy(of copied: ImageRecord, to node: NodeID, in transaction: inout StoreTransaction) throws {
     guard var record = transaction.view.images[copied.id], record.digests == copied.digests else { return }
     record.nodes.insert(node)
     try transaction.put(record)
   }
 
-  /// Records that the node no longer has these images. Also drops removed nodes, and records that have no node left.
+  /// Records that the node no longer has these images. Also forgets removed nodes, and deletes records without nodes.
   package static func forgetImages(
     _ references: Set<String>, on node: NodeID, in transaction: inout StoreTransaction
   ) throws {

@@ -4,18 +4,18 @@ import OCI
 
 /// Decides when to remove a built or loaded image that nothing refers to.
 ///
-/// No registry has such an image, so it is removed at once only if it has lost its tag or later versions have pushed it
-/// out of the history. Any other unused image may be waiting for its first deploy, or for the `compose up` after a
-/// `compose down`.
+/// Such an image cannot be pulled again, and may be waiting for its first deploy or for a `compose up` after a `compose
+/// down`. So it is removed immediately only if its tag has moved to another image, or if newer versions have pushed it
+/// out of the service's revision history.
 struct ImageRetention {
   static let period = Duration.seconds(7 * 86_400)
-  /// How long a node that is short of space keeps a never-used image, so that the image survives while the deploy's
-  /// other images are built.
+  /// How long a never-used image is kept even on a node that is low on disk space. This gives a deploy time to build
+  /// its other images.
   static let periodBeforeFirstUse = Duration.seconds(600)
 
   let now: Timestamp
 
-  /// Stores for each image whether it is in use, and, if it is not, since when it has been unused.
+  /// Updates each image record with the service that last used the image, and the time when the image became unused.
   func noteUses(in transaction: inout StoreTransaction) throws {
     let uses = ImageUses(transaction.view)
     for old in transaction.view.images {
@@ -43,8 +43,8 @@ struct ImageRetention {
     return expired
   }
 
-  /// Whether later versions have pushed the image out of its last user's history. False if the history is not full: in
-  /// that case the service was deleted and recreated, perhaps with a mistyped tag.
+  /// Whether newer versions have pushed the image out of the revision history of the service that last used it. False
+  /// if that history is not full, because the service was then deleted and recreated, perhaps with a mistyped tag.
   private func isReplaced(_ record: ImageRecord, in view: StoreView) -> Bool {
     guard let service = view.service(named: record.lastUser), service.revision >= ClusterService.mostRevisions,
       let successor = try? ImageReference(service.spec.task.container.image)

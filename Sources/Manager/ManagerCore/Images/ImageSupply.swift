@@ -5,7 +5,7 @@ package import ClusterStore
 package enum ImageSupply: Equatable {
   /// Copy the image from a node or a backup that has it under this name.
   case copy(String)
-  /// Use the node's own loaded image of that name instead of the pinned one.
+  /// Use the image that was loaded on the node under this name, instead of the digest that the task is pinned to.
   case own
   case registry
 
@@ -21,7 +21,7 @@ package enum ImageSupply: Equatable {
     } else if let record, record.digests.contains(missing.digest), fits {
       self = .copy(record.id.rawValue)
     } else if !missing.ownDigest.isEmpty {
-      // A node that has missed an update still has the registry's older image under the tag.
+      // If the tag follows a registry, the node's own image is outdated: the node has missed an update.
       self = view.images[Identifier(name)]?.origin == .registry ? .registry : .own
     } else {
       let isLoaded = view.tasks.contains { $0.status.isImageLoaded && $0.status.imageDigest == missing.digest }

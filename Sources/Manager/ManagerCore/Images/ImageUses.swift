@@ -4,7 +4,7 @@ import OCI
 
 /// The images that a service, a job, a task or a rollback needs.
 package struct ImageUses {
-  /// One service that needs each image, keyed by the image's name on a node.
+  /// Maps an image's name, as nodes store it, to the name of one service that needs the image.
   private var users: [String: String] = [:]
 
   package init(_ view: StoreView) {

@@ -3,14 +3,14 @@ import ClusterStore
 import OCI
 import Orchestration
 
-/// Fills in `ClusterNode.imageSupport` while the workers have different architectures.
+/// Records in `ClusterNode.imageSupport` which images each node can run, if the workers have different architectures.
 ///
-/// A node rejects an image of another platform by itself, but by then the task's new volumes belong to that node. So a
-/// deploy checks first, and a loop checks nodes and images that are added other than by a deploy.
+/// A node would itself reject an image for another platform, but by then the task's new volumes are tied to that node.
+/// So a deploy checks the images first. A loop checks the nodes and images that are added outside a deploy.
 package struct PlatformSurvey: Sendable {
-  /// A short timeout, so that a site that cannot reach its registry is not held up.
+  /// Kept short, so that an unreachable registry does not delay deploys for long.
   private static let timeout = Duration.seconds(5)
-  /// How many entries of unused images are kept, because a deploy may be about to use them.
+  /// How many results are kept for images that no service uses. A deploy may be about to use those images.
   private static let mostUnused = 64
 
   private let context: OperationContext
@@ -19,7 +19,7 @@ package struct PlatformSurvey: Sendable {
 
   /// Runs until cancelled.
   package func run(in loops: LoopContext) async {
-    // Only a change of the nodes can make the survey necessary, so service changes are not watched until then.
+    // Only a node change can make the survey necessary, so watch only the nodes until it is needed.
     guard await context.store.until([.node], { _ in isNeeded }) else { return }
     await LeaderLoop("survey-platforms", in: loops).run(wakingOn: .matching(\.mayChangeImageSupport)) {
       guard isNeeded else { return .done }
@@ -31,15 +31,15 @@ package struct PlatformSurvey: Sendable {
     }
   }
 
-  /// - Parameter repeatingRefusals: whether to ask again about an image that lacked a platform, in case a build for
-  ///   that platform has been pushed since.
+  /// - Parameter repeatingRefusals: whether to recheck an image that was found unsupported, in case a build for the
+  ///   missing platform has been pushed since.
   package func ask(about specs: [ServiceSpec], repeatingRefusals: Bool = true) async throws {
     guard isNeeded else { return }
     let view = context.store.view
     let workers = view.nodes.filter { context.nodes.isConnected($0.id) }.sorted(on: \.id)
     let answers = await withTaskGroup(of: (architecture: String, image: String, isSupported: Bool?).self) { group in
       for (architecture, nodes) in Dictionary(grouping: workers, by: \.description.architecture) {
-        // A node that may not run the service must not get the login for the service's registry.
+        // Ask only nodes that are allowed to run the service, because the query carries the registry's login.
         let wanted = specs.filter { spec in nodes.contains { spec.task.placement.allows($0.id, $0) } }
         for spec in wanted.distinct(by: \.task.container.image) {
           let container = spec.task.container
@@ -56,14 +56,14 @@ package struct PlatformSurvey: Sendable {
         $0[$1.architecture, default: [:]][$1.image] = $1.isSupported
       }
     }
-    // Detached from the call, so that a dry run leaves no audit record.
+    // Write in a detached task, outside the client's call, so that a dry run leaves no audit record.
     try await Task.detached { [context] in
       try await context.store.update { try Self.record(answers, on: workers.map(\.id), in: &$0) }
     }.value
   }
 
-  /// Whether a survey is needed: the workers have different architectures, or a stored "unsupported" result would
-  /// otherwise block tasks forever.
+  /// Whether the workers have different architectures, or a node has a stored "unsupported" result. Without a new
+  /// survey, such a result would block tasks forever.
   private var isNeeded: Bool {
     let workers = context.store.view.nodes.filter(\.isWorker)
     return Set(workers.map(\.description.architecture)).count > 1
@@ -76,7 +76,7 @@ package struct PlatformSurvey: Sendable {
   ) async throws -> Bool? {
     let view = context.store.view
     let name = try ImageReference(container.image).description
-    // Nodes copy a loaded image only for the platform that they have unpacked.
+    // A node can pass on a loaded image only for the platform that it has unpacked, so architectures must match.
     if let record = view.images[Identifier(name)] {
       let loaded = record.nodes.compactMap(view.node).map(\.description.architecture)
       if loaded.isEmpty || nodes.contains(where: { loaded.contains($0.description.architecture) }) { return true }

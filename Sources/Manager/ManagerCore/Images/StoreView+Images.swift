@@ -8,8 +8,8 @@ extension StoreView {
     imageRecord(of: service.spec.task.container.image, pinnedTo: service.imageDigest ?? "")
   }
 
-  /// Returns the record with the pinned digest. If there is none, returns the record of a local image with that name.
-  /// That image may be the build for another architecture, or an archive for a site that reaches no registry.
+  /// Returns the record of the image with the pinned digest, or else of a built or loaded image with the same name. The
+  /// latter may be a build for another architecture, or an archive loaded because no registry is reachable.
   package func imageRecord(of image: String, pinnedTo digest: String = "") -> ImageRecord? {
     guard !images.isEmpty, let name = try? ImageReference(image).description else { return nil }
     let named = images[Identifier(name)]
@@ -33,9 +33,9 @@ extension StoreView {
 
   /// Returns the nodes that may be asked for a copy of an image.
   ///
-  /// Without a record, as for an image that 0.2.0 has loaded, only managers are trusted, because root on a manager is
-  /// an administrator. While a manager is too old for records to be stored, every node is a source, which matches that
-  /// manager's behavior as leader.
+  /// If the image has no record, for example because 0.2.0 loaded it, only managers are trusted, since root on a
+  /// manager is an administrator. While any manager is too old for image records, all nodes are trusted, as they would
+  /// be if that manager were the leader.
   package func imageSources(_ record: ImageRecord?, for destination: NodeID) -> [NodeID] {
     let keepsRecords = supports(.safeguards)
     return nodes.filter { node in

@@ -17,8 +17,8 @@ struct FailureStreak {
     stopwatch = Stopwatch(clock)
   }
 
-  /// Whether to raise a condition. Three failures are required, so that two interruptions of a long copy do not raise a
-  /// condition.
+  /// Whether the loop has failed for long enough to be reported. At least three failures are required, so that a long
+  /// copy that is interrupted twice is not reported.
   var isPersistent: Bool { lasted >= .seconds(300) && count >= 3 }
 
   /// - Returns: whether to log the error. A new kind of error is logged at once, and a repeated kind at growing

@@ -20,7 +20,7 @@ package struct LeaderLoop: Sendable {
   /// - Parameters:
   ///   - name: the loop's name. It becomes a metric's label, so it must come from a fixed set.
   ///   - subject: distinguishes loops of the same name that run at the same time.
-  ///   - retryDelay: a constant delay in place of the back-off, for work that a failover or a task waits for.
+  ///   - retryDelay: a fixed delay that replaces the exponential backoff. Set it if a failover or a task is waiting.
   package init(_ name: String, of subject: String = "", in context: LoopContext, retryDelay: Duration? = nil) {
     key = LoopFailures.Key(loop: name, subject: subject)
     self.context = context
@@ -28,8 +28,8 @@ package struct LeaderLoop: Sendable {
     counter = Counter(label: "warren_leader_loop_failures_total", dimensions: [("loop", name)])
   }
 
-  /// Runs passes, the first at once, until one returns `.done` or the task is cancelled.
-  /// - Parameter filter: if given, a finished loop runs again after each matching change, until the store closes.
+  /// Calls `pass` immediately and then repeatedly, until it returns `.done` or the task is cancelled.
+  /// - Parameter filter: if given, each matching store change restarts the loop after `.done`, until the store closes.
   package func run(
     wakingOn filter: StoreFilter? = nil, isolation: isolated (any Actor)? = #isolation,
     _ pass: () async throws -> Next
@@ -57,8 +57,8 @@ package struct LeaderLoop: Sendable {
     }
   }
 
-  /// Records a failed pass. `run` calls this and `recordSuccess`; work that uses its own timers must call both methods
-  /// directly.
+  /// Records a failed pass. Code that runs passes on its own timer, without `run`, must call this method and
+  /// `recordSuccess` itself.
   package func recordFailure(_ error: any Error, metadata: Logger.Metadata = [:]) {
     if Task.isCancelled { return }
     counter.increment()

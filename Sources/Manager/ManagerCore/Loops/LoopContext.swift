@@ -1,7 +1,7 @@
 package import ClusterStore
 package import Logging
 
-/// What the loops of one leadership share.
+/// The dependencies that all of the leader's loops share during one Raft term.
 package struct LoopContext: Sendable {
   package let store: ClusterStore
   /// The leader's term. Writes made with this term are refused once the leader is deposed.

@@ -2,8 +2,8 @@ package import ClusterModel
 import ClusterStore
 import NIOConcurrencyHelpers
 
-/// The leader's loops that are failing now. Kept in memory, because loops usually fail when the store cannot be
-/// written.
+/// Tracks which of the leader's loops are failing. This is kept in memory, because the usual cause of failure is that
+/// the store cannot be written.
 package struct LoopFailures: Sendable {
   struct Key: Hashable {
     let loop: String

@@ -5,7 +5,7 @@ import Orchestration
 
 /// Stores what `AddressAllocator` decides.
 package enum AddressRules {
-  /// Turns the cluster network on if nothing prevents that, and gives nodes their blocks and lanes.
+  /// Turns the cluster network on if possible, and assigns each node its address blocks and its `relayLane`.
   package static func admitNodesToNetwork(in transaction: inout StoreTransaction) throws {
     if transaction.view.cluster?.range == nil {
       guard transaction.view.nodes.contains(where: { $0.description.underlay != nil }),
@@ -61,7 +61,7 @@ package enum AddressRules {
     return budget.isExhausted
   }
 
-  /// The cluster's range, or the one that it is about to get.
+  /// The cluster's address range, or the range that it will get when the cluster network is turned on.
   /// - Throws: `failedPrecondition` saying why the cluster network is off.
   package static func availableRange(in view: StoreView) throws(WarrenError) -> ClusterRange {
     if let range = view.cluster?.range { return range }
@@ -80,7 +80,7 @@ package enum AddressRules {
     } catch { return error.message }
   }
 
-  /// Returns a note for a joining node that uses addresses in the cluster's range.
+  /// Returns a warning if a joining node's own addresses clash with the cluster's address range.
   package static func clashNote(for node: ClusterNode, in view: StoreView) -> String? {
     guard let range = view.cluster?.range, let underlay = node.description.underlay else { return nil }
     if let obstacle = AddressAllocator(range: range, nodes: view.nodes).obstacle(for: node) {

@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterStore
 
 package enum FixedAddressRules {
-  /// Checks a service's fixed addresses. Call this once all services are stored, so a deploy can swap two addresses.
+  /// Checks a service's fixed addresses. Call it after storing all services, so that a deploy can swap two addresses.
   /// - Throws: `invalidArgument` for several replicas, `alreadyExists` for an address that is in use.
   package static func check(of service: ClusterService, in view: StoreView) throws(WarrenError) {
     try service.spec.validateFixedAddresses()

@@ -72,8 +72,8 @@ extension StoreView {
       "network \(text.quoted) does not exist; create it with 'warren network create NAME', or see: warren network list")
   }
 
-  /// Maps each network's lower-case name to the sorted names of its services. A service counts through its template, a
-  /// task that has not ended, or the revision that an unfinished rollout may return to.
+  /// Maps each network's lower-case name to the sorted names of the services that use it. This counts a service's
+  /// current template, its tasks that have not ended, and the revision that an unfinished rollout may roll back to.
   package func networkUsers() -> [String: [String]] {
     var users: [String: [String]] = [:]
     for service in services {
@@ -86,9 +86,9 @@ extension StoreView {
     return users.mapValues { $0.sorted() }
   }
 
-  /// Describes the current holder of the port, if any: another service, or Warren itself. A mesh port is open on every
-  /// node, so it conflicts with every other use of its number. Other ports conflict only on the same node, which the
-  /// scheduler prevents.
+  /// Describes who already uses the port: another service, or Warren itself. A mesh port is open on every node, so it
+  /// conflicts with any other use of its number. Two non-mesh ports are no conflict here, because the scheduler keeps
+  /// their tasks on different nodes.
   fileprivate func holder(of port: PublishedPort, other id: ServiceID, published: PortIndex) -> String? {
     if let other = service(withMeshPort: port), other.id != id { return "service \(other.spec.name), on every node" }
     guard port.isMesh else { return nil }

@@ -20,7 +20,7 @@ package enum PortAssignment {
     return result
   }
 
-  /// Gives each port without a host port the number that it had before, or else one that no service uses.
+  /// Fills in each missing host port: with its number in `previous`, or else with a number that no service uses.
   private static func numberingPorts(
     of template: TaskSpec, previous: TaskSpec?, in view: StoreView
   ) throws(WarrenError) -> TaskSpec {

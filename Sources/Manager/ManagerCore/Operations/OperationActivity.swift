@@ -16,17 +16,17 @@ package struct CopyProgress: Sendable, Equatable {
   }
 }
 
-/// Views of the store before and after a dry run of a Compose file's deploy. The plan is never stored, so a failed
-/// rehearsal leaves no trace of the file.
+/// The store before and after a dry run of a Compose file's deploy. The plan is kept only in memory, so nothing from
+/// the file is stored if the rehearsal of the update fails.
 package typealias FilePlan = (basis: StoreView, planned: StoreView)
 
 /// In-memory state that the leader's operations share with API calls. This state changes too often to go into the Raft
 /// log.
 package final class OperationActivity: Sendable {
-  /// The work of an operation whose input, such as an archive, is available only in its client's call.
+  /// The body of an operation that reads its input, such as an archive, from a client's call that is still open.
   package typealias Upload = @Sendable (OperationContext) async throws -> Void
 
-  /// A client's claim that keeps a volume's services stopped.
+  /// A client's expiring request to keep the services that use a volume stopped.
   private struct Lease {
     let volume: String
     let duration: Duration

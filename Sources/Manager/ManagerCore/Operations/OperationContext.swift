@@ -1,7 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 
-/// The dependencies of an operation, and of the call that starts it, during one leadership.
+/// The dependencies that are needed to start and run operations. A context is valid for one leader term.
 package struct OperationContext: Sendable {
   package let store: ClusterStore
   package let term: UInt64
@@ -66,8 +66,7 @@ package struct OperationContext: Sendable {
 
   package func pause() async throws { try await clock.sleep(for: Self.pollInterval) }
 
-  /// Whether the node has no session but is not known to be down, which is true of every node just after a change of
-  /// leader.
+  /// Whether the node has no session but is not marked as down. All nodes are in this state just after a leader change.
   package func isReconnecting(_ node: NodeID) -> Bool {
     !nodes.isConnected(node) && store.view.node(node)?.state == .ready
   }

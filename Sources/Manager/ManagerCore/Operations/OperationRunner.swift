@@ -4,11 +4,11 @@ import Logging
 
 /// The part of an operation that depends on its kind.
 package protocol OperationPerformer: Sendable {
-  /// Makes one attempt, which ends with the transaction that sets the step `cleaningUp`.
+  /// Makes one attempt at the operation. Its last transaction sets the operation's step to `cleaningUp`.
   func perform(_ operation: ClusterOperation) async throws
-  /// Removes from the nodes the data that the operation has discarded, whether or not the operation succeeded.
+  /// Deletes the data that the operation has discarded on the nodes. Called after both success and failure.
   func cleanUp(after id: OperationID) async throws
-  /// Releases what the operation holds in the store, in the transaction that finishes it.
+  /// Releases the operation's claims on stored objects. Called in the transaction that marks the operation finished.
   func release(_ operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws
 }
 
@@ -97,8 +97,8 @@ extension ClusterOperation {
     switch kind {
     // An import cannot be retried, because its archive can be read only once.
     case .importVolume: false
-    // The steps of a stack operation only write to the store, where a full queue or disk is temporary, so retry those
-    // errors too.
+    // These operations only write to the store. A full queue or disk is temporary there, so also retry
+    // `resourceExhausted`.
     case .deleteStack, .pruneStack: [.unavailable, .conflict, .resourceExhausted].contains(code)
     default: [.unavailable, .conflict].contains(code)
     }

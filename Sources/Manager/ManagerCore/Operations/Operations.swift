@@ -10,20 +10,20 @@ package enum Operations {
   package static func start(
     _ operation: ClusterOperation, in transaction: inout StoreTransaction
   ) throws -> OperationID {
-    // Awaited operations have their own quota, so that a prune of many volumes does not evict a failover's result.
-    // Updates also have their own quota, because a failed update's record protects its backup from pruning.
+    // The limit applies separately to `isAwaited` operations, so that pruning many volumes does not evict a failover's
+    // result. Updates are counted separately too, since a failed update's record keeps its backup from being pruned.
     let isOfUpdate = operation.kind == .updateStack
     let finished = transaction.view.operations.filter { $0.isFinished && $0.isAwaited == operation.isAwaited }
       .filter { ($0.kind == .updateStack) == isOfUpdate }.sorted { $0.meta.version > $1.meta.version }
-    // The first restore of lost data is kept, because later restores read its time limit.
+    // Keep the first restore of lost data, because later restores read the point in time that it restored to.
     let kept = transaction.view.firstRestoreOfLostData?.id
     for old in finished.dropFirst(mostFinished) where old.id != kept { try transaction.remove(old) }
     try transaction.put(operation)
     return operation.id
   }
 
-  /// Refuses if an operation is copying one of these volumes. Checking the locks is not enough, because a move or
-  /// switchover locks the volumes only late in the copy.
+  /// Throws if an operation is copying one of these volumes. Checking the volumes' locks is not enough, because a move
+  /// or switchover locks them only late in the copy.
   package static func requireNone(copying names: [String], in view: StoreView) throws(WarrenError) {
     if let other = view.operation(copying: names) { throw other.busyError }
   }
@@ -42,8 +42,8 @@ package enum Operations {
         "the \(operation.title) cannot be cancelled, because it has deployed; wait for it, "
           + "or run 'warren stack rollback \(operation.subject) --to \(update.previousDeploy)'")
     }
-    // Ignore the cancellation of a promotion. It may already have consumed the standby copy, so the service can run
-    // again only if the promotion finishes.
+    // Do not cancel a failover that is already promoting the standby. The standby copy may have become the volume's
+    // data, in which case the service can run again only if the promotion finishes.
     if operation.failoverStage == .promoting, transaction.view.isReady(operation.targetNode) { return }
     var operation = operation
     operation.state = .cancelling

@@ -2,6 +2,6 @@ import Consensus
 import Orchestration
 
 extension TransactionBudget {
-  /// Two thirds of the largest command, which leaves a margin because a task's size is only estimated.
+  /// Allows two thirds of the maximum size of a Raft command. The rest is a margin, because task sizes are estimates.
   package init() { self.init(bytes: maximumCommandSize * 2 / 3) }
 }

@@ -10,7 +10,7 @@ extension StoreView {
   /// The workers that can be asked for their data.
   package var dataNodes: [ClusterNode] { nodes.filter { $0.isWorker && $0.description.featureLevel >= .volumes } }
 
-  /// The workers that may have data which is newer than the restored backup.
+  /// After a cluster restore, the workers that have not yet answered and may have newer data than the backup.
   package var awaitedNodes: [NodeID] { cluster?.dataRecovery?.awaited.sorted() ?? [] }
 
   package func isAwaited(_ node: NodeID?) -> Bool { node.map(awaitedNodes.contains) ?? false }

@@ -15,7 +15,6 @@ extension StoreView {
     throw WarrenError(.notFound, "there is no stack \(name); see: warren stack list")
   }
 
-  /// Returns the stack's services, sorted by name.
   package func services(ofStack name: String) -> [ClusterService] {
     services.filter { $0.spec.stack == name }.sorted(on: \.spec.name)
   }
@@ -48,7 +47,7 @@ extension StoreView {
     }
   }
 
-  /// Returns the objects with each stack's label. The label makes an object a member, whichever client created it.
+  /// Maps each stack's name to the objects that carry its label. The label alone decides, not who created the object.
   package func labelledMembers() -> [String: [ObjectName]] {
     var members: [String: [ObjectName]] = [:]
     func add(_ object: ObjectName, _ labels: [String: String]) {
@@ -58,8 +57,8 @@ extension StoreView {
     for network in networks { add(ObjectName(.network, network.name), network.labels) }
     for secret in secrets where secret.kind != .registry { add(ObjectName(secret.kind, secret.name), secret.labels) }
     for volume in volumes {
-      // A global service's per-node volume NAME@NODE has the same owner as the volume NAME, which may be an external
-      // volume.
+      // A global service's per-node volume NAME@NODE belongs to a stack only if the volume NAME does. NAME may be
+      // external to the stack.
       let original = self.volume(named: String(volume.name.prefix { $0 != "@" })) ?? volume
       if original.labels[ServiceSpec.stackLabel] == volume.labels[ServiceSpec.stackLabel] {
         add(ObjectName(.volume, volume.name), volume.labels)

@@ -1,8 +1,8 @@
 import ClusterModel
 import ClusterStore
 
-/// The leader's loop that seals volume credentials which were stored in clear, as soon as every manager can open sealed
-/// ones. No task's spec changes, so no task is restarted.
+/// A loop on the leader that encrypts volume credentials that were stored in plain text. It waits until every manager
+/// supports encrypted credentials. It changes no task's spec, so no task is restarted.
 package struct CredentialSealing {
   let loops: LoopContext
   let sealer: SecretSealer
@@ -44,7 +44,7 @@ package struct CredentialSealing {
 }
 
 extension StoreChange {
-  /// Task changes need not be watched: a task gets its bindings in a transaction that also writes their volumes.
+  /// Ignores task changes, because the transaction that binds a task to its volumes also writes those volumes.
   fileprivate var mayNeedSealing: Bool {
     switch self {
     case .volume(_, let new): new?.options.hasClearCredentials == true

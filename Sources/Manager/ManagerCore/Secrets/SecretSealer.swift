@@ -2,7 +2,7 @@ package import ClusterModel
 package import ClusterSecurity
 package import ClusterStore
 
-/// Seals the values of secrets for the store, and opens them.
+/// Encrypts ("seals") secret values for the store, and decrypts ("opens") them.
 package struct SecretSealer: Sendable {
   package let keys: @Sendable () throws -> SealingKeyring
 
@@ -22,7 +22,7 @@ package struct SecretSealer: Sendable {
     return value
   }
 
-  /// Unseals a value. Also works after a prune has deleted the secret, while a stack's history keeps the value.
+  /// Decrypts a value. Needs no secret object, because a stack's history may keep a value after its secret is pruned.
   package func data(of value: SecretValue) throws -> [UInt8] {
     try keys().open(value.sealedData, for: .secret(value.id))
   }
@@ -39,8 +39,8 @@ package struct SecretSealer: Sendable {
 }
 
 extension SealingKeyring {
-  /// Returns a keyring that seals with the key of the authority's record, which every manager has. A promoted worker's
-  /// first key exists only on that node, so other managers could not open values sealed with that key.
+  /// Returns a keyring that encrypts with the key that protects the CA's private key, which every manager has. A newly
+  /// promoted manager's first key exists only on that node, so other managers could not decrypt with it.
   package func shared(in view: StoreView) -> SealingKeyring {
     view.cluster?.authority.map { sealing(like: $0.sealedKey) } ?? self
   }

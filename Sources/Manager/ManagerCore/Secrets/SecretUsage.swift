@@ -13,7 +13,6 @@ extension StoreView {
     object.secretKind.flatMap { secret($0, named: object.name) }
   }
 
-  /// The cluster's login for the registry of this image.
   package func registryLogin(for image: String) -> ClusterSecret? {
     (try? ImageReference(image)).flatMap { secret(.registry, named: $0.loginName) }
   }
@@ -21,8 +20,8 @@ extension StoreView {
 
 /// Which secrets and versions are still needed.
 package enum SecretUsage {
-  /// The names of the services that need each secret, sorted: for their template, for a task that is meant to run, or
-  /// for the revision that an unfinished rollout may return to.
+  /// Maps each secret to the sorted names of the services that use it. This counts a service's current template, its
+  /// tasks that are meant to run, and the revision that an unfinished rollout may roll back to.
   package static func secretUsers(in view: StoreView) -> [SecretID: [String]] {
     var users: [SecretID: [String]] = [:]
     for service in view.services where !service.deleting {
@@ -67,7 +66,6 @@ extension ClusterService {
 }
 
 extension SecretSealer {
-  /// The cluster's login for the image's registry.
   package func login(for image: String, in view: StoreView) throws -> RegistryLogin? {
     try view.registryLogin(for: image).flatMap { try open($0.currentValue, in: view).login }
   }

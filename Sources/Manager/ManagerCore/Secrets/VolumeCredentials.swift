@@ -2,7 +2,6 @@ package import ClusterModel
 import ClusterSecurity
 package import ClusterStore
 
-/// The credentials in the options of volumes.
 extension SecretSealer {
   /// Returns the volume with its credentials sealed. They stay in clear while a manager is too old to open them.
   package func sealed(_ volume: ClusterVolume, in view: StoreView) throws -> ClusterVolume {
@@ -30,10 +29,10 @@ package enum VolumeCredentials {
   package static func updateCredentials(
     of stored: ClusterVolume, to declared: VolumeOptions, _ sealer: SecretSealer, in transaction: inout StoreTransaction
   ) throws -> [Finding]? {
-    // A value that cannot be opened is replaced.
+    // Stored credentials that cannot be decrypted count as changed, and are replaced.
     if (try? sealer.opened(stored.options)) == declared { return [] }
     let hidden = declared.withoutPasswords
-    // Only a change of real credentials counts. A declared `***`, copied from an API answer, is not a password.
+    // Continue only if the file has real passwords, not `***` copied from an API response, and nothing else changed.
     guard hidden != declared, hidden == stored.options.withoutPasswords else { return nil }
     let copies = transaction.view.volumes.filter {
       $0.name.lowercased().hasPrefix("\(stored.name.lowercased())@") && $0.options.withoutPasswords == hidden

@@ -33,9 +33,9 @@ package final class ConnectedWorkers: Sendable {
     return messages
   }
 
-  /// Ends a session. Never call this from the session's cancellation handler, such as `onTermination`: that could
-  /// deadlock. The handler holds the task's lock, and the table takes the task's lock while holding its own when it
-  /// yields a message.
+  /// Ends a session. Calling this from the session's cancellation handler, such as `onTermination`, could deadlock.
+  /// That handler holds the Swift task's lock and would then take the table's lock, whereas yielding a message takes
+  /// the two locks in the opposite order.
   package func disconnect(_ node: NodeID, session: UInt64) {
     let failed = table.withLockedValue { $0.disconnect(node, session: session) }
     for continuation in failed { continuation.resume(throwing: Self.lost(node)) }
@@ -74,7 +74,7 @@ package final class ConnectedWorkers: Sendable {
     waiting.continuation.resume(throwing: CancellationError())
   }
 
-  /// Matches a node's call to the operation that the node was told to start.
+  /// Returns the waiting caller of the numbered operation, when the node calls back to run that operation.
   /// - Throws: `notFound` if no caller waits for the operation, or it belongs to another node.
   package func claim(_ number: UInt64, by node: NodeID) throws(WarrenError) -> OperationTable.Waiting {
     if let waiting = table.withLockedValue({ $0.claim(number, by: node) }) { return waiting }

@@ -13,7 +13,7 @@ package enum OperationKind: CaseIterable, Sendable {
     }
   }
 
-  /// How many operations of this kind may run on one node. A service's logs are read concurrently, one per task.
+  /// How many operations of this kind may run at once on one node. Reading a service's logs takes one for each task.
   package var limit: Int {
     switch self {
     case .followedLog, .log: ClusterNode.mostTasks

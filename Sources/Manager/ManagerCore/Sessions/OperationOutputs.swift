@@ -3,7 +3,7 @@ package import GRPCCore
 package import WarrenAPI
 package import WarrenProto
 
-/// The outputs of one operation on a worker, for a single reader. Releasing this object ends the operation.
+/// The outputs of one operation on a worker, for a single reader. The operation ends when this object is deallocated.
 package final class OperationOutputs: Sendable {
   package typealias Source = RPCAsyncSequence<Warren_V1_OperationOutput, any Error>
 

@@ -8,7 +8,7 @@ package struct OperationTable {
   package typealias Input = @Sendable (RPCWriter<Warren_V1_OperationInput>) async throws -> Void
   package typealias Continuation = CheckedContinuation<OperationOutputs, any Error>
 
-  /// An operation that a worker was told to start, but has not yet called back for.
+  /// An operation that the manager has requested from a worker, until the worker calls back to run it.
   package struct Waiting {
     var node: NodeID
     package var input: Input
@@ -32,8 +32,8 @@ package struct OperationTable {
 
   func hasSession(_ node: NodeID) -> Bool { sessions[node] != nil }
 
-  /// Returns the callers that were waiting on the node's former session, or nil if the node already has a newer
-  /// session.
+  /// Registers a session. Returns the callers that were still waiting on the node's previous session, or nil if the
+  /// node already has a newer session.
   mutating func connect(_ node: NodeID, session: UInt64, _ sink: ConnectedWorkers.Messages.Continuation)
     -> [Continuation]?
   {

@@ -8,7 +8,7 @@ extension RemoteNode {
     var unreadable: [String] = []
     try await perform(.fetchSnapshot(fetch.wire)) { output in
       if case .fetched(let progress) = output { try await report(progress.doneBytes, progress.totalBytes) }
-      // Keep one file more than is shown, to indicate that the list is incomplete.
+      // Collect one more file name than is displayed, so that the caller can tell that the list is incomplete.
       guard case .note(let file) = output, unreadable.count <= SnapshotFetch.mostNamedFiles else { return }
       unreadable.append(file.clipped(toBytes: 256))
     }

@@ -8,10 +8,10 @@ package import ManagerCore
 /// presented a certificate of the new authority.
 package enum AuthorityRotation {
   package struct State: Sendable, Equatable {
-    /// The pin of the authority that signs new certificates.
+    /// The fingerprint of the certificate authority that signs new certificates.
     package var pin: String
     package var isUnderWay: Bool
-    /// The nodes that have not yet presented a certificate from the new authority when renewing.
+    /// The nodes that have not yet authenticated a renewal with a certificate from the new authority.
     package var waitingFor: [NodeID]
 
     /// - Throws: `failedPrecondition` when the cluster has no authority.
@@ -34,7 +34,7 @@ package enum AuthorityRotation {
     }
   }
 
-  /// - Returns: the pin of the new authority, if the old one was dropped.
+  /// Drops the old authority if all nodes have switched. Returns the new authority's fingerprint in that case.
   private static func finishIfDone(in transaction: inout StoreTransaction) throws -> String? {
     guard var cluster = transaction.view.cluster, let record = cluster.authority else { return nil }
     let state = try State(transaction.view)
@@ -46,9 +46,9 @@ package enum AuthorityRotation {
 }
 
 extension NodeAdmission {
-  /// Starts signing with a new authority. The old one's certificates stay valid until every node has a new certificate.
+  /// Starts signing with a new authority. Old certificates stay valid until every node has a new one.
   ///
-  /// Does nothing during a rotation, because the caller may be retrying after a lost answer.
+  /// Does nothing if a rotation is already under way, because the caller may be retrying after a lost response.
   package func rotateAuthority() async throws {
     let keys = try sealingKeys()
     try await store.update { transaction in
@@ -56,7 +56,7 @@ extension NodeAdmission {
       let authority = try Self.authority(in: transaction.view, keys)
       if authority.trust.isRotating { return }
       cluster.authority = try authority.rotated(now: now()).record(sealedWith: keys.shared(in: transaction.view))
-      // The rotation invalidates all contexts.
+      // The rotation invalidates all client certificates, so delete their records.
       cluster.contexts = []
       for context in transaction.view.contexts { try transaction.remove(context) }
       try transaction.put(cluster)

@@ -3,29 +3,29 @@ import ClusterSecurity
 package import ClusterStore
 import ManagerCore
 
-/// The cluster's list of the contexts that it has issued.
+/// Maintains the list of contexts (users' client certificates) that the cluster has issued.
 package enum ContextRules {
-  /// A context's last use is stored at most once in this time.
+  /// A context's `lastUsedAt` is updated at most once per this interval.
   package static let usePrecision = Duration.seconds(3600)
   private static let mostContexts = 2000
   private static let keptAfterExpiry = Duration.seconds(30 * 86_400)
 
-  /// Returns all contexts, including the known contexts from earlier releases. Those all have the administrator's role.
+  /// Returns all issued contexts. Contexts that an earlier release recorded are included, always with the admin role.
   package static func all(in view: StoreView) -> [IssuedContext] {
     let earlier = (view.cluster?.contexts ?? []).filter { view.contexts[Identifier($0.serial)] == nil }
     return Array(view.contexts)
       + earlier.map { IssuedContext(serial: $0.serial, name: $0.name, role: .admin, expiresAt: $0.expiresAt) }
   }
 
-  /// - Parameter issuer: the serial of the caller's context, if it has one.
+  /// - Parameter issuer: the serial number of the caller's own context, if the caller uses one.
   package static func add(
     _ context: IssuedContext, issuedWith issuer: String?, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
     try check(context, in: transaction.view)
     var context = context
     if let issuer, let cluster = transaction.base.cluster {
-      // Check the issuer in this transaction, so that a concurrent revocation of the issuer cannot miss the new
-      // context.
+      // Check here that the issuer is not revoked. A concurrent revocation then conflicts with this transaction, and
+      // cannot overlook the new context.
       if cluster.revoked.contains(where: { $0.serial == issuer }) {
         throw WarrenError(.unauthenticated, "your context was revoked; ask an administrator for another")
       }
@@ -59,8 +59,7 @@ package enum ContextRules {
     }
   }
 
-  /// - Parameter context: the context as its certificate describes it, which is stored if the context has no record
-  ///   yet.
+  /// - Parameter context: the details from the caller's certificate. They are stored if the context has no record yet.
   package static func noteUse(
     of context: IssuedContext, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -70,8 +69,8 @@ package enum ContextRules {
     try transaction.put(stored)
   }
 
-  /// - Parameter name: a name, which selects all contexts with that name, or the serial of one context.
-  /// - Returns: the revoked contexts, and any still valid contexts that were issued using a revoked context.
+  /// - Parameter name: a context name, which selects all contexts of that name, or one context's serial number.
+  /// - Returns: the revoked contexts, and the contexts that were issued through them and remain valid.
   package static func revoke(
     _ name: String, withIssued: Bool, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> (revoked: [IssuedContext], remaining: [IssuedContext]) {

@@ -77,7 +77,7 @@ package enum DashboardRules {
     throw WarrenError.invalid(refusal, "--listen \(listen.quoted) is not an address", "write PORT or IP:PORT")
   }
 
-  /// A path is refused, because every other page of the same origin could read a browser's login.
+  /// Rejects a URL with a path, because other pages on the same origin could read the browser's dashboard login.
   private static func validated(proxyURL url: String) throws -> String {
     if url.isEmpty { return url }
     let match = url.wholeMatch(of: /(https:\/\/(?:[A-Za-z0-9.-]{1,200}|\[[0-9A-Fa-f:]{2,45}\])(?::([0-9]+))?)\/?/)

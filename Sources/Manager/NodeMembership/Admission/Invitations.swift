@@ -5,7 +5,7 @@ import Crypto
 package import ManagerCore
 import X509
 
-/// Creates invitations to the dashboard, and exchanges their codes for browser contexts.
+/// Creates invitations to the dashboard, and exchanges an invitation's code for a browser's login certificate.
 package enum Invitations {
   package static let lifetime = Duration.seconds(600)
   package static let loginValidity = Duration.seconds(30 * 86_400)
@@ -41,8 +41,8 @@ package enum Invitations {
     return DashboardLinks(settings, nodes: transaction.view.nodes).login(code: code)
   }
 
-  /// Exchanges an invitation's code for a context. The same transaction removes the invitation, so that only one of two
-  /// concurrent uses can commit.
+  /// Exchanges an invitation's code for a login certificate. The invitation is removed in the same transaction, so a
+  /// code works only once, even with concurrent requests.
   package static func accept(
     code: String, request: CertificateRequest, sealer: SecretSealer, now: Timestamp,
     in transaction: inout StoreTransaction

@@ -62,7 +62,7 @@ package struct NodeAdmission: Sendable {
     }
   }
 
-  /// - Throws: if a running manager has the same address, because nodes that dial one would reach the other.
+  /// - Throws: if a running manager has the same API or Raft address, because peers would then reach the wrong node.
   private static func checkAddresses(of node: ClusterNode, in view: StoreView) throws(WarrenError) {
     for other in view.nodes where other.memberID != 0 && other.state == .ready {
       for (address, theirs, option) in [
@@ -77,7 +77,7 @@ package struct NodeAdmission: Sendable {
     }
   }
 
-  /// Allocates a Raft member ID. IDs are never reused, because an earlier holder may have voted under its ID.
+  /// Allocates a Raft member ID. IDs are never reused, because a former member may already have voted with its ID.
   package static func nextMemberID(for node: ClusterNode, _ transaction: inout StoreTransaction) throws -> UInt64 {
     guard var cluster = transaction.view.cluster else { throw noAuthority }
     if node.description.featureLevel < cluster.featureLevel {
@@ -104,8 +104,8 @@ package struct NodeAdmission: Sendable {
         peer, request: request, stored: view.node(peer.identity.node), standing: view.standing)
       if var node = view.node(grant.identity.node) {
         (node.keys, node.keysSince) = (grant.keys, view.cluster?.restoration?.at)
-        // Record the authority of the presented certificate, not of the new one. The response may be lost, and the node
-        // would then be locked out when the old authority is dropped.
+        // Count the node as switched to the new authority only when it presents a certificate from that authority.
+        // Issuing one is not enough: if the response were lost, dropping the old authority would lock the node out.
         if authority.trust.hasSigned(peer.certificate) { node.authority = authority.pin.text }
         if asNewMember { node.memberID = try Self.newMemberID(of: node, &transaction) }
         try transaction.put(node)
@@ -157,8 +157,7 @@ package struct NodeAdmission: Sendable {
 
   /// Revokes a certificate by its serial number.
   package func revoke(serial: String, subject: String, expiresAt: Timestamp?) async throws {
-    // A serial has 20 random bytes, printed without leading zeros. A partial serial is refused, as it would revoke
-    // nothing.
+    // A serial number is 20 random bytes in hex, without leading zeros. Reject a shortened one, which matches nothing.
     let isSerial = (36...40).contains(serial.utf8.count) && serial.allSatisfy { "0123456789abcdef".contains($0) }
     guard isSerial else {
       throw WarrenError(

@@ -3,10 +3,10 @@ import ClusterSecurity
 package import ClusterStore
 package import X509
 
-/// Stores facts that only conditions read. Older managers keep them as unknown fields, so they need no feature level.
+/// Stores facts that are only used to detect problems. No feature level is needed: older managers keep unknown fields.
 package enum NodeReports {
   private static let mostContexts = 100
-  /// A context with a shorter validity is meant to expire, so its expiry raises no condition.
+  /// A client certificate that is valid for less than this is meant to expire, so its expiry is not reported.
   private static let shortestWatchedContext = Duration.seconds(30 * 86_400)
 
   /// Stores a node's faults, within size limits. Writes nothing if they are unchanged.
@@ -31,7 +31,7 @@ package enum NodeReports {
     if node != transaction.view.node(id) { try transaction.put(node) }
   }
 
-  /// Records a context's expiry, replacing any context of the same name that expires earlier.
+  /// Records when a client certificate expires. For each context name, only the latest expiry is kept.
   package static func record(context name: String, _ certificate: Certificate, in transaction: inout StoreTransaction)
     throws
   {

@@ -35,8 +35,8 @@ package struct ClockGuard: Service {
 }
 
 extension RaftOverview {
-  /// Returns a message if the member's clock is wrong: a majority of the voters' clocks differ from it in the same
-  /// direction, by more than certificates tolerate.
+  /// Returns a message if the member's clock is wrong. That is the case if a majority of the voters are all ahead of
+  /// it, or all behind it, by more than certificate validation tolerates.
   /// - Parameter now: the time on this manager's clock.
   package func clockProblem(of member: MemberID, now: Timestamp) -> String? {
     let times = clocks.merging([own: now]) { $1 }

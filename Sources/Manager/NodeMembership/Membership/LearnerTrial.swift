@@ -1,9 +1,9 @@
 import Consensus
 import Raft
 
-/// Decides which learners may become voters: those that were reachable and up to date at every check for long enough.
-/// An unstable or lagging voter would make the cluster lose its quorum at the next failure. Pure; the leader checks at
-/// steady intervals.
+/// Decides which learners may become voters. A learner must be reachable and up to date in enough consecutive checks,
+/// because an unstable or lagging voter would cost the cluster its quorum at the next failure. This type does no I/O:
+/// the leader calls `look` at a fixed interval.
 struct LearnerTrial {
   /// A learner that lags by at most this many entries counts as up to date.
   static let smallLag: UInt64 = 250

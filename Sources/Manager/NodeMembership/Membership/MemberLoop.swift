@@ -5,8 +5,8 @@ import Logging
 package import ManagerCore
 package import Raft
 
-/// The leader's loop that keeps the Raft members in line with the store's managers, and records which managers are
-/// down.
+/// A loop on the leader that makes the Raft membership match the managers in the store. It also records which managers
+/// are down.
 package struct MemberLoop {
   let loops: LoopContext
   let log: RaftMember
@@ -82,7 +82,7 @@ package struct MemberLoop {
     }
   }
 
-  /// Marks a manager-only node as up or down from Raft's traffic, because it has no worker session to show that.
+  /// Marks a manager as up or down based on its Raft traffic. Used for managers that have no worker, and so no session.
   private func note(_ manager: ClusterNode, _ overview: RaftOverview, leading: Duration) async throws {
     let isRestarting = manager.restartTimeLeft(at: store.now()) > .zero
     let grace = isRestarting ? OrderedRestart.limit + downAfter : downAfter
@@ -113,7 +113,7 @@ extension RaftOverview {
   }
 
   func hasMember(_ member: MemberID) -> Bool {
-    // During a membership change, any ID may still belong to the old or the new configuration.
+    // While a membership change is in progress, assume that the member is in the old or the new configuration.
     isChangingMembers || configuration.voters.contains(member) || configuration.learners.contains(member)
   }
 }

@@ -2,11 +2,11 @@ import ClusterModel
 import Consensus
 import Raft
 
-/// Chooses the leader's next step towards making the store's managers the Raft members. Each step is derived from the
-/// current state, so a crash or a change of leader in between does no harm. Pure.
+/// Chooses the next membership change that brings the Raft members closer to the managers in the store. Each step
+/// depends only on the current state, so a crash or a leader change between steps does no harm.
 ///
-/// A new manager starts as a learner, which counts in no quorum, and becomes a voter once it has passed its
-/// `LearnerTrial`.
+/// A new manager starts as a learner, which does not count towards the quorum. It becomes a voter once it has passed
+/// its `LearnerTrial`.
 struct MemberPlan {
   enum Step: Equatable {
     case change(ConfigurationChange)
@@ -21,11 +21,11 @@ struct MemberPlan {
   /// The learners that have passed their trial, and may become voters.
   var proven: MemberSet = []
   var overview: RaftOverview
-  /// How long this manager has led. A member's silence before that time does not count.
+  /// How long this manager has been the leader. A member is never counted as absent for longer than this.
   var leading = Duration.zero
 
-  /// A voter that is absent for longer than this is demoted to a learner, if the cluster can then tolerate more
-  /// failures.
+  /// A voter that has been absent for this long is demoted to a learner, provided that the demotion lets the cluster
+  /// tolerate more failures.
   static let autopilotPatience = Duration.seconds(300)
 
   private var voters: MemberSet { overview.configuration.voters }

@@ -11,7 +11,7 @@ package struct MembershipRules {
   private static let ports: Set<UInt16> = [OwnPort.api.port, OwnPort.raft.port]
 
   let view: StoreView
-  /// The leader's overview, because only the leader knows which members are reachable.
+  /// The state of the Raft members. It must come from the leader, since only the leader knows which are reachable.
   let overview: RaftOverview
 
   package init(view: StoreView, overview: RaftOverview) {

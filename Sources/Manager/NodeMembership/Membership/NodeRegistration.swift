@@ -30,21 +30,21 @@ package enum NodeRegistration {
     {
       node.orderedRestart = nil
     }
-    // Only an announcement from a restarted daemon ends the reboot. The old daemon may also register again if the
-    // leader changes.
+    // The reboot is over only when a restarted daemon registers. Registration alone is no proof, because the old daemon
+    // also registers again after a leader change.
     if node.isRebooting, !announced.isRebooting { node.orderedRestart = nil }
     return node
   }
 
-  /// Whether the daemon has restarted in its new role, judged by the Raft member that it runs. The certificate cannot
-  /// show that, because a daemon renews it before restarting and may open a session in between.
+  /// Whether the daemon has restarted in its new role, as shown by the Raft member ID that it announces. Its
+  /// certificate is no proof: a daemon renews that before it restarts, and may open a session in between.
   private static func runsInRole(_ announced: ClusterNode, of stored: ClusterNode) -> Bool {
     announced.memberID == (stored.isManager ? stored.memberID : 0)
   }
 
-  /// Returns the other workers to mark as ready when one worker returns after all were down, as after a partition or a
-  /// power cut. Workers whose tasks may still be running then get the same grace period as after a change of leader,
-  /// before their tasks move to the worker that returned.
+  /// Returns the workers to mark as ready when `arrived` is the first to return after all workers were down, as in a
+  /// partition or a power cut. These are the workers whose tasks may still be running. Marking them gives them the same
+  /// grace period as after a leader change, before their tasks are moved to `arrived`.
   package static func expected(with arrived: ClusterNode?, in view: StoreView) -> [ClusterNode] {
     guard let arrived, arrived.state == .down else { return [] }
     let others = view.nodes.filter { $0.isWorker && $0.id != arrived.id }
@@ -65,10 +65,9 @@ package enum NodeRegistration {
     return node
   }
 
-  /// Ends the wait for a rebooting node once its deadline has passed. The node then counts as lost, like any node that
-  /// is down.
-  /// - Parameter leading: how long this manager has led. If the whole site was off, the other nodes may still be
-  ///   booting.
+  /// Stops waiting for a rebooting node once its deadline has passed. The node then counts as lost.
+  /// - Parameter leading: how long this manager has been the leader. A new leader keeps waiting, because after an
+  ///   outage of the whole site the other nodes may still be booting.
   package static func awaitingReboot(_ stored: ClusterNode, now: Timestamp, leading: Duration) -> ClusterNode {
     guard stored.isRebooting, let deadline = stored.orderedRestart?.deadline else { return stored }
     var node = stored

@@ -4,10 +4,10 @@ import Consensus
 import Orchestration
 
 package enum NodeRemoval {
-  /// Removes a node and its tasks, so that they are planned again elsewhere. Completed jobs are kept, so that they do
-  /// not run again. The node's keys are recorded as removed.
+  /// Removes a node and its tasks, which are then rescheduled elsewhere. The tasks of completed jobs are kept, so that
+  /// the jobs do not run again. The node's keys are recorded as removed.
   package static func removeNode(_ node: ClusterNode, in transaction: inout StoreTransaction) throws {
-    // Beyond this budget, which holds thousands of tasks, completed jobs are removed too and will run again.
+    // The budget allows keeping thousands of tasks. Any further completed jobs are removed, and so will run again.
     var budget = TransactionBudget(bytes: maximumCommandSize / 2)
     for var task in transaction.view.tasks(onNode: node.id) {
       if task.isDone, budget.take(task) {
@@ -28,8 +28,8 @@ package enum NodeRemoval {
     try transaction.put(cluster)
   }
 
-  /// Whether a scale-down still has to remove a higher slot than this task's slot. The planner knows a slot only by its
-  /// tasks, so if this task were removed, the planner would keep the higher slot and its data instead.
+  /// Whether the task's slot should survive a pending scale-down. The planner sees a slot only while it has a task. If
+  /// this task were deleted, the planner would keep a higher slot and its data instead of this slot.
   private static func isOutnumbered(_ task: ClusterTask, in view: StoreView) -> Bool {
     guard task.desiredState != .remove, task.run == nil,
       let replicas = view.service(task.serviceID)?.spec.mode.replicas,

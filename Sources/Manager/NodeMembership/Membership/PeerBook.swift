@@ -44,7 +44,7 @@ package final class PeerBook: Sendable {
     package var nodeID: NodeID { NodeID(node) }
   }
 
-  /// An address that a member announced for itself, which is used until the store has a new address for that member.
+  /// A new address that a member has announced. It overrides the stored address until the stored address changes.
   private struct Announcement {
     var address: HostPort
     var instead: String
@@ -60,7 +60,7 @@ package final class PeerBook: Sendable {
   private let file: PrivateFile
   private let logger: Logger
   private let state: NIOLockedValueBox<State>
-  /// The queue that writes the file, so that callers which carry Raft's messages never wait for the disk.
+  /// The file is written on this queue, so that the threads that handle Raft messages never wait for the disk.
   let writer = DispatchQueue(label: "warren.managers")
 
   /// - Throws: `dataLoss` when the file cannot be read.
@@ -128,13 +128,13 @@ package final class PeerBook: Sendable {
     }
   }
 
-  /// Adopts the store's list, which must not be older than in the previous call. Returns once the file is written.
+  /// Adopts the list of managers in `nodes`. Calls must pass store states in order. Returns once the file is written.
   /// - Parameter former: the managers from before a recovery or restore.
   func update(from nodes: some Sequence<ClusterNode>, former: [Cluster.FormerManager] = []) {
     let stored = nodes.compactMap(Entry.init).sorted(on: \.member)
     if stored.isEmpty { return }
-    // Skip a former manager whose address a current manager uses, so that the current manager is not told that it was
-    // superseded.
+    // Former managers are told that they were superseded. Skip any whose address now belongs to a current manager,
+    // which would otherwise receive that message.
     let former = former.filter { gone in !stored.contains { $0.raftAddress == gone.raftAddress } }
     state.withLockedValue { state in
       let isNews = state.former != former
@@ -194,8 +194,8 @@ package struct PeerBookKeeper: Service {
 
   package func run() async throws {
     await cancelWhenGracefulShutdown {
-      // Wait until the store has caught up, because until then the book is more recent. The barrier waits for a leader
-      // by itself; the sleep only avoids a busy loop if the log fails at once.
+      // Wait until the store has caught up, because until then the `PeerBook` is more recent. `readBarrier` itself
+      // waits for a leader. The sleep only avoids a busy loop if the call fails immediately.
       while !Task.isCancelled, (try? await log.readBarrier()) == nil { try? await Task.sleep(for: .seconds(1)) }
       await store.follow([.node]) { book.update(from: $0.nodes, former: $0.cluster?.formerManagers ?? []) }
     }

@@ -7,7 +7,7 @@ package import WarrenAPI
 import WarrenProto
 
 extension Backup {
-  /// - Parameter term: the current Raft term, in which a log that is restored from this backup continues.
+  /// - Parameter term: the current Raft term. A log that is restored from this backup continues in this term.
   package init(
     _ view: StoreView, term: Term, madeBy node: NodeID, version: String, at now: Timestamp, keys: SealingKeyring
   ) throws {

@@ -3,9 +3,9 @@ package import ClusterStore
 import DataRules
 import Protection
 
-/// Adapts a refounded state for `cluster restore --from`, where the machines are lost with their data. Pure.
+/// Adjusts the state that `Refounding` produced for `cluster restore --from`, when machines and their data are lost.
 package struct MachineLoss: Sendable {
-  /// The node of the machine on which the cluster is being restored.
+  /// The node on which the cluster is being restored.
   let node: ClusterNode
   /// Whether the workers have survived, so that only the managers are lost.
   let keepsWorkers: Bool
@@ -17,11 +17,11 @@ package struct MachineLoss: Sendable {
     self.request = request
   }
 
-  /// Whether the machine being restored to is an existing worker of the cluster, and so still has its data.
+  /// Whether the restore runs on a surviving worker of the cluster, which still has its data.
   private func isSurvivor(in before: StoreView) -> Bool { keepsWorkers && before.node(node.id)?.isManager == false }
 
-  /// Returns the node that the new machine replaces: the one with its name, or else the former manager with the most
-  /// data. A worker with a different name is never replaced, since it may return.
+  /// Returns the old node that the new machine replaces: the node of the same name, or else the former manager with the
+  /// most volumes. A worker with a different name is never chosen, because it may come back.
   package func predecessor(in before: StoreView) -> ClusterNode? {
     guard node.isWorker, !isSurvivor(in: before) else { return nil }
     let rank = { (old: ClusterNode) in (before.volumes.count { $0.nodeID == old.id }, old.id) }
@@ -61,7 +61,7 @@ package struct MachineLoss: Sendable {
     return view
   }
 
-  /// The services that cannot run on the new machine, each with the constraint that excludes it.
+  /// Lists the services that cannot run on the new machine, each with the placement constraint that the machine fails.
   package func excludedServices(in view: StoreView) -> [String] {
     guard !keepsWorkers, node.isWorker else { return [] }
     let own = view.node(node.id) ?? node
@@ -90,8 +90,8 @@ package struct MachineLoss: Sendable {
     view.rewrite(record)
   }
 
-  /// Makes the new machine the successor of the old node: transfers its labels, records and pins, and rewrites the
-  /// constraints that name it.
+  /// Transfers the old node's labels, volume records and pinned slots to the new machine, and rewrites the placement
+  /// constraints that name the old node.
   private func succeed(_ old: ClusterNode, in view: inout StoreView) {
     var own = view.node(node.id) ?? node
     own.meta = old.meta
@@ -108,7 +108,7 @@ package struct MachineLoss: Sendable {
       return constraint.key == .id ? "\(RelativePaths.constraint)\(own.id)" : text
     }
     for var service in view.services {
-      // Every revision is rewritten in place, because a rollback could otherwise return to the node that is gone.
+      // Rewrite the earlier revisions too, or a rollback could tie the service to the lost node again.
       service.pins = service.pins.mapValues { $0 == old.id ? own.id : $0 }
       service.spec.task.placement.constraints = service.spec.task.placement.constraints.map(rewrite)
       for (index, revision) in service.revisions.enumerated() {
@@ -128,7 +128,7 @@ package struct MachineLoss: Sendable {
       if !record.isPath, record.name.hasSuffix("@\(old.id)") {
         record.name = "\(record.name.dropLast(old.id.rawValue.count))\(own.id)"
       }
-      // If a removed node had the new node's name, it may have left a record with the same name.
+      // Skip the record if its new name is taken. An earlier node with the new node's name may have left such a record.
       let isTaken = view.volumes.contains { $0.id != record.id && $0.backupName == record.backupName }
       if !isTaken { view.rewrite(record) }
     }

@@ -4,10 +4,10 @@ import ManagerCore
 import Orchestration
 import Raft
 
-/// Computes a cluster's state for continuing under a single manager, from that manager's log or from a backup. Pure.
+/// Computes the state with which a cluster restarts under a single manager, from that manager's log or from a backup.
 ///
-/// The cluster keeps its authority, tokens, services, secrets and workers. Its managers form a new Raft group with
-/// member IDs higher than any before, so every node that knows of the new group ignores the old managers.
+/// The cluster keeps its CA, tokens, services, secrets and workers. The manager founds a new Raft group whose member
+/// IDs are higher than all earlier ones, so every node that knows of the new group ignores the old managers.
 package struct Refounding: Sendable, Equatable {
   /// The manager that founds the new group.
   package var manager: NodeID
@@ -17,8 +17,8 @@ package struct Refounding: Sendable, Equatable {
   /// When the backup was made; nil if the state comes from the manager's own log.
   package var backup: Timestamp?
 
-  /// How far the log index jumps ahead, to skip any entries that were written after this state. Object versions are log
-  /// indexes, and must never be reused.
+  /// How far the log index is advanced, to get past any entries that the old cluster wrote after this state. Object
+  /// versions are log indexes, so an index must never be reused.
   private static let gap: LogIndex = 1_000_000
 
   package init(manager: NodeID, runsContainers: Bool, now: Timestamp, backup: Timestamp? = nil) {
@@ -28,9 +28,9 @@ package struct Refounding: Sendable, Equatable {
     self.backup = backup
   }
 
-  /// Returns the member ID of the new group's founder: the current time, because IDs may have been assigned after this
-  /// state was written. The ID exceeds every known one even if the clock is wrong. It is in milliseconds, so that if
-  /// two groups are founded in the same second, the later group still fences the earlier one. Earlier versions used
+  /// Returns the founder's member ID, which must exceed all earlier IDs, even those assigned after this state was
+  /// saved. It is therefore the current time, or a value above every known ID if the clock is behind. The unit is
+  /// milliseconds, so that of two groups founded in the same second the later one still wins. Earlier versions used
   /// seconds, which give lower IDs.
   package func founder(of view: StoreView) -> UInt64 {
     let known = view.nodes.map(\.memberID).max() ?? 0
@@ -38,7 +38,7 @@ package struct Refounding: Sendable, Equatable {
     return max(least, UInt64(clamping: now.nanosecondsSinceEpoch / 1_000_000))
   }
 
-  /// Returns the managers that the cluster continues without.
+  /// Returns the other managers, which the new Raft group leaves out.
   package func givenUp(in view: StoreView) -> [ClusterNode] {
     view.nodes.filter { $0.id != manager && $0.holdsLog }.sorted(on: \.id)
   }
@@ -58,8 +58,8 @@ package struct Refounding: Sendable, Equatable {
     }
     if var own = before.node(manager) {
       if backup != nil {
-        // The restored machine may not be the machine that had this name before, so fence the old machine in case it
-        // returns.
+        // The restore may run on a different machine that has taken this node's name. List the old machine as a former
+        // manager, so that it is rejected if it comes back.
         if own.memberID != 0 {
           cluster.formerManagers.append(
             Cluster.FormerManager(node: own.id, memberID: own.memberID, raftAddress: own.raftAddress))
@@ -75,8 +75,8 @@ package struct Refounding: Sendable, Equatable {
     for node in others { view.remove(node) }
     (cluster.founder, cluster.lastMemberID) = (number, number)
     if let backup {
-      // A worker that has been away since an earlier restore may have a certificate from before that restore. For the
-      // other workers, only keys issued after the backup are unknown.
+      // If a worker has renewed its keys since the previous restore, only keys issued after this backup are unknown. A
+      // worker that has been offline since that restore may still have an older certificate, so leave it unchanged.
       let earlier = cluster.restoration
       for var node in view.nodes where node.keysSince != nil && node.keysSince == earlier?.at {
         node.keysSince = backup
@@ -115,7 +115,7 @@ package struct Refounding: Sendable, Equatable {
     return view
   }
 
-  /// Whether any node may hold data. A task that had not started counts too, because its image may have a VOLUME.
+  /// Whether any node may hold data. A task that may have started since the backup counts: its image may have a VOLUME.
   private func mayHaveData(_ view: StoreView) -> Bool {
     let usesVolumes = !view.volumes.isEmpty || view.services.contains { !$0.volumeSources.isEmpty }
     return usesVolumes || view.tasks.contains { $0.isMeantToRun && mayHaveStartedSinceBackup($0) }
@@ -123,8 +123,8 @@ package struct Refounding: Sendable, Equatable {
 
   private func mayHaveStartedSinceBackup(_ task: ClusterTask) -> Bool { backup != nil && task.status.state < .starting }
 
-  /// Decides which workers to wait for. Waiting is needed only when restoring a backup, because a manager's own state
-  /// is nearly current.
+  /// Decides which workers must report their data. A restore from a backup waits for all workers. A recovery from a
+  /// manager's own log, which is nearly current, waits only for the workers that an unfinished restore still awaits.
   private func dataRecovery(of view: StoreView) -> DataRecovery {
     let workers = Set(view.dataNodes.map(\.id))
     let changes = view.tasks.map(\.meta) + view.services.map(\.meta) + view.volumes.map(\.meta) + view.nodes.map(\.meta)
@@ -138,7 +138,7 @@ package struct Refounding: Sendable, Equatable {
     return recovery
   }
 
-  /// Drops the runs that were still due in this state, because they may have run since.
+  /// Drops the one-off and scheduled runs that had not started in this state, because they may have run since.
   private func forgetDueRuns(in view: inout StoreView) {
     for task in view.tasks where task.run != nil && task.status.state <= .assigned { view.remove(task) }
     for var service in view.services where service.scheduleState.nextRunAt != nil {

@@ -4,7 +4,7 @@ import Consensus
 package import Raft
 package import RaftStorage
 
-/// The cluster's state outside a running manager.
+/// Reads and writes the cluster's state while no manager is running on it.
 package enum StoredState {
   /// Returns the state of a closed log: its snapshot and all later entries, whether or not they are known to be
   /// committed.

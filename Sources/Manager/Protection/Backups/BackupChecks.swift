@@ -6,7 +6,7 @@ import Restic
 
 /// Decides when a destination is checked, and tracks known damage to its data. Pure.
 enum BackupChecks {
-  /// The part of the data that is due to be read: one part a day, or everything if the period is under two days.
+  /// Returns the part of the repository that is due for verification. There is one part per day of `verifyEvery`.
   static func dueSubset(at destination: BackupDestination, now: Timestamp, in view: StoreView) -> Restic.Subset? {
     guard destination.verifyEvery > .zero else { return nil }
     let parts = min(max(Int(destination.verifyEvery / .seconds(86_400)), 1), Restic.Subset.mostParts)
@@ -22,7 +22,7 @@ enum BackupChecks {
     return Restic.Subset(read + 1, of: parts)
   }
 
-  /// Records damage, and restarts the cycle of reads, so that only a full read of the data can clear the damage.
+  /// Records damage, and restarts verification from the first part. Only rereading all data clears the damage.
   static func noteDamage(
     _ text: String, at destination: BackupDestination.ID, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -47,8 +47,8 @@ enum BackupChecks {
     progress.partReadAt = start
     if subset.number == subset.parts {
       progress.allReadAt = start
-      // Keep damage that was found after this read began: a restore may have found the damage in data that this check
-      // had already read.
+      // Clear the damage only if it was found before this read began. A restore may since have found damage in data
+      // that this check had already read.
       if record.damage.map({ $0.foundAt <= start }) == true { record.damage = nil }
     }
     record.progress = progress

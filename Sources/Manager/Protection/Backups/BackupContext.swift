@@ -8,7 +8,7 @@ package import WarrenAPI
 
 package struct BackupContext: Sendable {
   package typealias Report = @Sendable (BackupProgress) async throws -> Void
-  /// Writes the archive of an image from a node that has it.
+  /// Fetches an image from a node that has it, and writes it as an archive.
   package typealias ImageExport = @Sendable (ImageRecord, ArchiveWriter) async throws -> Void
 
   let store: ClusterStore
@@ -57,7 +57,7 @@ package struct BackupContext: Sendable {
     try await store.update { try BackupChecks.noteDamage(text, at: destination.id, now: store.now(), in: &$0) }
   }
 
-  /// Serialises the checks, prunes and repairs of a destination, since each would mistake another's work for damage.
+  /// Runs one check, prune or repair per destination at a time, since concurrent changes would look like damage.
   func maintaining<Value>(_ destination: BackupDestination, _ work: () async throws -> Value) async throws -> Value {
     while !maintained.withLockedValue({ $0.insert(destination.id).inserted }) {
       try await Task.sleep(for: .milliseconds(200))

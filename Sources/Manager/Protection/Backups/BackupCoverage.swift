@@ -28,7 +28,7 @@ struct BackupCoverage {
     var policy: BackupPolicy? { ofMount ?? ofService }
   }
 
-  /// The data, sorted by name. Volumes that have never had data are left out.
+  /// The volumes and paths, sorted by name. Volumes that have never had data are left out.
   private(set) var entries: [Entry] = []
 
   /// - Parameter node: limits the entries to this node; nil for all nodes.
@@ -43,14 +43,14 @@ struct BackupCoverage {
     assignGroups(in: view)
   }
 
-  /// Whether an awaited node may have newer data, so that a backup now would make stale data the newest snapshot.
+  /// Whether a node that has not reported since a restore may have newer data. A backup would then save stale data.
   private static func mayBeOutdated(_ volume: ClusterVolume, in view: StoreView) -> Bool {
     guard view.isOpen(volume) else { return false }
     let tree = [volume] + view.volumes.filter { $0.isInside(volume) }
     return !view.tasks(using: tree).contains { $0.isMeantToRun && !$0.awaitsVerification }
   }
 
-  /// The data with `backup: false`.
+  /// The volumes and paths that are configured with `backup: false`.
   var optedOut: Set<VolumeID> { Set(entries.filter { $0.item.policy.method == .off }.map(\.item.volume.id)) }
 
   func covered(by destination: BackupDestination) -> [Entry] {
@@ -60,7 +60,7 @@ struct BackupCoverage {
   private static func uses(by tasks: [ClusterTask], in view: StoreView) -> [VolumeID: [Use]] {
     var uses: [VolumeID: [Use]] = [:]
     for task in tasks.sorted(by: { ($0.serviceName, $0.id) < ($1.serviceName, $1.id) }) where !task.isOneOff {
-      // An ended task counts too, since a job has no other task between its runs.
+      // Count ended tasks of the current revision too, because a job has only ended tasks between its runs.
       guard let service = view.service(task.serviceID),
         task.revision == service.revision || !task.status.state.isTerminal
       else { continue }
@@ -112,7 +112,7 @@ struct BackupCoverage {
   /// Groups the data that must be copied at the same moment. A group is named after its first member.
   private mutating func assignGroups(in view: StoreView) {
     var records = view.volumes.indexed(by: \.id)
-    // Use the computed policies, because the stored ones may lag behind the services.
+    // Use the policies just computed, because the stored `inheritedBackup` may be out of date.
     for entry in entries { records[entry.item.volume.id]?.inheritedBackup = entry.inherited }
     lazy var graph = DataGraph(services: view.services, records: Array(records.values), nodes: view.nodes)
     var groups: [VolumeID: String] = [:]

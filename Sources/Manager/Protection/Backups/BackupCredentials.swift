@@ -7,9 +7,9 @@ import WarrenAPI
 import WarrenProto
 
 package struct BackupCredentials: Sendable {
-  /// The credentials that open both repositories. They never leave the managers.
+  /// The credentials for both the cluster-state repository and the volume repository. They never leave the managers.
   package let owner: BackupAccess
-  /// The credentials for nodes, which open only the repository of volumes.
+  /// The credentials that are sent to nodes. They open only the volume repository.
   package private(set) var node: BackupAccess
 
   package init(owner: BackupAccess, nodePassword: String) {

@@ -29,7 +29,7 @@ extension BackupDestination {
     try validate(in: view)
   }
 
-  /// The schedule of drills, or nil if there is none.
+  /// The schedule of restore drills, or nil if there is none.
   var drills: JobSchedule? {
     var drills = schedule
     drills.expression = drillSchedule

@@ -54,7 +54,7 @@ package struct BackupLoops: Sendable {
     }
   }
 
-  /// Repeats `work` while there are destinations, so that a cluster without any sets no timer.
+  /// Repeats `work` only while a backup destination exists, so that a cluster without backups runs no timer.
   private func repeating(_ name: String, _ work: () async throws -> Void) async {
     await LeaderLoop(name, in: loops).run(wakingOn: [.backupDestination]) {
       if store.view.backupDestinations.isEmpty { return .done }
@@ -64,14 +64,14 @@ package struct BackupLoops: Sendable {
   }
 
   private func collectRecords() async throws {
-    // Align the records here too, because the end of a task can change which data is backed up.
+    // Refresh the set of backup records here too, because a task that ends can change which data is backed up.
     try await store.update(in: loops.term) { try BackupRecords.alignBackups(in: &$0) }
     let before = store.view.backupRecords
     await withDiscardingTaskGroup { group in
       for node in Set(before.compactMap { store.view.volume(VolumeID($0.subject))?.nodeID }) {
         // Only workers of 0.3.0 are polled. Later ones report on their session.
         guard store.view.featureLevel(of: node) < .verification else { continue }
-        // Errors are ignored: the volumes of a node that does not answer show as overdue.
+        // Ignore errors. If a node does not answer, the backups of its volumes are shown as overdue.
         group.addTask { try? await collect(from: node, unchangedSince: before) }
       }
     }

@@ -31,8 +31,8 @@ extension StoreView {
 }
 
 package enum BackupPlans {
-  /// The node's plans. A node gets a destination's credentials only while it has something to back up there. A
-  /// destination whose credentials cannot be unsealed is left out; the backup of the state reports that error.
+  /// Returns a backup plan for each destination that the node has data for, so the node gets no other credentials.
+  /// Omits a destination whose credentials cannot be decrypted; the backup of the cluster state reports that error.
   package static func backupPlans(of node: NodeID, sealer: SecretSealer, in view: StoreView) -> [BackupPlan] {
     guard !view.backupDestinations.isEmpty, view.featureLevel(of: node) >= .safeguards else { return [] }
     let coverage = BackupCoverage(view, on: node)
@@ -50,7 +50,7 @@ package enum BackupPlans {
     plan.destination.sealedCredentials = []
     plan.generation = view.cluster?.backupGeneration ?? ""
     plan.items = items.map { item in
-      // Clear the fields that change with every new task, or the plan would be sent and journaled again each time.
+      // Clear the fields that change with every new task. Otherwise each new task would resend the plan to the node.
       var item = item
       item.volume.meta = Meta(version: 0, createdAt: item.volume.meta.createdAt, updatedAt: .epoch)
       item.volume.bindings = 0
@@ -62,7 +62,7 @@ package enum BackupPlans {
 }
 
 extension Cluster {
-  /// See `BackupSnapshot.generation`.
+  /// Distinguishes a restored cluster's snapshots from those of the original cluster. Empty if never restored.
   package var backupGeneration: String { restoration.map { "\($0.at.nanosecondsSinceEpoch / 1_000_000)" } ?? "" }
 }
 

@@ -7,7 +7,7 @@ enum BackupPruning {
   /// How long a damaged snapshot is kept after a repair, so that its readable files can still be restored.
   static let damagedPeriod = Duration.seconds(7 * 86_400)
 
-  /// Pruning locks the repository, so it waits until the nodes have been quiet for a while.
+  /// Whether to prune now. Pruning locks the repository, so it is due only after a pause in the nodes' backups.
   static func isPruningDue(at destination: BackupDestination.ID, now: Timestamp, in view: StoreView) -> Bool {
     let pruning = view.backupRecord(BackupRecord.pruning, at: destination)
     let records = view.backupRecords.filter { $0.destinationID == destination && $0.subject != BackupRecord.check }
@@ -22,9 +22,9 @@ enum BackupPruning {
     return hasNews || BackupTiming.isRetryDue(pruning, now: now)
   }
 
-  /// The snapshots to remove. The retention policy applies only to snapshots that this cluster made since its last
-  /// restore, and only for volumes that are still backed up. A series is keyed by volume id, so reusing a name starts a
-  /// new series.
+  /// Returns the snapshots to remove. The retention policy applies only to snapshots that this cluster made since its
+  /// last restore, and only to volumes that are still backed up. It applies per volume id, so a new volume with an old
+  /// name is counted separately.
   static func expired(
     of snapshots: [BackupSnapshot], at destination: BackupDestination.ID, now: Timestamp, in view: StoreView
   ) throws(WarrenError) -> [BackupSnapshot] {
@@ -37,7 +37,7 @@ enum BackupPruning {
     let expired = Dictionary(grouping: own) { $0.volumeID?.rawValue ?? BackupRecord.state }.flatMap { subject, series in
       retention.expired(of: series, lastGood: view.backupRecord(subject, at: destination).snapshotID, now: now)
     }
-    // If one volume of a service keeps failing, keep the other volumes' snapshots that match its last good backup.
+    // Keep all snapshots taken together with a volume's last good one, in case that volume's backups keep failing.
     let lastGood = Set(view.backupRecords.map(\.snapshotID))
     let moments = Set(own.filter { $0.members > 1 && lastGood.contains($0.id) }.map(\.moment))
     let damaged = replacedDamaged(of: snapshots, in: view).filter { now - ($0.markedDamagedAt ?? now) > damagedPeriod }
@@ -45,7 +45,7 @@ enum BackupPruning {
     let removed = expired.filter { !moments.contains($0.moment) && !held.contains($0.id) } + damaged
     let removedIDs = Set(removed.map(\.id))
     let needed = Set(snapshots.filter { !removedIDs.contains($0.id) }.flatMap(\.images))
-    // Unneeded images are kept for a day, because an image is saved before the state that refers to it.
+    // Keep an unreferenced image for a day, because an image is saved before the cluster state that refers to it.
     let images = snapshots.filter { $0.kind == .image && $0.cluster == view.cluster?.id }.filter { image in
       let isOld = now - image.time > .seconds(86_400)
       let isInUse = needed.contains(image.shortID) || lastGood.contains(image.id)
@@ -54,7 +54,7 @@ enum BackupPruning {
     return removed + images
   }
 
-  /// The ids of the snapshots that the restore command of a failed update would choose.
+  /// The ids of the snapshots that are needed to restore the data from before a recently failed update.
   private static func heldByUpdates(
     _ snapshots: [BackupSnapshot], at destination: BackupDestination.ID, now: Timestamp, in view: StoreView
   ) -> Set<String> {
@@ -78,15 +78,15 @@ enum BackupPruning {
 }
 
 extension BackupSnapshot {
-  /// Compares ids, since a volume keeps its id when it moves, and a new volume with an old name has different data.
+  /// Compares volume ids, not names: a moved volume keeps its id, and a new volume may reuse an old name.
   fileprivate func isOfSameData(as other: BackupSnapshot) -> Bool {
     volumeID == other.volumeID && (volumeID != nil || name == other.name)
   }
 }
 
 extension StoreView {
-  /// A running restore or drill. Pruning waits for such an operation, because the operation takes no repository lock
-  /// and may need an expired snapshot.
+  /// An unfinished restore or restore drill, if any. Pruning must wait for it, because it takes no repository lock and
+  /// may be reading an expired snapshot.
   package var operationReadingBackups: ClusterOperation? {
     operations.first { [.restoreBackup, .drill].contains($0.kind) && !$0.isFinished }
   }

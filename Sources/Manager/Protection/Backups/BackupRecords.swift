@@ -3,8 +3,8 @@ package import ClusterStore
 import DataRules
 
 package enum BackupRecords {
-  /// Creates a backup record for each covered volume, and removes stale records. A new record's age shows when the
-  /// first backup is overdue. Also stores in each volume the policy that it inherits from its services.
+  /// Creates a record for each volume that is backed up, and removes stale records. The first backup's deadline counts
+  /// from the record's creation. Also stores in each volume the policy that it inherits from its services.
   static func alignBackups(in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let isUsed =
@@ -29,8 +29,8 @@ package enum BackupRecords {
     for record in wanted where transaction.view.backupRecords[record.id] == nil { try transaction.put(record) }
   }
 
-  /// Stores the outcome of an attempt. If the node knows of no successful backup, as after a move, the stored success
-  /// is kept.
+  /// Stores the outcome of a backup attempt. If the report has no successful backup, for example because the volume has
+  /// just moved to that node, the stored success is kept.
   static func report(_ reported: BackupRecord, in transaction: inout StoreTransaction) throws {
     guard let stored = transaction.view.backupRecords[reported.id] else { return }
     var record = stored
@@ -54,12 +54,12 @@ package enum BackupRecords {
     // Ignore a late report of damage that was found before the last full read of the data.
     let check = transaction.view.backupRecord(BackupRecord.check, at: record.destinationID)
     if let read = check.progress?.allReadAt, damage.foundAt < read { return }
-    // The node's clock may be ahead, and damage with a time in the future would outlast its repair.
+    // Cap the time, since the node's clock may be ahead. Damage dated in the future would not be cleared by a repair.
     let foundAt = min(damage.foundAt, stored.meta.updatedAt)
     try BackupChecks.noteDamage(damage.text, at: record.destinationID, now: foundAt, in: &transaction)
   }
 
-  /// - Parameter sharesDisk: whether the repository is on the disk of the leader's data; nil if not checked.
+  /// - Parameter sharesDisk: whether the repository is on the same disk as the leader's data; nil if not checked.
   package static func store(
     _ destination: BackupDestination, sharesDisk: Bool? = nil, in transaction: inout StoreTransaction
   ) throws {
@@ -71,7 +71,7 @@ package enum BackupRecords {
     try transaction.put(state)
   }
 
-  /// - Parameter policy: nil to use the services' policy, or else the default.
+  /// - Parameter policy: if nil, the volume inherits the policy of its services, or the default if they have none.
   package static func setBackupPolicy(
     _ policy: BackupPolicy?, of name: String, in transaction: inout StoreTransaction
   ) throws -> VolumeID {

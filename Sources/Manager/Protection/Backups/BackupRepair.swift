@@ -77,8 +77,8 @@ package struct BackupRepair: Sendable {
     } catch {
       failure = error
     }
-    // Mark the damaged snapshots even after a failure or a cancellation, because only a marked snapshot can be restored
-    // in part.
+    // Mark the damaged snapshots even if the repair failed or was cancelled, because a partial restore works only on a
+    // marked snapshot.
     let marking = await Task { [repairs] in
       var damaged: [String] = []
       for repair in repairs { damaged += try await repair.markRemainingDamage() }
@@ -92,7 +92,7 @@ package struct BackupRepair: Sendable {
       .failedPrecondition, "the repair of \(destination.name) is not complete; it kept \(kept); then repeat the repair")
   }
 
-  /// Why unreadable snapshot files are kept: they may be the only reference to a lost machine's or cluster's data.
+  /// Returns a reason not to delete unreadable snapshot files. They may be the only reference to lost or foreign data.
   private func reasonToKeep(unreadableIn listing: Restic.Listing, of part: Restic.Part) -> String? {
     let view = context.store.view
     if part == .volumes, view.volumes.contains(where: { $0.hold == .lost }) {
@@ -104,7 +104,7 @@ package struct BackupRepair: Sendable {
     return "it may be another cluster's; if 'restic recover' finds no data that is needed, delete it"
   }
 
-  /// Backs up all live data again. A failed backup is only reported, since a later repair can still heal its data.
+  /// Backs up all live data again. A failed backup is reported but not thrown, since a later repair can still succeed.
   private func saveAgain() async throws {
     for var run in try BackupRun.select(destination: destination.name, volume: "", stack: "", in: context.store.view) {
       run.rereadsAll = true

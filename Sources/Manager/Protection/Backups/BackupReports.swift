@@ -7,13 +7,13 @@ package enum BackupReports {
     _ records: [BackupRecord], from node: NodeID, in transaction: inout StoreTransaction
   ) throws {
     let own = records.filter { transaction.view.volume(VolumeID($0.subject))?.nodeID == node }
-    // Create missing records first. A node may get its plan before the records exist, and never repeats a report that
-    // was acknowledged.
+    // Create missing records first, or the report would be lost. A node may get its backup plan before the records
+    // exist, and it never resends a report that was acknowledged.
     if own.contains(where: { transaction.view.backupRecords[$0.id] == nil }) {
       try BackupRecords.alignBackups(in: &transaction)
     }
     for record in own {
-      // `backup run` may have stored the end of this attempt already.
+      // Ignore a late "running" report: `backup run` may already have stored the result of this attempt.
       if record.isRunning, transaction.view.backupRecords[record.id]?.attemptedAt == record.attemptedAt { continue }
       try BackupRecords.report(record, in: &transaction)
     }

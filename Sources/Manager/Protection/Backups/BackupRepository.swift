@@ -5,7 +5,7 @@ import Orchestration
 import Restic
 import WarrenAPI
 
-/// The leader's own work in the two repositories of a destination.
+/// Lists, saves to, prunes and checks a destination's cluster-state and volume repositories, on the leader.
 package struct BackupRepository: Sendable {
   private let destination: BackupDestination
   private let context: BackupContext
@@ -18,7 +18,7 @@ package struct BackupRepository: Sendable {
   /// All snapshots, oldest first, including those of other clusters.
   package func snapshots() async throws -> [BackupSnapshot] { try await listing().snapshots }
 
-  /// The snapshots of both repositories, and the ids of those whose files cannot be read.
+  /// Returns the snapshots of both repositories, and the ids of the snapshots whose files cannot be read.
   package func listing() async throws -> (snapshots: [BackupSnapshot], unreadable: [String]) {
     try await context.restic(.cluster, of: destination).probe(writing: false)
     async let states = context.restic(.cluster, of: destination).listing()
@@ -32,8 +32,8 @@ package struct BackupRepository: Sendable {
     return (all.sorted(on: \.time), unreadable)
   }
 
-  /// Saves the images and then the cluster's state, which refers to their snapshots.
-  /// - Returns: the results of the images that have failed, and the result of the state's backup.
+  /// Backs up the images first and then the cluster state, because the state's snapshot lists the images' snapshots.
+  /// - Returns: the results of the images that failed, followed by the result for the state.
   @discardableResult
   func saveState(rereadsAll: Bool = false) async throws -> [BackupRecord] {
     var images: [BackupRecord] = []
@@ -63,7 +63,7 @@ package struct BackupRepository: Sendable {
     try BackupPruning.expired(of: snapshots, at: destination.id, now: context.store.now(), in: context.store.view)
   }
 
-  /// - Parameter always: also looks for unused data if no snapshot has expired.
+  /// - Parameter always: if true, searches for unused data even when no snapshot has expired.
   /// - Returns: the result, and the snapshots that were removed.
   @discardableResult
   package func prune(always: Bool = false) async throws -> (result: BackupRecord, removed: [BackupSnapshot]) {

@@ -10,10 +10,10 @@ package struct BackupRun: Sendable {
   package let destination: BackupDestination
   let items: [BackupPlan.Item]
   let includesState: Bool
-  /// See `BackupPlan.rereadsAll`.
+  /// Whether to reread files that look unchanged, so that data lost from the repository is saved again.
   var rereadsAll = false
 
-  /// Selects what to save; an empty argument means all. A volume implies the volumes that must be saved with it.
+  /// Selects what to back up. An empty argument means all. Naming a volume also selects those saved together with it.
   /// - Throws: when no destination covers the selection.
   package static func select(destination: String, volume: String, stack: String, in view: StoreView) throws -> [Self] {
     let destinations = try view.findBackupDestinations(destination)
@@ -85,7 +85,7 @@ package struct BackupRun: Sendable {
     } catch let error as WarrenError {
       reason = error.message
     }
-    // These failures are not stored, because the node may still succeed and report that later.
+    // Report the unfinished items as failed, but do not store that: the node may still succeed and report it later.
     for item in open {
       var result = plan.blankRecord(of: item)
       result.fail(reason)

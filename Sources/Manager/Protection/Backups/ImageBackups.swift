@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 import Restic
 
-/// Backs up the built and loaded images that services use, in the state's repository, where no worker can write.
+/// Backs up the built and loaded images that services use, to the cluster-state repository, which workers cannot write.
 package enum ImageBackups {
   private static let fileName = "image.tar"
 
@@ -13,8 +13,8 @@ package enum ImageBackups {
     return services.compactMap(view.imageRecord(of:)).distinct(by: \.id).sorted(on: \.id)
   }
 
-  /// The subject of the image's backup record. It includes a digest, so that new content under the same name gets a new
-  /// backup.
+  /// The key of the image's backup record. It includes a digest, so that a different image under the same name is
+  /// backed up again.
   static func subject(of image: ImageRecord) -> String {
     "\(BackupRecord.imagePrefix)\(image.id) \(image.digests.min()?.suffix(12) ?? "")"
   }
@@ -27,7 +27,7 @@ package enum ImageBackups {
   }
 
   /// Saves the images that the repository lacks.
-  /// - Parameter rereadsAll: saves the other images too, if a node still has them.
+  /// - Parameter rereadsAll: also saves the images that the repository already has, if a node still has them.
   static func save(
     to destination: BackupDestination, rereadsAll: Bool, _ context: BackupContext
   ) async throws -> [BackupRecord] {
@@ -49,7 +49,7 @@ package enum ImageBackups {
           record.snapshotID = saved.id
           record.sizeBytes = saved.sizeBytes
         } catch is WarrenError where present.contains(record.snapshotID) {
-          // Keep the earlier snapshot, which may be intact. If the repair marks it as damaged, the next backup fails.
+          // Saving again failed, so keep the earlier snapshot. If the repair marks it damaged, the next backup fails.
         }
       }
       records.append(record)
@@ -72,7 +72,7 @@ package enum ImageBackups {
       if (try? await restic.listing().damaged.contains(snapshot.id)) != true {
         try? await context.noteDamage("\(error)", at: destination)
       }
-      // If no node has the image, a repair can fix only a damaged index.
+      // A repair can rebuild a damaged index, but cannot replace the data of an image that no node has.
       if damage.concernsIndex { throw error }
       throw WarrenError(
         .dataLoss, "its backup in \(destination.name) is damaged; load or build it again", cause: damage)

@@ -3,10 +3,10 @@ import ClusterStore
 import ManagerCore
 import Restic
 
-/// Creates or opens a destination's repositories, and tries them from every connected node.
+/// Creates or opens a destination's repositories, and tests access to them from every connected node.
 ///
-/// Nothing else creates a repository. So if a disk is not mounted, the backup fails instead of creating a second
-/// repository.
+/// No other code creates a repository. So if the repository's disk is not mounted, a backup fails instead of creating a
+/// second repository.
 package struct RepositoryTrial: Sendable {
   package let credentials: BackupCredentials
   package private(set) var nodes: [NodeID] = []
@@ -45,8 +45,8 @@ package struct RepositoryTrial: Sendable {
     }
   }
 
-  /// Refuses a repository that lies inside a path which is backed up to it. Nodes check this too, to catch symbolic
-  /// links and paths that are added later.
+  /// Throws if the repository is inside a directory that it would back up. Nodes repeat this check, to catch symbolic
+  /// links and directories that are added later.
   private static func requireOutsideData(_ destination: BackupDestination, in view: StoreView) throws {
     guard destination.repository.hasPrefix("/") else { return }
     let copied = BackupCoverage(view).covered(by: destination).filter { $0.item.policy.method != .command }

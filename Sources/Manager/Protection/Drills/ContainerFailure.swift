@@ -2,10 +2,10 @@ import ClusterModel
 import Orchestration
 import Stacks
 
-/// How a service failed in a drill, a rehearsal or an update. The summary is kept apart from the container's output,
-/// which may contain data and so must not go into an alert.
+/// Describes how a service failed in a restore drill, an update or its rehearsal. The container's output is separate
+/// from `summary`, because it may contain user data and so must not appear in an alert.
 struct ContainerFailure: Error {
-  /// The name of the original service, even if it was a copy that failed.
+  /// The service's name. If a temporary copy of a service failed, this is the original's name.
   let service: String
   let summary: String
   let lastLines: [String]
@@ -24,7 +24,7 @@ struct ContainerFailure: Error {
   }
 
   init(_ problem: DeployVerdict.Problem, of service: String, task: ClusterTask?) {
-    // The verdict's advice is left out, because the advice refers to a task that will be gone when the user reads this.
+    // Drop the advice at the end of the message. It refers to a task that will be gone when the user reads this.
     let reason = problem.message.split(separator: "; ").prefix(2).joined(separator: "; ")
     let lines = problem.lastLines.isEmpty ? task?.lastLines ?? [] : problem.lastLines
     details = "\(service) \(reason)" + (lines.isEmpty ? "" : "; its last lines: \(lines.joined(separator: " | "))")

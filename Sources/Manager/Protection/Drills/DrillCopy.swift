@@ -3,12 +3,12 @@ import ClusterStore
 package import ManagerCore
 import Stacks
 
-/// Starts the isolated copy of a stack, runs its checks, and removes the copy. Used by drills and rehearsals.
+/// Starts an isolated copy of a stack, runs its checks, and removes it. Used to test backups and to rehearse updates.
 package struct DrillCopy: Sendable {
   private static let verifyTimeout = Duration.seconds(3600)
   /// How long a failing verify command is retried, since a service without a health check may not be ready yet.
   private static let verifyGrace = Duration.seconds(60)
-  /// How long the copy has to keep running once it is up, since a single successful probe says little about the data.
+  /// How long the copy must keep running once it is up. One successful probe does not show that the data is usable.
   private static let settleTime = Duration.seconds(5)
 
   private let context: OperationContext
@@ -28,7 +28,7 @@ package struct DrillCopy: Sendable {
     try Task.checkCancellation()
   }
 
-  /// Waits for earlier drills and rehearsals, to save memory and disk space, then cleans up an interrupted attempt.
+  /// Waits for earlier drills and rehearsals to end, to save memory and disk. Then removes any leftovers of this one.
   func awaitTurn() async throws {
     _ = await store.until([.operation]) { view in
       let first = view.operations.filter(\.mayHaveDrillCopy).min {
@@ -52,7 +52,7 @@ package struct DrillCopy: Sendable {
   /// Creates the copy of the stack, waits until it is up, and runs its checks. The copy's volumes must already be on
   /// their nodes.
   /// - Parameters:
-  ///   - patience: see `DeployVerdict.Watch`.
+  ///   - patience: how long a new task may be unhealthy or not yet listening; nil for no limit.
   ///   - ports: the ports on which each copy has to listen, keyed by the name of the original service.
   /// - Returns: the time that the copy needed to start, and a finding for each service.
   /// - Throws: `ContainerFailure`, or `resourceExhausted` if the copy fills a disk.
@@ -96,7 +96,7 @@ package struct DrillCopy: Sendable {
     return findings
   }
 
-  /// Returns an error once the copy has filled a node's disk, and that node has suspended the copy's containers.
+  /// Waits until one of the nodes runs out of disk space and suspends the stack's copy. Returns the error to report.
   private func fullDisk(on nodes: Set<NodeID>) async throws -> WarrenError {
     let full = try await withThrowingTaskGroup(of: NodeID.self) { group in
       for node in nodes { group.addTask { try await awaitFullDisk(on: node) } }
@@ -111,7 +111,7 @@ package struct DrillCopy: Sendable {
 
   private func awaitFullDisk(on node: NodeID) async throws -> NodeID {
     let stack = Drill.stack(of: id)
-    // Retry without limit, since the verdict reports a node that stays unreachable.
+    // Retry forever. If the node stays unreachable, `DeployVerdict` reports that.
     while (try? await context.operations(on: node, needing: .operability).guardReserve(from: stack)) == nil {
       try await context.clock.sleep(for: .seconds(1))
     }
@@ -140,8 +140,8 @@ package struct DrillCopy: Sendable {
     task(of: service)?.readinessCheck != nil || !service.verifyCommands.isEmpty
   }
 
-  /// Throws if the new image has dropped a `VOLUME`, since the copy could then pass every check without using the
-  /// existing data.
+  /// Throws if the new image lacks a `VOLUME` that the old image had. The test copy of the service would then start
+  /// without the existing data, and its checks would prove nothing.
   private func requireImageVolumes(_ service: DrillPlan.Service) throws {
     guard let task = task(of: service) else { return }
     let name = service.original.spec.name

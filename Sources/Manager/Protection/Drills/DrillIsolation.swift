@@ -13,7 +13,7 @@ enum DrillIsolation {
     "/etc/localtime", "/etc/timezone", "/etc/machine-id", "/usr/share/zoneinfo", "/lib/modules",
   ]
 
-  /// Why a copy of the service cannot be isolated.
+  /// Returns the reason why a copy of the service cannot be isolated, or nil if it can.
   static func obstacle(to task: TaskSpec) -> String? {
     let container = task.container
     let options = container.options
@@ -39,7 +39,7 @@ enum DrillIsolation {
     let original = service.spec
     var spec = ServiceSpec(name: name, task: original.task)
     spec.backups = [BackupPolicy.everyTarget: BackupPolicy(.off)]
-    // A service without a check counts as started once it has run this long.
+    // A service without a health check counts as started once it has run this long.
     spec.update.monitor = .seconds(5)
     spec.task.placement = Placement()
     spec.task.placement.constraints = ["node.id==\(node)"]

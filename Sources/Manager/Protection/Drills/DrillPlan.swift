@@ -5,48 +5,48 @@ import ManagerCore
 import Orchestration
 import Stacks
 
-/// Describes the copy of a stack that a drill or a rehearsal starts, and the data that the copy uses. Pure.
+/// Describes the temporary copy of a stack that tests a backup (a drill) or an update (a rehearsal), and its data.
 struct DrillPlan: Sendable {
   struct Service: Sendable {
     let id = ServiceID.random()
     let original: ClusterService
     let node: NodeID
     var spec: ServiceSpec
-    /// Notes for the report, such as which mounts lack their data.
+    /// Limitations to mention in the report, such as mounts whose data is missing from the copy.
     var caveats: [String] = []
     /// The names of the backups that are restored for the service, or that its `verify` command loads.
     var restored: Set<String> = []
 
     var verifyCommands: [[String]] = []
-    /// In a rehearsal: whether the original service is a running server. If so, even an exit with status 0 is a
-    /// failure.
+    /// Whether the original is a long-running server, so that any exit of the copy, even with status 0, is a failure.
+    /// Set only in a rehearsal.
     var isServer = false
-    /// In a rehearsal: the paths at which the original has data only because its image declares a `VOLUME`.
+    /// The paths of the original's anonymous volumes, which its image declares with `VOLUME`. Set only in a rehearsal.
     var imageVolumes: [String] = []
   }
 
   struct Volume: Sendable {
-    /// The name of the live data that this scratch volume stands in for.
+    /// The name of the production volume or path that this scratch volume replaces in the copy.
     let source: String
     var record: ClusterVolume
-    /// The snapshot that fills the volume in a drill. With neither this nor `original`, the volume starts empty.
+    /// In a drill, the snapshot to restore into the volume. If this and `original` are nil, the volume starts empty.
     let snapshot: BackupSnapshot?
     /// The live data that is copied into the volume in a rehearsal.
     let original: ClusterVolume?
     /// The name of the file or directory in the volume that holds the data; empty if the data is at the volume's root.
     let fileName: String
-    /// See `DataClone.isOverlay`.
+    /// Whether the original data is mounted through an overlay that receives all writes, instead of being copied.
     var isOverlay = false
   }
 
-  /// The directory in which a verify command finds the backup as the file `dump`. A dump is mounted separately, because
-  /// it cannot stand in for the database's files.
+  /// Where a backed-up database dump is mounted for the verify command, as the file `dump`. It needs its own directory,
+  /// because a dump cannot replace the database's files.
   static let dumpDirectory = "/warren-drill"
 
   private(set) var services: [Service] = []
   private(set) var volumes: [Volume] = []
   private(set) var skipped: [Finding] = []
-  /// In a rehearsal, the reason why each running service has no copy, by its name.
+  /// Maps the name of each running service that a rehearsal leaves out to the reason.
   private(set) var leftOut: [String: String] = [:]
   /// The names of the stack's volumes and paths that have a backup at the destination.
   private var saved: Set<String> = []
@@ -55,9 +55,9 @@ struct DrillPlan: Sendable {
   private let view: StoreView
   private let snapshots: [VolumeID: BackupSnapshot]
   private let isRehearsal: Bool
-  /// The records that should have a backup at the destination or, in a rehearsal, the records to copy.
+  /// In a drill, the volumes and paths that should have a backup. In a rehearsal, the volumes and paths to copy.
   private let covered: [ClusterVolume]
-  /// The covered records that a rehearsal mounts through an overlay instead of copying them.
+  /// The members of `covered` that a rehearsal mounts through an overlay instead of copying them.
   private var overlaid: Set<VolumeID> = []
 
   private var labels: [String: String] { [ServiceSpec.stackLabel: name, Drill.label: name] }
@@ -75,7 +75,7 @@ struct DrillPlan: Sendable {
     let originals = view.services(ofStack: stack).filter { !$0.deleting }
     let resolver = MountResolver(view)
     let mounted = originals.flatMap(resolver.data).map(\.record)
-    // A read-only path may have a backup even if it is not bound to a record.
+    // Also collect the mounted host paths. A read-only mount may have no volume record of its own, yet be backed up.
     let read = originals.flatMap(view.wantedTasks).flatMap { task in
       task.spec.container.mounts.compactMap(\.dataPath).map { (node: task.nodeID, path: $0) }
     }
@@ -116,7 +116,7 @@ struct DrillPlan: Sendable {
     let originals = view.services(ofStack: stack).filter { !$0.deleting }
     let resolver = MountResolver(view)
     let written = view.services.flatMap(\.spec.task.writtenPaths)
-    // A path that no service writes to, such as a media library, is mounted read-only instead.
+    // Do not copy a path that no service writes to, such as a media library. It is mounted read-only instead.
     covered = originals.flatMap(resolver.data).map(\.record).filter { record in
       record.isPath
         ? record.hasData && written.contains(where: record.path.isWithin)
@@ -127,7 +127,7 @@ struct DrillPlan: Sendable {
     try add(originals, resolver)
   }
 
-  /// A finding for each backup that none of the checked services has used.
+  /// Returns a finding for each backup that the drill did not test, because no service in `checked` used it.
   /// - Parameter checked: the services that have passed a check.
   func untested(after checked: [Service]) -> [Finding] {
     saved.subtracting(checked.flatMap(\.restored)).sorted().map {
@@ -191,8 +191,8 @@ struct DrillPlan: Sendable {
     return share.map { "its volume \($0.name) is a mount of type \($0.options.type)" }
   }
 
-  /// A fixed address in the stack that the service appears to call. A copy uses different subnets, so only names work
-  /// there.
+  /// Returns another service's fixed IP address that appears in this service's configuration, if any. The stack's copy
+  /// uses different subnets, so that address would not work there.
   private func calledAddress(of service: ClusterService) -> String? {
     let container = service.spec.task.container
     let texts =
@@ -207,14 +207,14 @@ struct DrillPlan: Sendable {
   private func node(of service: ClusterService, data: [MountedData]) -> NodeID? {
     let running = view.wantedTasks(of: service).sorted(on: \.slot).compactMap(\.nodeID)
     let homes = data.filter(\.isWritten).compactMap(\.record.nodeID)
-    // A rehearsed file may give the service data on a node where its tasks do not run now.
+    // The Compose file being rehearsed may mount data that is on a different node than the service's current tasks.
     let current = running.first { view.isReady($0) && (!isRehearsal || homes.isEmpty || homes.contains($0)) }
     let node =
       copy(of: service.spec.task.networkOf)?.node ?? current ?? homes.first ?? firstNode(of: service, data: data)
     return view.isReady(node) ? node : nil
   }
 
-  /// The node of a service that has no task, such as one that a rehearsed file adds.
+  /// Chooses a node for a service that has no task, such as a service that the rehearsed Compose file adds.
   private func firstNode(of service: ClusterService, data: [MountedData]) -> NodeID? {
     guard isRehearsal else { return nil }
     return data.compactMap(\.record.nodeID).first
@@ -228,8 +228,8 @@ struct DrillPlan: Sendable {
     if !task.networkOf.isEmpty, copy(of: task.networkOf) == nil {
       return "it uses the network of \(task.networkOf)"
     }
-    // Refuse a mount of a written path's parent directory, through which the copy could reach the sockets of a live
-    // service.
+    // Refuse a read-only mount of a directory if a live service writes somewhere below it. The copy could reach that
+    // service's sockets through the mount.
     let written = Set(view.services.flatMap(\.spec.task.writtenPaths))
     let above = task.container.mounts.filter(\.readOnly).compactMap(\.dataPath).first { path in
       !written.contains(where: path.isWithin) && written.contains { $0.isWithin(path) }
@@ -278,8 +278,8 @@ struct DrillPlan: Sendable {
     services.append(service)
   }
 
-  /// Adds the copy of an anonymous volume. The copy stays anonymous, so the new image gets the data only if it declares
-  /// that `VOLUME`.
+  /// Adds a copy of an anonymous volume. The copy is anonymous too, so the new image sees the data only if it declares
+  /// the same `VOLUME`.
   private mutating func addImageVolume(_ data: MountedData, to service: inout Service) {
     let name = volume(for: data.record.backupName, on: service.node, from: nil, original: data.record)
     guard let index = volumes.firstIndex(where: { $0.record.name == name }) else { return }
@@ -344,12 +344,12 @@ struct DrillPlan: Sendable {
     }
   }
 
-  /// The record whose backup contains a mount's files: the mount's record, or the record of its outermost parent.
+  /// Returns the volume or path whose backup contains a mount's files. For nested paths, that is the outermost one.
   private func savedRecord(for record: ClusterVolume?, path: String?, on node: NodeID) -> ClusterVolume? {
     guard let path else { return covered.first { $0.id == record?.id } }
     let around = covered.filter { $0.nodeID == node && $0.hostPath.map(path.isWithin) == true }
-    // Prefer a real copy to an overlay. An overlay is not a point-in-time view, and a database inside a media library
-    // needs such a view.
+    // Prefer a copied directory to an overlay. An overlay is not a point-in-time view, which a database needs even if
+    // it lies inside an overlaid directory such as a media library.
     let copied = around.filter { !overlaid.contains($0.id) }
     return (copied.isEmpty ? around : copied).min {
       ($0.hostPath?.count ?? 0, $0.id) < ($1.hostPath?.count ?? 0, $1.id)
@@ -383,7 +383,7 @@ struct DrillPlan: Sendable {
     return networks[original, default: network].name
   }
 
-  /// Gives the copies the start order of the originals.
+  /// Gives the copied services the same start dependencies as the original services.
   private mutating func link() {
     for index in services.indices {
       for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {

@@ -3,9 +3,9 @@ import ClusterStore
 import DataRules
 package import ManagerCore
 
-/// Carries out a stored drill: restores into scratch volumes, starts the copy, and runs the user's checks.
+/// Runs a restore drill: restores backups into scratch volumes, starts a copy of the stack, and runs the user's checks.
 ///
-/// An interrupted attempt is removed and begun again. `DrillCopy.remove` ends every drill, whatever its result.
+/// An interrupted drill is cleaned up and started again. Every drill ends with `DrillCopy.remove`, whatever its result.
 package struct DrillRunner: Sendable {
   private let context: OperationContext
   private let id: OperationID

@@ -5,15 +5,15 @@ import Orchestration
 import Stacks
 
 package enum Drills {
-  /// The deployed stacks that have data in the destination, sorted.
+  /// The sorted names of the deployed stacks whose data is backed up to the destination.
   static func stacks(at destination: BackupDestination, _ coverage: BackupCoverage, in view: StoreView) -> [String] {
     let deployed = Set(view.services.filter { !$0.deleting }.compactMap(\.spec.stack))
     return deployed.intersection(coverage.covered(by: destination).flatMap(\.stacks)).sorted()
   }
 
   /// - Parameters:
-  ///   - stack: empty for all stacks that have a backup.
-  ///   - destination: empty for the destination with each stack's newest backup.
+  ///   - stack: if empty, all stacks that have a backup are tested.
+  ///   - destination: if empty, each stack is restored from the destination that has its newest backup.
   package static func start(
     stack: String, destination: String, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [OperationID] {
@@ -79,7 +79,7 @@ package enum Drills {
     return try StackOperations.startDeletion(of: stack, volumes: .delete, in: &transaction)
   }
 
-  /// Removes copies that have outlived their drill, because a node was down or a restored state contained them.
+  /// Removes stack copies that finished drills left behind, because a node was down or a cluster restore revived them.
   static func removeAbandonedCopies(in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     let running = view.operations.filter(\.mayHaveDrillCopy).map { Drill.stack(of: $0.id) }

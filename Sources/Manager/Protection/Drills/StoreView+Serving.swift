@@ -4,7 +4,7 @@ import ManagerCore
 import Stacks
 
 extension StoreView {
-  /// Whether the service is a server whose tasks are all up, with no check failing.
+  /// Whether all of the service's tasks are up with no failing check, and no other service waits for it to complete.
   func isServing(_ service: ClusterService) -> Bool {
     let tasks = wantedTasks(of: service)
     return !tasks.isEmpty && tasks.allSatisfy(\.isServing)

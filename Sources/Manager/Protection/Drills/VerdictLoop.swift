@@ -3,25 +3,25 @@ import ClusterStore
 import ManagerCore
 import Stacks
 
-/// Waits for the `DeployVerdict` on a drill, a rehearsal or the deploy of an update.
+/// Waits until `DeployVerdict` decides whether the services of a drill, a rehearsal or an update have come up.
 struct VerdictLoop {
-  /// How long a start may make no progress, on top of the times that the services' checks and policies allow.
+  /// How long starting services may make no progress, beyond the time that their health checks and policies allow.
   static let stallLimit = Duration.seconds(15 * 60)
   /// How long a service may take to reconnect after another service that it uses was replaced.
   private static let recoveryLimit = Duration.seconds(120)
-  /// After this time without progress, the progress message names what is awaited.
+  /// After this long without progress, the progress message says what the loop is waiting for.
   private static let quietTime = Duration.seconds(15)
 
   let context: OperationContext
   let id: OperationID
   let step: String
-  /// The name of each copy's original, keyed by the copy's name.
+  /// Maps the name of each copied service to the name of its original.
   var originals: [String: String] = [:]
 
   private var store: ClusterStore { context.store }
 
-  /// - Parameter subject: reads the services, and what is required of them, from the current store.
-  /// - Returns: nil once the services are up.
+  /// Waits until the services are up or have failed. Returns the failure, or nil if they are up.
+  /// - Parameter subject: returns the services and their requirements, given the current store.
   func failure(
     of subject: (StoreView) throws -> (services: [ClusterService], watch: DeployVerdict.Watch)
   ) async throws -> ContainerFailure? {
@@ -81,8 +81,8 @@ extension OperationContext {
     return try? await operations(on: node, needing: .operability).listeningPorts(of: task.id)
   }
 
-  /// The ports on which every task of a running service listens. Empty while some node is too old to be asked, since
-  /// the service's next task may be placed on that node.
+  /// Returns the ports on which all tasks of a running service listen. Empty if any node is too old to report ports,
+  /// because the service's next task may be placed on that node.
   func listeningPorts(of service: ClusterService) async -> Set<UInt16> {
     let view = store.view
     guard view.isServing(service), view.nodes.allSatisfy({ $0.description.featureLevel >= .operability }) else {

@@ -37,7 +37,7 @@ package struct FailoverLoop: Sendable {
     obstacles.withLockedValue { $0 = [:] }
   }
 
-  /// - Returns: whether a group with automatic failover is without its primary.
+  /// - Returns: whether any standby group that has automatic failover has lost its primary.
   @discardableResult
   func pass() async -> Bool {
     let groups = store.view.groupsWithoutPrimary.filter { $0.policy.failover == .auto }

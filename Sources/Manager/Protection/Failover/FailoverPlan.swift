@@ -9,10 +9,10 @@ package struct FailoverPlan: Sendable {
   /// The group's volumes, sorted by name.
   package let volumes: [ClusterVolume]
   package let target: NodeID
-  /// Whether the primary is up, so that no write has to be lost.
+  /// Whether the primary is still up. If so, the roles can be swapped without losing any writes.
   package let isSwitchover: Bool
 
-  /// How far two readings of a copy's timestamp may differ because of network delay and clock skew between leaders.
+  /// How much two readings of the same copy's timestamp may differ, given network delay and the leaders' clock skew.
   private static let timeTolerance = Duration.seconds(5)
 
   /// - Throws: `failedPrecondition` saying why the standby cannot take over.
@@ -52,8 +52,8 @@ package struct FailoverPlan: Sendable {
     guard view.isReady(target) else { return "node \(target), which has its standby, is down" }
     let placement = StandbyPlacement(volumes, in: view)
     if view.hasPrimary(group) { return placement.obstacleToServing(on: target) }
-    // If the primary is lost, be lenient: part of the data is better than none, and a drained node is better than no
-    // node.
+    // With the primary lost, check less strictly: recovering part of the data, or using a drained node, is better than
+    // not failing over.
     let isDrained = view.node(target)?.drainedByAdministrator == true
     return isDrained ? placement.lastingObstacle(on: target) : placement.obstacle(on: target)
   }
@@ -72,8 +72,8 @@ package struct FailoverPlan: Sendable {
     return texts
   }
 
-  /// - Parameter reading: the target's report of its copy; not needed for a switchover.
-  /// - Throws: `failedPrecondition` when writes would be lost and the standby has no copy of this data.
+  /// - Parameter reading: the standby node's report on its copy. Not needed if the primary is still up.
+  /// - Throws: `failedPrecondition` if the primary is lost and the standby has no copy of the current data.
   package func request(with reading: ReplicaReading?) throws(WarrenError) -> FailoverRequest {
     var request = FailoverRequest(group: group.id.rawValue, epoch: group.epoch)
     if isSwitchover { return request }
@@ -107,8 +107,8 @@ package struct FailoverPlan: Sendable {
     WarrenError(.failedPrecondition, "volume \(volumes.map(\.name).abridgedList) cannot fail over; \(reason)")
   }
 
-  /// Starts a failover. Except in a switchover, this stores the intent to promote the standby, which ends the primary's
-  /// lease.
+  /// Starts a failover. If the primary is lost, this also marks the standby group as being promoted, which ends the
+  /// primary's lease.
   /// - Returns: the id of the new operation, or of the failover that is already under way.
   package static func start(
     _ request: FailoverRequest, of name: String, in transaction: inout StoreTransaction

@@ -8,7 +8,7 @@ package struct FailoverRunner {
   let context: OperationContext
   let id: OperationID
   let request: FailoverRequest
-  /// Returns once the primary of a group that is being promoted has no lease, and cannot get a new one.
+  /// Waits until the group's primary has no lease and cannot get a new one. Called for a group that is being promoted.
   let revoke: @Sendable (StandbyGroup) async throws -> Void
 
   package init(
@@ -43,7 +43,7 @@ package struct FailoverRunner {
       group.promotion = nil
       try transaction.put(group)
     }
-    // The promoted directories may be the only copy that is left, so they are reported and never deleted.
+    // The directories that were promoted may hold the last copy of the data, so report them instead of deleting them.
     operation.findings += operation.copies.map { copy in
       let text =
         "node \(copy.node) may have the standby of \(copy.volume) as an unknown volume; "
@@ -101,8 +101,8 @@ package struct FailoverRunner {
     throw WarrenError(.conflict, "the standby was changed during the switchover")
   }
 
-  /// Waits for the old writer's lease to expire, and then stores the new directories. If the primary returns before
-  /// that, it keeps the data.
+  /// Waits for the primary's lease to expire, then records the directories that the standby copy will become. If the
+  /// primary comes back before that, it remains the primary.
   private func fence() async throws {
     let group = try FailoverPlan(request, in: store.view).group
     try await revokeLeases(of: group)
@@ -120,8 +120,8 @@ package struct FailoverRunner {
     }
   }
 
-  /// Promotes the standby. The standby's node may already have promoted its copy, so errors are retried unless the
-  /// primary is back.
+  /// Turns the standby copy into the live data. Errors are retried unless the primary is back, because the standby's
+  /// node may already have completed that step.
   private func promote() async throws {
     let view = store.view
     let copies = try view.findOperation(id.rawValue).copies

@@ -3,7 +3,7 @@ import ClusterStore
 import DataRules
 import ManagerCore
 
-/// The one transaction in which a failover takes effect. Pure.
+/// The single transaction that completes a failover, by switching the volumes and their services to the standby.
 struct FailoverSwitch {
   let id: OperationID
   let group: StandbyGroup
@@ -24,7 +24,7 @@ struct FailoverSwitch {
     for data in promoted {
       let record = transaction.view.volume(data.old.id) ?? data.old
       if record.disposal != nil || record.isRetired && record.standby == nil {
-        // Move this volume with the group, but do not make it current: its slot has since written to another volume.
+        // This volume is no longer in use: its slot has since written to another one. Move it, but keep it inactive.
         try rebinding.repoint(record, to: data.dataID, on: target, in: &transaction)
       } else {
         try VolumeRecords.makeCurrent(record, data: data.dataID, on: target, now: now, in: &transaction)
@@ -52,7 +52,7 @@ struct FailoverSwitch {
     }
   }
 
-  /// - Throws: unless the lock or the intent to promote still holds, and the volumes have the data that was copied.
+  /// Rereads the volumes' records. Throws if they have changed, or if this failover no longer holds its claim on them.
   private func current(in view: StoreView, isSwitchover: Bool) throws -> [PromotedData] {
     let stored = view.standbyGroups[group.id]
     return try promoted.map { data in
@@ -67,7 +67,7 @@ struct FailoverSwitch {
     }
   }
 
-  /// Moves everything else that ties the users to the old node: their pins, and their volumes that have no data yet.
+  /// Moves whatever else ties the volumes' services to the old node: pinned slots, and volumes that have no data yet.
   private func moveUsers(of records: [ClusterVolume], in transaction: inout StoreTransaction) throws {
     try StandbyGroups.stopFollowers(of: records, to: target, now: now, in: &transaction)
     let placement = StandbyPlacement(records, in: transaction.view)
@@ -75,7 +75,7 @@ struct FailoverSwitch {
       guard var service = transaction.view.service(user.service.id), service.pins[user.slot] == group.primary else {
         continue
       }
-      // An absolute path does not fail over, so its writer stays pinned to the old node.
+      // Data at an absolute host path does not fail over, so a slot that writes there stays pinned to the old node.
       if user.uses.contains(where: { $0.writes && transaction.view.outermost($0.record).kind == .absolutePath }) {
         continue
       }
@@ -97,8 +97,8 @@ struct FailoverSwitch {
     return promoted.prefix(1).map { $0.record.finding(.updated, "node \(target) is active again") }
   }
 
-  /// Marks the old tasks as orphaned, since a faulty node may never report that they ended. No client can reach those
-  /// tasks, because they have no lease.
+  /// Marks the services' tasks on the old primary as orphaned, because a faulty node may never report that they ended.
+  /// Without a lease those tasks are isolated, so no client can reach them.
   private func orphanUsers(of records: [ClusterVolume], in transaction: inout StoreTransaction) throws {
     guard let fault = group.fault, transaction.view.isReady(group.primary) else { return }
     let current = records.map(\.id).compactMap(transaction.view.volume)
@@ -125,8 +125,8 @@ struct FailoverSwitch {
     return [moved, data.old.finding(.dataLeftBehind, text)]
   }
 
-  /// Records the old data as superseded. The record has no owner, label or user, so deploys, prunes and stack deletions
-  /// skip it.
+  /// Creates a "superseded" volume record for the data on the old primary. The record has no owner, labels or services,
+  /// so deploys, prunes and stack deletions leave the data alone.
   private func supersede(
     _ old: ClusterVolume, dataTime: Timestamp, in transaction: inout StoreTransaction
   ) throws -> Finding {

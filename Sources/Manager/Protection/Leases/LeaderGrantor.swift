@@ -3,7 +3,7 @@ package import ClusterStore
 import DataRules
 import Orchestration
 
-/// Grants leases during one term of a leader, without writing to the log.
+/// Grants the leases that let a primary run the writers of its data. Lives for one leader term, and only in memory.
 package actor LeaderGrantor {
   private let store: ClusterStore
   private let confirmLeadership: @Sendable () async throws -> Void
@@ -22,8 +22,8 @@ package actor LeaderGrantor {
 
   package func answer(_ requests: [LeaseRequest], of node: NodeID) async throws -> [LeaseAnswer] {
     try await confirmLeadership()
-    // Do not suspend from here on. This guarantees that a status showing the intent to promote also includes every
-    // grant made before that intent.
+    // No `await` may follow. This guarantees that once `status` sees a promotion in the store, it also sees every lease
+    // that was granted before the promotion.
     let view = store.view
     return requests.map { request in
       switch request {

@@ -4,8 +4,8 @@ import DataRules
 package import ManagerCore
 package import Orchestration
 
-/// Collects, for `Promotion`, the state of the two lease grantors: the leader and the standby's node. Lasts for one
-/// term of a leader.
+/// Queries the two parties that can grant a lease, the leader and the standby's node, so that `Promotion` can decide
+/// whether a failover is safe. Valid for one leader term.
 package struct LeaderLeases: Sendable {
   let store: ClusterStore
   let grantor: LeaderGrantor
@@ -24,8 +24,8 @@ package struct LeaderLeases: Sendable {
     self.sessionAge = sessionAge
   }
 
-  /// Why an automatic failover may not begin, or nil. The caller must commit the intent to promote for the same epoch
-  /// and generation.
+  /// Returns why an automatic failover may not begin, or nil if it may. The answer holds only for this epoch and
+  /// generation of the group, so the caller must commit the promotion for the same values.
   package func obstacle(toPromoting group: StandbyGroup, replica: Promotion.Replica?) async -> Promotion.Obstacle? {
     var standby: Promotion.Standby?
     if let node = group.standbyNode, let status = try? await standbyStatus(group), let age = await sessionAge(node) {
@@ -36,11 +36,11 @@ package struct LeaderLeases: Sendable {
     let obstacle = Promotion.obstacle(
       group.leaseTerms, maxLoss: group.policy.maxLoss, isPrimaryDown: !view.hasPrimary(group), replica: replica,
       leader: leader, standby: standby)
-    // Do not wait for a faulty primary that is still connected: it loses its lease once the intent is committed.
+    // Do not wait for a primary that is faulty but still connected. It loses its lease once the promotion is committed.
     return obstacle == .primaryMayReturn && view.isReady(group.primary) ? nil : obstacle
   }
 
-  /// Returns once both grantors refuse leases because of the committed promotion, and their grants have run out.
+  /// Waits until both the leader and the standby's node refuse new leases for the group, and old leases have expired.
   /// - Throws: when the promotion was cancelled, or the standby's node does not answer or cannot store its refusal.
   package func revoke(_ group: StandbyGroup) async throws {
     let cancelled = WarrenError(.cancelled, "the failover of \(name(of: group)) was cancelled")

@@ -3,11 +3,10 @@ import ClusterStore
 import DataRules
 package import ManagerCore
 
-/// Carries out a stored restore. It fetches the snapshots while the services run, stops the services, installs the
-/// paths, and switches the records.
+/// Runs a restore operation. It fetches the snapshots while the services still run, then stops the services, moves
+/// restored host paths into place, and points the volume records at the restored data.
 ///
-/// The old data stays current until the transaction that switches the records, so an interrupted attempt is undone and
-/// begun again.
+/// The old data stays current until that last transaction, so an interrupted attempt can be undone and started again.
 package struct BackupRestorer {
   let context: OperationContext
   let id: OperationID
@@ -94,7 +93,7 @@ package struct BackupRestorer {
 
   func report(_ step: String) { context.activity.report(CopyProgress(step), of: id) }
 
-  /// Stores the locations that are about to be written, so that any leader can clean them up.
+  /// Records the directories that this attempt will write, so that a later leader can clean them up.
   private func beginAttempt(at plan: RestorePlan) async throws -> [DataLocation] {
     let attempts = try store.view.findOperation(id.rawValue).attempts
     guard attempts < VolumeMover.mostAttempts else {
@@ -135,7 +134,7 @@ package struct BackupRestorer {
     guard let destination = listing.destinations[item.snapshot.id] else {
       throw WarrenError(.internalError, "snapshot \(item.snapshot.id) has no destination; try again")
     }
-    // An older node can restore a snapshot that is marked as damaged only while the repository has placeholders.
+    // A damaged snapshot needs a newer node. Older ones need placeholders for the lost data in the repository itself.
     let level: FeatureLevel = item.snapshot.isDamaged ? .operability : .resilience
     if request.isPartial, store.view.featureLevel(of: item.node) < level {
       throw WarrenError(.failedPrecondition, "node \(item.node) is too old for --partial; upgrade Warren there")
@@ -145,7 +144,7 @@ package struct BackupRestorer {
     fetch.requiresEmptyPath = request.scope == .lost
     fetch.isPartial = request.isPartial
     if !request.newName.isEmpty { fetch.fileName = item.snapshot.top }
-    // The snapshot may predate a failover that moved the file into a volume, so set the file's name explicitly.
+    // A failover may have moved this file into a volume after the snapshot was taken, so name the file explicitly.
     if item.record.labels[RelativePaths.fileLabel] != nil, let name = item.record.origin?.path.pathNames.last {
       fetch.fileName = name
     }

@@ -4,10 +4,10 @@ import DataRules
 package import ManagerCore
 import Stacks
 
-/// The extra steps that `stack rollback --with-data` adds to a restore. The data comes from a deploy's checkpoint, the
-/// whole stack is stopped for the switch, and one transaction brings back both images and data.
+/// The steps that `stack rollback --with-data` adds to a restore. The data comes from a checkpoint: the copy that an
+/// update made before its deploy. The stack is stopped, and one transaction then reverts both images and data.
 ///
-/// The replaced data becomes the checkpoint of the outgoing deploy, so the same command can undo the rollback.
+/// The replaced data becomes the checkpoint of the deploy being left, so the same command can undo the rollback.
 package struct DataRollback: Sendable {
   private let stack: String
   private let request: RestoreRequest.Rollback
@@ -54,8 +54,8 @@ package struct DataRollback: Sendable {
       items: items, warnings: warnings.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0) })
   }
 
-  /// Stops all of the stack's services. That includes services without data of their own, because their new image could
-  /// migrate the restored data again.
+  /// Stops all of the stack's services, even those without data of their own, because their new image could migrate the
+  /// restored data again.
   func stopStack(for id: OperationID) async throws {
     let stopped = try await context.update { transaction in
       _ = try deploy(in: transaction.view)
@@ -72,7 +72,6 @@ package struct DataRollback: Sendable {
     if let failure { throw refusal(failure.details) }
   }
 
-  /// Asks the nodes about the paths that `commit` needs to know about.
   func survey() async -> DataSurvey {
     await context.survey(forDeploy: request.to, ofStack: stack)
   }
@@ -89,7 +88,7 @@ package struct DataRollback: Sendable {
     let outcome = try deploy(in: transaction.view).apply(
       to: &transaction, Deploy.Context(sealer: context.sealer, now: now, survey: survey))
     try skipRollouts(now: now, in: &transaction)
-    // In the trash, a replaced path is identified by the id of the data that replaced it.
+    // Locate the replaced data. A replaced host path is kept in the trash under the id of the data that replaced it.
     let replaced = zip(plan.items, fetched).map { item, location in
       item.record.hostPath == nil ? item.record.location ?? location : location
     }
@@ -104,7 +103,7 @@ package struct DataRollback: Sendable {
     try transaction.put(operation)
   }
 
-  /// Starts the services that a rollback has stopped, whether or not it succeeded. The caller stores the operation.
+  /// Restarts the services that a rollback stopped, even if the rollback failed. The caller must store `operation`.
   package static func startStack(
     after operation: inout ClusterOperation, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -125,8 +124,8 @@ package struct DataRollback: Sendable {
       rollingBack: stack, from: request.from, to: request.to, in: view, sealer: context.sealer, newID: ServiceID.random)
   }
 
-  /// Marks the rollouts as completed at once. During a normal rollout, slots that are not yet updated would start with
-  /// the outgoing image.
+  /// Marks the stack's rollouts as completed, so that all slots start with the old image. In a gradual rollout, the
+  /// slots that are not yet updated would start with the image that is being rolled back.
   private func skipRollouts(now: Timestamp, in transaction: inout StoreTransaction) throws {
     for var service in transaction.view.services(ofStack: stack) where service.isRolling && !service.deleting {
       service.rollout?.state = .completed

@@ -15,7 +15,7 @@ struct LostDataRestorer {
   private var view: StoreView { context.store.view }
 
   func run() async throws {
-    // Wait for the verification, which finds the data of surviving nodes. That data is newer than any backup.
+    // Wait until the surviving nodes have been checked for data, because their data is newer than any backup.
     while view.cluster?.verifiesData == true || !hasWorkers {
       restorer.report("waiting for nodes")
       try await context.pause()
@@ -51,7 +51,7 @@ struct LostDataRestorer {
     view.nodes.contains { view.isReady($0.id) && context.nodes.isConnected($0.id) }
   }
 
-  /// A path that services only read, such as `/etc/ssl/certs`, is not missing if the new machine has it.
+  /// Stops treating a path as lost if services only read it and the new machine has it, such as `/etc/ssl/certs`.
   private func acceptReadPaths() async throws {
     let graph = DataGraph(view)
     let read = try remaining().filter { record in
@@ -69,8 +69,8 @@ struct LostDataRestorer {
     }
   }
 
-  /// Lists the snapshots, and retries on errors, because no client is waiting for an error, and a new machine's mounts
-  /// may come up late.
+  /// Lists the snapshots. Errors are retried, because a new machine may mount its disks late, and because this restore
+  /// runs in the background, where no client would see the error.
   private func listing() async throws -> RestoreSources.Listing {
     restorer.report("reading the snapshots")
     while true {
@@ -83,7 +83,7 @@ struct LostDataRestorer {
     }
   }
 
-  /// The lost records that this restore has not given up on.
+  /// The lost volumes and paths, except those that this operation has already failed to restore.
   private func remaining() throws -> [ClusterVolume] {
     let failed = try view.findOperation(id.rawValue).findings.filter { $0.kind == .dataMissing }
     let lost = view.volumes.filter { record in

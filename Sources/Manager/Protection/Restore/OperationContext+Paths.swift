@@ -4,9 +4,9 @@ import DataRules
 import ManagerCore
 
 extension OperationContext {
-  /// Undoes the paths that a restore has staged, and finishes those that it has switched.
+  /// Cleans up a restore's host paths: undoes those that are only staged, and finalizes those already switched in.
   ///
-  /// The caller must have abandoned the attempt first, so that a switch that is still in flight has no effect.
+  /// Call `abandonAttempt` first, so that a switch that is still in flight has no effect.
   package func settlePaths(of id: OperationID) async throws {
     while case .restoreBackup(_, let paths, _) = store.view.operation(id)?.work,
       let location = paths.staged.first ?? paths.switched.first
@@ -47,7 +47,7 @@ extension OperationContext {
         return try await nodes.operations(on: location.node, for: location.volume).switchPath(location.dataID, step)
       } catch {
         try Task.checkCancellation()
-        // A path that may be half replaced stays on hold. Keep retrying for as long as its node is in the cluster.
+        // If the path may be half replaced, it must stay on hold, so retry for as long as its node is in the cluster.
         guard store.view.switchingRecord(at: location) != nil, store.view.node(location.node) != nil else {
           return "node \(location.node) may still have .warren-restore-\(location.dataID) beside the path of "
             + "\(location.volume); delete it when you no longer need it (\(error))"

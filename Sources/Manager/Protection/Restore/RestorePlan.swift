@@ -11,7 +11,7 @@ package struct RestorePlan: Sendable {
     var record: ClusterVolume
     let snapshot: BackupSnapshot
     let node: NodeID
-    /// See `SnapshotFetch.isInTrash`.
+    /// Whether the data comes from a directory in the node's trash. See `SnapshotFetch.isInTrash`.
     var isInTrash = false
 
     var text: String {
@@ -21,11 +21,11 @@ package struct RestorePlan: Sendable {
   }
 
   private(set) var items: [Item] = []
-  /// Data that has no usable backup, and so stays on an unreachable node while its service's other data is restored
+  /// Volumes that have no usable backup. They stay on an unreachable node, while their service's other data is restored
   /// elsewhere.
   private(set) var stranded: [VolumeID] = []
   private(set) var warnings: [Finding] = []
-  /// The names of the data that stays as it is, because its backup is a dump.
+  /// The names of the volumes and paths that are not restored, because their backup is a dump rather than a file copy.
   private(set) var dumped: [String] = []
 
   init(items: [Item], warnings: [Finding]) {
@@ -41,11 +41,11 @@ package struct RestorePlan: Sendable {
     if request.scope == .volume, request.newName.isEmpty, !request.isAlone {
       let isLeaving = records.contains { $0.nodeID != nil && !view.isReady($0.nodeID) }
       let isLost = records.contains { $0.hold == .lost }
-      // While the volume's stack is down, only the snapshot tells which data belongs together.
+      // If no service writes the volume now, only its snapshot shows which other volumes must be restored with it.
       if let record = records.first, !graph.isWritten(record) {
         records += choice.records(savedWith: record).filter { !graph.isWritten($0) }
       }
-      // If this data is lost, include only related data that is lost too: the rest is already restored or released.
+      // For a lost volume, add only related volumes that are also lost. The others were already restored or given up.
       let tied = isLeaving ? graph.sameNode(as: records).records : graph.sameMoment(as: records).records
       records = isLost ? tied.filter { $0.hold == .lost } : tied
     }
@@ -93,7 +93,7 @@ package struct RestorePlan: Sendable {
       if wantsNewest { try fitness.requireNewest(chosen[record.id], of: record) }
       guard let snapshot = chosen[record.id] else { continue }
       if !request.isPartial { try fitness.requireWhole(snapshot) }
-      // Refuse an unexpectedly empty snapshot, since nobody sees this plan's warnings before the services start.
+      // Lost data is restored unattended, so nobody would see a warning. Refuse an unexpectedly empty snapshot instead.
       if wantsNewest, request.scope == .lost { try fitness.requireData(in: snapshot, of: record) }
     }
     if request.at != nil, let id = listing.unreadable.first {
@@ -138,7 +138,7 @@ package struct RestorePlan: Sendable {
 
   package var choices: [String: NodeID] { items.reduce(into: [:]) { $0[$1.snapshot.id] = $1.node } }
 
-  /// An `updated` finding for data that is replaced, a `created` finding for all other data, and the warnings.
+  /// Describes the plan: an `updated` finding per replaced item, a `created` finding per other item, and the warnings.
   package var findings: [Finding] {
     let changes = items.map { item in
       let replaces = item.record.hasData && item.record.hold != .lost

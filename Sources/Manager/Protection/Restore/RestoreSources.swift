@@ -10,7 +10,7 @@ package struct RestoreSources: Sendable {
     var destinations: [String: BackupDestination] = [:]
     /// The destinations that could be read.
     var read: [BackupDestination.ID] = []
-    /// The ids of the snapshots whose own files cannot be read.
+    /// The ids of the snapshots whose snapshot file in the repository cannot be read.
     var unreadable: [String] = []
     /// An error for each destination that could not be read.
     var errors: [WarrenError] = []

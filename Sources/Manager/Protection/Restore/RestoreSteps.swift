@@ -22,8 +22,8 @@ package enum RestoreSteps {
     return try Operations.start(operation, in: &transaction)
   }
 
-  /// Locks the data, and stops all tasks that can see it.
-  /// - Returns: false if the restore has to wait for a run or for another lock.
+  /// Locks the data, and stops all tasks that can access it.
+  /// - Returns: false if the restore must wait, because the data is locked or a one-off or scheduled run is using it.
   static func stopUsers(
     of plan: RestorePlan, for id: OperationID, term: UInt64, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> Bool {
@@ -99,7 +99,7 @@ package enum RestoreSteps {
       .failedPrecondition, "\(planned.placeText) was changed during the restore; it is left as it is; try again")
   }
 
-  /// The tasks that have not ended, and that mount the data or a path above or below it.
+  /// The unfinished tasks that mount the restored data, or one of its parent or child directories.
   static func tasks(affectedBy plan: RestorePlan, in view: StoreView) -> [ClusterTask] {
     let ids = Set(plan.items.map(\.record.id))
     return view.tasks.filter { task in

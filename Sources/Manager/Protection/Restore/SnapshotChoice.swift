@@ -4,17 +4,17 @@ import DataRules
 import ManagerCore
 import Orchestration
 
-/// Matches snapshots with records, and chooses those to restore. Pure.
+/// Matches snapshots to the records of volumes and paths, and chooses the snapshots to restore.
 ///
-/// Any node can write a snapshot with any tags, so a path on a node is only ever taken from the store.
+/// A snapshot's tags are not trusted, because any node can write them. So host paths always come from the store.
 struct SnapshotChoice {
   private let view: StoreView
-  /// The usable snapshots: the cluster's own before foreign ones, and newest first within each.
+  /// The usable snapshots, newest first, except that this cluster's snapshots come before those of other clusters.
   private let snapshots: [BackupSnapshot]
-  /// The snapshots made within an hour after `--at`. The user may have meant one of them, if `--at` is the start time
-  /// of a backup.
+  /// The snapshots taken up to an hour after the `--at` time. A user who gave the start time of a backup may have meant
+  /// one of these.
   private let nearMisses: [BackupSnapshot]
-  /// The `--at` of `cluster restore`. It applies to data that is still lost, unless the request has its own time limit.
+  /// The `--at` time given to `cluster restore`. It applies to data that is still lost, unless this request has a time.
   private let lostDataLimit: Timestamp?
   private let hasOwnLimit: Bool
   /// The snapshots that are passed over because restic has rewritten them.
@@ -32,7 +32,7 @@ struct SnapshotChoice {
     let usable = all.filter { snapshot in
       if !snapshot.isUsable(at: request.at) || snapshot.kind == .state { return false }
       if request.scope == .lost, snapshot.cluster != view.cluster?.id { return false }
-      // A dump is never among the confirmed snapshots. Keep it in the list anyway, so that the result can mention it.
+      // The user's confirmed choices never include a dump. Keep dumps anyway, so that the result can mention them.
       if request.scope == .stack, snapshot.kind == .dump, !confirmed.contains(snapshot.name) { return true }
       return request.choices.isEmpty || request.choices[snapshot.id] != nil
     }
@@ -43,7 +43,7 @@ struct SnapshotChoice {
   /// Whether the user has chosen a time, instead of asking for the newest snapshot.
   func hasTimeLimit(for record: ClusterVolume) -> Bool { hasOwnLimit || record.hold == .lost && lostDataLimit != nil }
 
-  /// The stored record, or a new one for data that was deleted.
+  /// Returns the stored record with this name. If the volume was deleted, builds a new record from its snapshot.
   func record(named name: String) throws(WarrenError) -> ClusterVolume? {
     if let record = try view.volumeIfAny(name) { return record }
     return (snapshots + rewritten).first { $0.name.lowercased() == name.lowercased() }.map(record)
@@ -67,7 +67,7 @@ struct SnapshotChoice {
     return found.filter { !$0.options.isShared && seen.insert($0.id).inserted }.sorted(on: \.backupName)
   }
 
-  /// The newest snapshot of each record. An earlier, complete backup of a group is preferred to a partial one.
+  /// Picks each record's newest snapshot. For volumes backed up together, prefers the newest backup that has them all.
   func snapshots(of records: [ClusterVolume]) -> [VolumeID: BackupSnapshot] {
     let series = records.map(self.series(of:))
     let copied = series.filter { $0.first?.kind == .copy }
@@ -88,7 +88,7 @@ struct SnapshotChoice {
     return snapshots.filter { $0.moment == chosen.moment && !$0.isOf(record) }.map(self.record(of:))
   }
 
-  /// A message that says why the record's newest snapshot is passed over, or nil if it is not.
+  /// If a snapshot newer than `chosen` was skipped because restic has rewritten it, returns a message that says so.
   func refusal(ofNewerThan chosen: BackupSnapshot?, of record: ClusterVolume) -> String? {
     guard let newest = rewritten.filter({ $0.isOf(record) }).max(by: { $0.time < $1.time }),
       newest.time > chosen?.time ?? .epoch
@@ -126,8 +126,8 @@ struct SnapshotChoice {
     record.origin = saved.origin
     record.labels = saved.labels
     record.lastUsers = saved.lastUsers.suffix(16)
-    // Keep the options, so that `RestorePlan` refuses a device volume. Restoring it as a plain volume would conflict
-    // with its Compose file.
+    // Copy the options, so that `RestorePlan` recognizes a device volume and refuses it. If it were restored as a plain
+    // volume, it would no longer match its Compose file.
     record.options = saved.options
     return record
   }

@@ -17,7 +17,7 @@ struct SnapshotFitness {
       let fate = listing.unreadable.isEmpty ? "is gone from its repository" : "cannot be read"
       problem = "the newest backup of \(record.backupName), of \(lastGood.inWholeSeconds), \(fate)"
     } else if !listing.unreadable.isEmpty, record.hold == .lost || lastGood == nil && chosen != nil {
-      // A restored cluster does not know of backups that ended after its state was saved.
+      // `lastGood` is no help here: a restored cluster has no record of backups that ended after its state was saved.
       problem = "snapshot \(unreadable) cannot be read, and may be the newest backup of \(record.backupName)"
     } else {
       return
@@ -39,7 +39,7 @@ struct SnapshotFitness {
         + "for other snapshots, see: warren backup snapshots")
   }
 
-  /// Throws if the snapshot is empty but an earlier one had data, since a database would start on it without error.
+  /// Throws if the snapshot is empty but an earlier one had data. A database would silently start with no data.
   func requireData(in snapshot: BackupSnapshot, of record: ClusterVolume) throws(WarrenError) {
     guard let time = listing.snapshots.lastData(before: snapshot) else { return }
     let release = record.hold == .lost ? "; to start without it: warren volume release \(record.backupName)" : ""

@@ -1,10 +1,10 @@
 package import ClusterModel
 import NIOConcurrencyHelpers
 
-/// What the leader last heard from the two nodes of a group.
+/// What the leader last heard from a standby group's primary and standby node.
 package struct ReplicaReport: Sendable {
   var replica: Replica?
-  /// Whether the standby's node has answered this leader, so that a nil `replica` means that it has no copy.
+  /// Whether the standby's node has answered this leader. If so, a nil `replica` means that the node has no copy.
   var hasAnswered = false
   /// The copy on the node that used to have the group's standby.
   var formerReplica: Replica?
@@ -16,13 +16,13 @@ package struct ReplicaReport: Sendable {
   /// Why the last copy failed. The text may quote rsync.
   package var problem = ""
   var progress: ReplicaStatus.Progress?
-  /// How long the last copy froze the writers.
+  /// How long the writing containers were paused during the last copy.
   package var frozenFor = Duration.zero
   /// Why the standby's node lacks an image of the group's services. The text may quote a registry.
   package var imageProblem = ""
 }
 
-/// Keeps the reports in the leader's memory, so that copying data causes no writes to the Raft log.
+/// Keeps the nodes' replication reports in the leader's memory, so that replication causes no Raft writes.
 package final class ReplicaMonitor: Sendable {
   private struct Entry {
     let primary: NodeID
@@ -44,8 +44,8 @@ package final class ReplicaMonitor: Sendable {
 
   package init() {}
 
-  /// The latest reports; empty on a follower. A copy's age keeps growing while its node does not answer.
-  /// - Parameter groups: the current groups. Reports from their earlier nodes are left out.
+  /// Returns the latest reports; empty on a follower. A copy's age includes the time since its node last answered.
+  /// - Parameter groups: the current groups. If a group's nodes have changed, its old report is discarded.
   package func reports(
     of groups: some Sequence<StandbyGroup>, now: Timestamp
   ) -> [StandbyGroupID: ReplicaReport] {
@@ -61,7 +61,7 @@ package final class ReplicaMonitor: Sendable {
     }
   }
 
-  /// Tracks only these groups, and drops what their former nodes have reported.
+  /// Sets the groups to track. Discards reports from nodes that no longer have the same role in a group.
   func track(_ groups: [StandbyGroup]) {
     entries.withLockedValue { entries in
       let old = exchange(&entries, with: [:])
@@ -74,7 +74,7 @@ package final class ReplicaMonitor: Sendable {
     }
   }
 
-  /// Stores a node's report, but only for its own groups and its own role in them.
+  /// Stores a node's report. A node can update only the groups that it belongs to, and only the fields of its role.
   func record(_ statuses: [ReplicaStatus], from node: NodeID, asked: Stopwatch) {
     entries.withLockedValue { entries in
       for (id, var entry) in entries {

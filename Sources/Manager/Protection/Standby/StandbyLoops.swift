@@ -10,8 +10,7 @@ package typealias ImageProvider = @Sendable (ClusterService, NodeID) async throw
 /// The leader's background work on standbys. The nodes copy the data by themselves.
 package struct StandbyLoops: Sendable {
   private static let interval = Duration.seconds(2)
-  /// How often the images are checked again, since an image may have been pruned, or its registry may be reachable
-  /// again.
+  /// How often to recheck the standby nodes' images. An image may have been pruned, or a registry may be back.
   private static let imageInterval = Duration.seconds(60)
 
   let loops: LoopContext
@@ -46,8 +45,8 @@ package struct StandbyLoops: Sendable {
     monitor.track([])
   }
 
-  /// Repeats `work` while the cluster uses standbys. Failures are retried without back-off, because a back-off would
-  /// leave the copies' ages stale.
+  /// Repeats `work` while the cluster has standbys. Failures are retried at the normal interval, because a backoff
+  /// would leave the reported ages of the copies out of date.
   private func repeating(_ name: String, _ work: () async throws -> Void) async {
     await LeaderLoop(name, in: loops, retryDelay: Self.interval).run(wakingOn: .matching(\.asksForStandby)) {
       guard store.view.usesStandbys else { return .done }

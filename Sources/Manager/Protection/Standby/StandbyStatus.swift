@@ -16,12 +16,12 @@ package struct StandbyStatus {
   package let placement: StandbyPlacement
   /// What the nodes last reported; nil on a follower.
   package let report: ReplicaReport?
-  /// The standby's copy, if it has all of the group's current data and was made after the writers were first healthy.
+  /// The standby's copy. Nil unless it has all of the group's volumes, and its writers had become healthy before it.
   package let replica: Replica?
   package private(set) var state = State.ok
-  /// The reason for the state. It quotes no other program's output, so an alert may carry it.
+  /// The reason for the state. It contains no output of other programs, so it is safe to send in an alert.
   package private(set) var cause = ""
-  /// Why a failover would not work as the user has configured it.
+  /// Why the configured failover would not work now, or nil if it would.
   package private(set) var failoverObstacle: String?
 
   package static func all(
@@ -44,7 +44,7 @@ package struct StandbyStatus {
     failoverObstacle = obstacle(in: view)
   }
 
-  /// The age at which a standby is reported as a condition. A single slow or failed copy does not reach this age.
+  /// The age at which a standby copy is reported as too old. It allows for one slow or failed sync.
   package var oldAfter: Duration {
     let late = max(group.policy.interval * 3, .seconds(30))
     return group.policy.failover == .auto ? min(late, group.policy.maxLoss) : late

@@ -3,8 +3,8 @@ import ClusterStore
 import DataRules
 import Orchestration
 
-/// Updates each standby group from the nodes' reports. It records whether the primary cannot serve its data, and
-/// whether the current or the former standby node has the copy to rely on. Pure.
+/// Updates each standby group from the nodes' reports. It records any fault that keeps the primary from serving its
+/// data. After the standby has moved to a new node, it also decides whether to rely on the new or the former copy.
 struct StandbyWatch {
   let reports: [StandbyGroupID: ReplicaReport]
   let now: Timestamp
@@ -36,8 +36,8 @@ struct StandbyWatch {
     return group.standbyNode.flatMap(view.node).map { isCutOff(primary, from: $0, in: view) } == true ? .mesh : nil
   }
 
-  /// Whether the primary is cut off. A broken link does not show which end is at fault, so the report of a third node
-  /// is needed.
+  /// Whether the primary has lost its network. A broken link between primary and standby does not show which of them is
+  /// at fault, so a third node must confirm that it reaches the standby.
   private func isCutOff(_ primary: ClusterNode, from standby: ClusterNode, in view: StoreView) -> Bool {
     let peers = view.nodes.filter { $0.id != primary.id && $0.isWorker && $0.state == .ready && !$0.blocks.isEmpty }
     guard standby.state == .ready, standby.faults?.isMeshDown != true, !peers.contains(where: primary.reaches) else {

@@ -3,13 +3,13 @@ import ClusterStore
 import DataRules
 import ManagerCore
 
-/// The data that an update copies just before its deploy: everything that the stack writes. Pure.
+/// Selects the data that an update copies just before its deploy, which is all data that the stack writes.
 ///
-/// The copy is not limited to changed services, since a service without data of its own, such as a migration, can still
-/// change the database.
+/// The data of unchanged services is copied too, because a changed service, such as a migration job, may modify another
+/// service's database.
 struct CheckpointPlan {
   private(set) var records: [ClusterVolume] = []
-  /// The written data that gets no copy, with the reasons.
+  /// The data that the stack writes but that is not copied, each with the reason.
   private(set) var uncovered: [(record: ClusterVolume, reason: String)] = []
 
   /// The data that is copied despite `backup: false`, because a copied path contains it.

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import ManagerCore
 
-/// Builds advice on recovering the data that the containers of a failed update may have changed. Pure.
+/// Tells the user how to recover data that the containers of a failed update may have changed.
 struct DataAdvice {
   private let update: StackUpdate
   private let stack: String
@@ -23,7 +23,7 @@ struct DataAdvice {
 
   private var wayToCheckpoint: String? {
     guard let own = view.checkpoint(ofDeploy: update.previousDeploy, ofStack: stack) else { return nil }
-    // Mention an earlier failed update, because this checkpoint includes any damage from the earlier update.
+    // If an earlier update also failed, point to its checkpoint too: this one includes any damage that update did.
     let first = earlierFailures.map(\.previousDeploy).filter { deploy in
       view.checkpoint(ofDeploy: deploy, ofStack: stack).map { own.takenAt - $0.takenAt < VolumeCopy.trashPeriod }
         == true
@@ -37,7 +37,7 @@ struct DataAdvice {
     guard let time = update.backupTime, let destination = view.backupDestinations.named(update.backupDestination) else {
       return ", and this update kept no copy and made no backup"
     }
-    // Advise a restore only if it covers all data: rewinding uploads without their database would do more harm.
+    // Advise a restore only if it covers all data. Restoring uploaded files without their database would do harm.
     let saved = BackupCoverage(view).covered(by: destination).map(\.item).filter { $0.policy.method != .command }
     let missing = written.filter { record in !saved.contains { $0.volume.id == record.id || record.isInside($0.volume) }
     }

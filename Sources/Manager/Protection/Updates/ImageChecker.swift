@@ -3,9 +3,9 @@ import ClusterStore
 import DataRules
 package import ManagerCore
 
-/// Asks registries about the images of services, once for each image and architecture.
+/// Asks registries whether services' images have updates, with one query per image and architecture.
 ///
-/// The request is made by a node that runs the image, because that node has the mirrors and the login, and the leader
+/// A node that runs the image sends the query, because that node has the registry mirrors and the login, and the leader
 /// may have no internet access.
 package struct ImageChecker: Sendable {
   private static let mostAtOnce = 4
@@ -49,7 +49,6 @@ package struct ImageChecker: Sendable {
     return results.sorted(on: \.service.spec.name)
   }
 
-  /// - Parameter view: the store that has these services.
   func outcome(
     of image: String, usedBy services: [ClusterService], in view: StoreView, listsTags: Bool = false
   ) async -> ImageChecks.Outcome {
@@ -66,7 +65,7 @@ package struct ImageChecker: Sendable {
       return await outcome(of: query, on: nodes)
     }
     query.askOrigin(of: record, digest: service.imageDigest ?? "")
-    // Registries refuse unknown names, so an error for a local image means "unconfirmed", not a failed check.
+    // A registry rejects the name of a local-only image, so treat an error as "unconfirmed", not as a failed check.
     guard case .answered(let answer) = await outcome(of: query, on: nodes), answer.isOrigin else { return .unconfirmed }
     return .answered(answer)
   }
@@ -89,8 +88,8 @@ package struct ImageChecker: Sendable {
     return answer.digest.isEmpty ? .untracked(ImageChecks.loadedNote) : .answered(answer)
   }
 
-  /// The nodes that query the registry: one node of each architecture that runs the services, or else one node that is
-  /// allowed to run them.
+  /// Chooses the nodes that query the registry. Among the nodes that run the services, takes one per architecture. If
+  /// there is none, takes one node that is allowed to run them.
   private static func nodes(asking services: [ClusterService], in view: StoreView) -> [NodeID] {
     let ready = view.nodes.filter { view.isReady($0.id) }.sorted {
       ($1.description.featureLevel, $0.id) < ($0.description.featureLevel, $1.id)

@@ -2,23 +2,23 @@ package import ClusterModel
 package import ClusterStore
 import ManagerCore
 
-/// Turns the answers of registries into stored checks. Pure.
+/// Converts registries' answers about image updates into stored `ImageCheck` records.
 package enum ImageChecks {
   package enum Outcome: Sendable {
     case answered(TagAnswer)
     case untracked(String)
-    /// The image was loaded from an archive, and the registry has not confirmed that it is the image's origin.
+    /// The image was loaded from an archive, and the registry has not confirmed that it has the same image.
     case unconfirmed
     case failed(String)
   }
 
-  /// The outcome for a service as it was when the registry was asked.
+  /// The outcome of a check, together with the service as it was at the time of the check.
   package struct Result: Sendable {
     let service: ClusterService
     let outcome: Outcome
-    /// Whether newer tags were looked for. If not, the check keeps the newer tags that it already knows.
+    /// Whether this check searched for newer tags. If not, the newer tags from the previous check are kept.
     var hasListedTags = true
-    /// The record of a loaded image, if the registry has confirmed that it is the image's origin.
+    /// The record of a loaded image, if this check confirmed that the image came from the registry.
     var confirmed: ImageRecord?
   }
 
@@ -32,7 +32,7 @@ package enum ImageChecks {
     }.sorted(on: \.spec.name)
   }
 
-  /// Why no registry is asked about the service's image.
+  /// Returns the reason why the service's image is not checked for updates, or nil if it is checked.
   static func note(on service: ClusterService, in view: StoreView) -> String? {
     let container = service.spec.task.container
     let record = view.imageRecord(of: service)
@@ -45,11 +45,11 @@ package enum ImageChecks {
     let running = view.wantedTasks(of: service).first { $0.revision == service.revision && $0.status.state == .running }
     guard let node = running?.nodeID else { return "no task has pulled it yet" }
     if record != nil || view.featureLevel(of: node) < .operability { return loadedNote }
-    // Under an earlier release, a pull has moved the tag away from the loaded image that the task runs.
+    // The task runs a loaded image whose tag was moved to another image by a pull under an earlier Warren release.
     return "its image is gone; run: warren service update \(service.spec.name) --force"
   }
 
-  /// The record of the service's loaded image, if its registry has to be asked whether the image came from there.
+  /// Returns the record of the service's loaded image, if it is still unknown whether the image came from a registry.
   static func unconfirmedRecord(of service: ClusterService, in view: StoreView) -> ImageRecord? {
     guard let record = view.imageRecord(of: service), record.origin == .unknown, view.supports(.operability),
       record.digests.contains(service.imageDigest ?? ""), !record.name.hasPrefix("localhost/"),
@@ -114,8 +114,8 @@ package enum ImageChecks {
     return check
   }
 
-  /// A new check for the service's current image. From the previous check it keeps only the record of what Warren has
-  /// announced, scheduled or tried.
+  /// Returns a blank check for the service's current image. Only `announced`, `scheduledAt` and `triedDigests` are
+  /// carried over from the previous check.
   private static func firstCheck(of service: ClusterService, in view: StoreView) -> ImageCheck {
     var check = ImageCheck(service: service.spec.name, image: service.spec.task.container.image)
     check.runningDigest = service.imageDigest ?? ""
@@ -137,7 +137,7 @@ package enum ImageChecks {
       check.tagDigest = answer.digest.clipped(toBytes: 200)
       check.newSince = answer.outdatedDigests.contains(check.runningDigest) ? now : nil
     }
-    // A failed deploy may have damaged the data, so keep the failure visible for a day even if the image is withdrawn.
+    // A failed deploy may have damaged data, so show the failure for a day even if the tag has moved off that image.
     if let failure = check.failure, !check.hasPendingFailure,
       !failure.wasDeployed || now - failure.at >= .seconds(86_400)
     {

@@ -3,8 +3,8 @@ import ClusterStore
 package import ManagerCore
 import OCI
 
-/// Moves image tags on the nodes, because a recreated service (`down`, then `up`) runs whichever image the tag points
-/// to on its node.
+/// Keeps the nodes' local image tags pointing at the right digests. This matters because a service that is recreated
+/// with `down` and `up` runs whichever image the tag points to on its node.
 package struct NodeTags: Sendable {
   private static let timeout = Duration.seconds(30)
 
@@ -33,8 +33,8 @@ package struct NodeTags: Sendable {
     return findings
   }
 
-  /// Points the nodes' tags back at the running images. This is needed where a rollback or another stack's update has
-  /// left a tag on an image that this stack has rejected or replaced. A tag that the user has pulled is not changed.
+  /// Before a stack is deleted, points the nodes' tags back at the images that it runs. A rollback or another stack's
+  /// update may have left a tag on an image that this stack rejected or replaced. Tags that the user pulled are kept.
   package func restore(beforeDeleting stack: String) async {
     let view = context.store.view
     for service in view.services(ofStack: stack) where service.pulledDigest.isEmpty {

@@ -15,8 +15,8 @@ struct Rehearsal {
     case unfit(ContainerFailure)
   }
 
-  /// How long a container may be unhealthy, or have its ports closed, after its start. The limit is long, because the
-  /// copy first recovers as if from a crash, and a new image may migrate its data.
+  /// How long after its start a container may be unhealthy or not yet listening. The limit is long, because the copied
+  /// data needs crash recovery first, and a new image may then migrate it.
   static let patience = Duration.seconds(180)
 
   let context: OperationContext

@@ -7,7 +7,7 @@ import Stacks
 package enum StackUpdates {
   private static let mostTriedDigests = 8
 
-  /// - Parameter update: its service names may lack the stack's prefix.
+  /// - Parameter update: the update to start. Service names in it may omit the stack's prefix.
   package static func start(
     _ update: StackUpdate, ofStack stack: String, as id: OperationID, in transaction: inout StoreTransaction
   ) throws {
@@ -26,10 +26,10 @@ package enum StackUpdates {
     try Operations.start(ClusterOperation(id: id, .updateStack(update), subject: stack), in: &transaction)
   }
 
-  /// Why the service's image is not updated for now; nil if it can be.
+  /// Returns the reason why the service's image cannot be updated now, or nil if it can.
   static func obstacle(to service: ClusterService, in view: StoreView) -> String? {
-    // A stopped service is not updated, because the new image would then first run unmonitored, at the service's next
-    // start.
+    // Skip a stopped service. Its new image would first run at some later start, when no update is watching for a
+    // failure.
     if !service.isMeantToRun { return "it is stopped" }
     let hasFailed =
       service.rollout?.isPausedByFailure == true
@@ -44,7 +44,7 @@ package enum StackUpdates {
     ImageChecks.services(ofStack: stack, in: view).filter(view.isServing).map(\.spec.name)
   }
 
-  /// The services that a file's deploy creates or replaces.
+  /// Returns the services that a Compose file's deploy creates or replaces, given the store before and after it.
   static func changes(ofStack stack: String, from old: StoreView, to new: StoreView) -> [StackUpdate.Change] {
     ImageChecks.services(ofStack: stack, in: new).compactMap { service in
       let before = old.service(service.id)
@@ -66,7 +66,7 @@ package enum StackUpdates {
     for service in after { try transaction.check(service) }
   }
 
-  /// Gives the services their new digests.
+  /// Deploys the update's new image digests to its services, and moves the update to the `deploying` stage.
   static func deploy(_ operation: ClusterOperation, now: Timestamp, in transaction: inout StoreTransaction) throws {
     guard var update = operation.update else { return }
     for change in update.changes {
@@ -87,8 +87,8 @@ package enum StackUpdates {
     try transaction.advance(operation.id) { $0.update = update }
   }
 
-  /// Gives the rollouts the update's timeout. Otherwise a service's own checks could fail a rollout while the update is
-  /// still willing to wait.
+  /// Extends each rollout's timeout to that of the update. Otherwise a service's own health checks could fail the
+  /// rollout before the update's timeout has passed.
   private static func extendRollouts(of update: StackUpdate, in transaction: inout StoreTransaction) throws {
     guard transaction.view.supports(.operability) else { return }
     for var service in update.changes.map(\.service).compactMap(transaction.view.service(named:)) {
@@ -97,7 +97,7 @@ package enum StackUpdates {
     }
   }
 
-  /// The id of the operation that watches the deploy of a rehearsed file. A repeated request derives the same id.
+  /// The id of the operation that monitors the deploy after a rehearsal. It is derived, so a retry gets the same id.
   package static func watcher(ofRehearsal id: String) -> OperationID { OperationID("\(id)-deploy") }
 
   /// Pins a client's deploy to the digests that were rehearsed, and starts an operation that watches the deploy. Call
@@ -133,7 +133,7 @@ package enum StackUpdates {
     try start(update, ofStack: stack, as: watcher(ofRehearsal: id), in: &transaction)
   }
 
-  /// - Parameter context: used only when the update came from a file.
+  /// - Parameter context: used only if the update deployed a Compose file, rather than just new image digests.
   static func rollBack(
     _ operation: ClusterOperation, _ context: Deploy.Context, in transaction: inout StoreTransaction
   ) throws {
@@ -168,8 +168,8 @@ package enum StackUpdates {
       guard let service = transaction.view.service(named: change.service),
         var check = ImageChecks.last(of: service, in: transaction.view)
       else { continue }
-      // Mark a digest as tried only if the image may be at fault. If the cause was a full disk or a failed backup, the
-      // digest is tried again.
+      // A digest in `triedDigests` is not retried, so add it only if the image may be at fault. A full disk or a failed
+      // backup does not count.
       if wasDeployed || !update.fault.isEmpty {
         let digests = wasDeployed ? [change.oldDigest, change.newDigest] : [change.newDigest]
         check.triedDigests = (check.triedDigests.filter { !digests.contains($0) } + digests).suffix(mostTriedDigests)
@@ -185,7 +185,7 @@ package enum StackUpdates {
     }
   }
 
-  /// Clears the failures after a rollback with data, so that no condition advises that rollback again.
+  /// Clears the recorded update failures after `stack rollback --with-data`, so that Warren stops advising it.
   private static func forgetFailures(ofStack stack: String, in transaction: inout StoreTransaction) throws {
     for service in ImageChecks.services(ofStack: stack, in: transaction.view) {
       guard var check = ImageChecks.last(of: service, in: transaction.view), check.failure != nil else { continue }

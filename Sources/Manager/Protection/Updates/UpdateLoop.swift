@@ -2,14 +2,14 @@ import ClusterModel
 import ClusterStore
 package import ManagerCore
 
-/// The leader's loop that carries out `UpdateSchedule`. A cluster without `x-warren.update` sets no timer.
+/// A loop on the leader that runs `UpdateSchedule`. It is idle while no service has `x-warren.update`.
 package enum UpdateLoop {
   package static func run(_ context: OperationContext, in loops: LoopContext) async {
     let store = context.store
     await LeaderLoop("check-images", in: loops).run(wakingOn: [.stack]) {
       guard store.view.services.contains(where: { $0.spec.imageUpdates != nil }) else { return .done }
       let now = store.now()
-      // Tags are listed only for `notify`, the one policy that reports newer tags.
+      // List the registry's tags only for the `notify` policy, because no other policy reports newer tags.
       let results = await ImageChecker(context).check(UpdateSchedule.due(at: now, in: store.view)) {
         $0.spec.imageUpdates?.schedule == nil
       }

@@ -24,7 +24,7 @@ struct UpdatePreparation: Sendable {
     try await rehearseFile(changing: plan.basis, to: plan.planned)
   }
 
-  /// Prepares the update and commits its deploy. Nothing is deployed if no tag has moved.
+  /// Prepares the update and commits its deploy. Does nothing if no image tag points to a new digest.
   private func deployMovedTags() async throws {
     try await beginAttempt()
     if try update.changes.isEmpty { try await findMovedTags() }
@@ -104,7 +104,8 @@ struct UpdatePreparation: Sendable {
     }
   }
 
-  /// - Parameter planned: returns the store as it would be after the update's current changes.
+  /// - Parameter planned: returns the store as it would be after the update. The result can change between calls,
+  ///   because services that cannot be rehearsed are dropped from the update.
   private func prepare(changing basis: StoreView, to planned: () throws -> StoreView) async throws {
     let view = try planned()
     let isRemoval = ImageChecks.services(ofStack: stack, in: basis).contains { view.service($0.id)?.deleting != false }
@@ -129,7 +130,7 @@ struct UpdatePreparation: Sendable {
     }
   }
 
-  /// A changed service that cannot be rehearsed keeps its image, and the update goes on with the others.
+  /// Plans the rehearsal. A service that cannot be rehearsed is dropped from the update, and keeps its old image.
   private func planRehearsal(
     of planned: () throws -> StoreView, without unfit: [String: String]
   ) async throws -> DrillPlan {
@@ -137,8 +138,8 @@ struct UpdatePreparation: Sendable {
     let update = try update
     guard let blocked = update.changes.first(where: { plan.leftOut[$0.service] != nil }) else { return plan }
     let reason = "\(blocked.service) cannot be rehearsed, because \(plan.leftOut[blocked.service] ?? "")"
-    // Services that share an image are one program, so all of them keep the old image. A file cannot be deployed in
-    // part, so its update is refused instead.
+    // Drop all services that share this image, because they are one program. Refuse the update if nothing would be
+    // left, or if it comes from a Compose file, which cannot be deployed in part.
     let kept = update.changes.filter { $0.image == blocked.image }.map(\.service)
     if kept.count == update.changes.count || update.source == .file { throw Self.refusal(reason, try skipAdvice) }
     let advice = try skipAdvice
@@ -151,7 +152,7 @@ struct UpdatePreparation: Sendable {
     return try await planRehearsal(of: planned, without: unfit)
   }
 
-  /// - Returns: each service's live ports, omitting services whose template changes in more than the image.
+  /// Records and returns the ports that each service listens on now. Skips services that change more than their image.
   private func noteLivePorts(changing basis: StoreView, to view: StoreView) async throws -> [String: Set<UInt16>] {
     var ports: [String: Set<UInt16>] = [:]
     for old in basis.services(ofStack: stack) {
@@ -165,12 +166,12 @@ struct UpdatePreparation: Sendable {
     return ports
   }
 
-  /// Pulls by digest. The nodes' tags keep the old image until the update has succeeded.
+  /// Pulls the new images by digest, so that the nodes' tags point to the old images until the update has succeeded.
   private func pull(for plan: DrillPlan?, in view: StoreView) async throws {
     var nodes: [String: Set<NodeID>] = [:]
     for change in try update.changes where !["", change.oldDigest].contains(change.newDigest) {
       let service = try view.findService(change.service)
-      // No registry has the digest of a loaded image, which nodes copy from each other.
+      // A loaded image cannot be pulled from a registry. Nodes copy it from each other instead.
       if view.imageRecord(of: service) != nil { continue }
       let ofCopy = plan?.services.filter { $0.original.id == service.id }.map(\.node) ?? []
       let reference = service.spec.task.container.image(pinnedTo: change.newDigest)
@@ -252,8 +253,8 @@ struct UpdatePreparation: Sendable {
     }
   }
 
-  /// Copies the data for a rollback. A failed copy aborts the update only if the update is rehearsed, so that a server
-  /// without free space can still be updated.
+  /// Copies the stack's data, so that a rollback can restore it. If the copy fails, an update without a rehearsal
+  /// continues anyway, so that a server without free space can still be updated.
   private func takeCheckpoint(_ plan: CheckpointPlan) async throws -> DataCheckpoint? {
     let warnings = plan.warnings(in: store.view)
     try await context.advance(id) { $0.findings += warnings }

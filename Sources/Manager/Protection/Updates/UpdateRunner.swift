@@ -61,7 +61,7 @@ package struct UpdateRunner: Sendable {
     return WarrenError(.failedPrecondition, "in the deploy, \(try update.fault); \(result)\(advice)")
   }
 
-  /// - Returns: nil once the changed services run.
+  /// Waits until the changed services are up or have failed. Returns the failure, or nil if they are up.
   private func awaitVerdict(_ step: String) async throws -> ContainerFailure? {
     let update = try update
     return try await VerdictLoop(context: context, id: id, step: step).failure { view in
@@ -77,7 +77,7 @@ package struct UpdateRunner: Sendable {
     }
   }
 
-  /// - Throws: during the deploy, if someone else has changed one of the services. That change must not be undone.
+  /// - Throws: if someone else changed one of the services during the deploy, since a rollback would undo that change.
   private static func services(of update: StackUpdate, in view: StoreView) throws -> [ClusterService] {
     try update.changes.compactMap { change in
       let service = view.service(named: change.service).flatMap { $0.deleting ? nil : $0 }
@@ -108,11 +108,11 @@ package struct UpdateRunner: Sendable {
 }
 
 extension StackUpdate {
-  /// How long a new task may be unready. The limit is generous, because killing a migration halfway corrupts the data,
-  /// and migrations run more slowly on the live system than on the copy.
+  /// How long a new task may take to become ready. The limit is generous, because killing a migration halfway corrupts
+  /// the data, and a migration runs more slowly on the live system than in the rehearsal.
   var patience: Duration { startTime.map { Rehearsal.patience + $0 * 3 } ?? VerdictLoop.stallLimit }
 
-  /// The rollout that this stage began, even if the service's own policy has rolled it back since.
+  /// The rollout to wait for. If the service has since rolled itself back, this reconstructs the update's rollout.
   fileprivate func awaitedRollout(of service: ClusterService) -> Rollout? {
     guard stage == .deploying, let rollout = service.rollout, rollout.kind == .rollback else { return service.rollout }
     return Rollout(.update, from: rollout.to, to: rollout.from, at: rollout.startedAt)

@@ -5,7 +5,7 @@ import Orchestration
 
 /// Decides when the leader checks and updates the services that have `x-warren.update`. Pure.
 enum UpdateSchedule {
-  /// The caller's name in the stack's history and the audit log. No client context can have this name.
+  /// The caller that the stack's history and the audit log show for scheduled updates. No user can have this name.
   static let caller = "warren/schedule"
   private static let checkInterval = Duration.seconds(86_400)
   private static let retryInterval = Duration.seconds(3600)
@@ -23,7 +23,7 @@ enum UpdateSchedule {
     }
   }
 
-  /// Stores the results of one stack, and starts its update if that is due.
+  /// Stores the image check results for one stack, and starts the stack's update if one is due.
   static func apply(
     _ results: [ImageChecks.Result], ofStack stack: String, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -52,18 +52,18 @@ enum UpdateSchedule {
     try transaction.put(record)
   }
 
-  /// Whether a scheduled time has passed, or the schedule has yet to be started.
+  /// Whether a scheduled time has passed since `check.scheduledAt`. Also true if that time is unset or in the future.
   private static func isScheduled(_ service: ClusterService, _ check: ImageCheck, now: Timestamp) -> Bool {
     guard let schedule = service.spec.imageUpdates?.schedule else { return false }
     guard let last = check.scheduledAt, last <= now else { return true }
-    // A leader without the time zone's data uses UTC, as for backups.
+    // Fall back to UTC if this machine has no data for the time zone. Backup schedules do the same.
     let timetable = (try? Timetable(schedule)) ?? (try? Timetable(JobSchedule(schedule.expression)))
     return timetable?.next(after: last).map { $0 <= now } ?? false
   }
 
   private static func isReady(_ check: ImageCheck, _ policy: ImageUpdatePolicy, now: Timestamp) -> Bool {
     guard check.state == .outdated, let since = check.newSince else { return false }
-    // The 1% allowance keeps a daily schedule from missing a minimum age of one day by a few seconds of jitter.
+    // Allow 1% slack, or a daily check could miss a `minAge` of one day by a few seconds and wait another day.
     return now - since >= policy.minAge * 0.99 && !check.triedDigests.contains(check.tagDigest)
   }
 }

@@ -10,8 +10,8 @@ import ServiceLifecycle
 package actor ControlLoops: Service {
   private let context: LoopContext
   private let now: @Sendable () -> Timestamp
-  /// Used only to record failures. The agenda retries each service separately, so that one service does not delay
-  /// another.
+  /// Used only to record failures. Retries go through `agenda`, which retries each service separately, so that one
+  /// service does not delay another.
   private let loop: LeaderLoop
   private let duration = Timer(label: "warren_reconcile_duration_seconds")
   private let postponements = Counter(label: "warren_reconcile_postponed_total")
@@ -54,8 +54,8 @@ package actor ControlLoops: Service {
               signal.yield()
             }
           }
-          // Every pass scans all tasks, so during a burst, fewer and larger passes are more efficient, and leave CPU
-          // time for API calls. The pause ignores `clock`, since it is about this machine's real time.
+          // Pause, so that a burst of changes is handled in fewer passes. Each pass scans all tasks, so this leaves
+          // more CPU time for API calls. The pause uses real time, not `clock`, since it limits real CPU use.
           if let worked { try? await Task.sleep(for: min(worked, Self.longestRest)) }
         }
         group.cancelAll()
@@ -85,7 +85,7 @@ package actor ControlLoops: Service {
     }
   }
 
-  /// Plans and places whatever is due. Changes that cannot be stored now are retried later.
+  /// Plans and schedules the tasks of the services that are due. Changes that cannot be stored are retried later.
   /// - Returns: how long the pass took; nil when nothing was due.
   private func work() async -> Duration? {
     let (services, placement) = agenda.take(now: now()) { context.store.view.services.map(\.id) }
@@ -141,7 +141,7 @@ package actor ControlLoops: Service {
     if placement { agenda.wakePlacement(at: later) }
   }
 
-  /// How long to sleep until the agenda's next wake-up; nil if there is none, or a running timer fires early enough.
+  /// Returns the delay for a new timer; nil if no wake-up is planned, or an existing timer fires early enough.
   private func startTimer() -> Duration? {
     guard let wake = agenda.nextWake, timer.map({ wake < $0 }) ?? true else { return nil }
     timer = wake

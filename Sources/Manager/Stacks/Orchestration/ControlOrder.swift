@@ -26,7 +26,7 @@ enum ControlOrder {
     }
   }
 
-  /// The tasks that their nodes have not yet stopped, started or restarted as the service's control requests.
+  /// The tasks whose nodes have not yet carried out the service's latest stop, start or restart request.
   static func tasksBehindControl(of service: ClusterService, in view: StoreView) -> [ClusterTask] {
     view.tasksAndRuns(ofService: service.id).filter { $0.run == nil || !$0.isOneOff && !$0.isMeantToRun }
       .filter { $0.isPlaced && !$0.status.follows(service.control) }

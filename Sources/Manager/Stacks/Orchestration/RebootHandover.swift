@@ -4,14 +4,14 @@ import Orchestration
 
 /// Tells a node that is shutting down whether traffic still depends on its containers. Pure.
 package enum RebootHandover {
-  /// The time that a proxy needs to notice the announced reboot through the Docker API.
+  /// How long a reverse proxy needs to learn from the Docker API that a node is about to reboot.
   private static let proxyDelay = Duration.seconds(5)
 
-  /// The node's tasks that traffic still depends on: tasks that are being replaced and, until `proxyDelay` has passed,
-  /// tasks whose service also runs on other nodes.
+  /// Returns the node's tasks that may still receive traffic. These are the tasks that are being replaced. During the
+  /// first `proxyDelay` of the reboot, they also include tasks whose service runs on other nodes too.
   package static func leavingTasks(of node: ClusterNode, now: Timestamp, in view: StoreView) throws -> [ClusterTask] {
     guard node.isRebooting, let deadline = node.orderedRestart?.deadline else { return [] }
-    // The control loops may not have seen the announcement yet, so simulate their next pass.
+    // The control loops may not have reacted to the reboot yet, so simulate their next pass.
     var planned = StoreTransaction(base: view)
     let services = Set(view.tasks(onNode: node.id).map(\.serviceID)).sorted()
     let reconciler = Reconciler(now: now, newID: { .random() }, budget: TransactionBudget(bytes: .max))

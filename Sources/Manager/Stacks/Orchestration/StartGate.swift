@@ -5,7 +5,7 @@ import Orchestration
 
 /// What a service waits for before its tasks start.
 package enum StartGate {
-  /// The names of the services that keep this service from getting its first tasks, or from being updated.
+  /// The names of the services that this service is waiting for, before it can start its first tasks or be updated.
   package static func blockers(of service: ClusterService, in view: StoreView) -> [String] {
     guard service.mayWaitForOthers, !service.deleting else { return [] }
     let ordered = startBlockers(of: service, in: view).map(\.spec.name)
@@ -13,7 +13,7 @@ package enum StartGate {
     return ordered + awaited.filter { !ordered.contains($0) }
   }
 
-  /// Whether a deleted service must wait for its dependants: in a deleted stack, applications stop before databases.
+  /// Whether the deletion must wait for dependent services. In a deleted stack, applications stop before databases.
   static func hasDependantsToStop(_ service: ClusterService, in view: StoreView) -> Bool {
     let name = service.spec.name
     let members = service.spec.stack.map(view.services(ofStack:)) ?? []
@@ -38,8 +38,8 @@ package enum StartGate {
       if jobs.contains(name) ? hasCompleted(other, in: view) : isReady(other, for: service, as: name, in: view) {
         return nil
       }
-      // Two concurrent changes can create a cycle that neither change could detect. Services in a cycle do not wait for
-      // each other.
+      // Do not wait within a dependency cycle. Cycles are normally refused, but two concurrent changes can create one
+      // that neither of them sees.
       return StartOrder.path(from: other.spec.name, to: service.spec.name, { waiters($0, in: view) }) == nil
         ? other : nil
     }
@@ -50,7 +50,7 @@ package enum StartGate {
     try StartOrder.refuseCycle(from: service.spec.name) { view.service(named: $0)?.spec.startsAfter ?? [] }
   }
 
-  /// Whether a dependency is ready. An update waits only if the dependency is new or updating, or its update failed.
+  /// Whether `other` is ready for `service`. An update waits only for a dependency that is new, updating or failed.
   private static func isReady(
     _ other: ClusterService, for service: ClusterService, as name: String, in view: StoreView
   ) -> Bool {
@@ -96,6 +96,6 @@ package enum StartGate {
 }
 
 extension ClusterTask {
-  /// Whether a task with a health check has exited with 0, which happens when a database forks into the background.
+  /// Whether a task with a health check has exited with status 0, as when a database forks into the background.
   var hasEndedInsteadOfServing: Bool { status.state == .complete && readinessCheck != nil }
 }

@@ -33,7 +33,7 @@ extension Agenda {
 }
 
 extension StoreChange {
-  /// Whether the change may give the loops something to plan or to place.
+  /// Whether the change may require the control loops to plan or schedule tasks.
   var concernsControlLoops: Bool {
     switch self {
     case .service(nil, let new?): new.spec.mode != .replicated(replicas: 0) || new.waitsToStart || new.virtualIP == nil
@@ -48,7 +48,7 @@ extension StoreChange {
 }
 
 extension ClusterVolume {
-  /// The record without the fields that change each time a task that uses it is placed.
+  /// The volume's record, without the fields that change whenever a task that uses the volume is scheduled.
   fileprivate var placement: ClusterVolume {
     var volume = self
     volume.meta = Meta()

@@ -1,8 +1,8 @@
 package import ClusterModel
 import ManagerCore
 
-/// Asks the nodes to probe each other's second ports. This runs before Warren yields one of its first (default) ports
-/// to a service.
+/// Checks that the nodes can reach each other's "second" (fallback) ports. Warren moves to such a port when a service
+/// publishes one of Warren's default ports.
 package struct PortSurvey: Sendable {
   /// Calls `NodeOperations.probePorts` on a node.
   package typealias Ask = @Sendable (ClusterNode, [PortProbe]) async throws -> [PortProbe]
@@ -21,7 +21,7 @@ package struct PortSurvey: Sendable {
     self.ask = ask
   }
 
-  /// - Parameter excusesSilence: ignores nodes that do not answer, so that a task can leave a failed node.
+  /// - Parameter excusesSilence: if true, ignores nodes that do not answer, so that a task can move off a failed node.
   /// - Throws: `failedPrecondition` naming the ports to open, or the nodes to upgrade or to start.
   package func require(_ probes: [PortProbe], excusesSilence: Bool) async throws(WarrenError) {
     guard !probes.isEmpty, nodes.count > 1 else { return }
@@ -29,7 +29,7 @@ package struct PortSurvey: Sendable {
     guard outdated.isEmpty else {
       throw Self.refusal(probes, "older versions do not know its second port; upgrade \(Self.list(outdated))")
     }
-    // First ask each node to listen on the mesh's second port, because nothing would answer a probe there otherwise.
+    // First have the probed nodes listen on the mesh's fallback port, because otherwise nothing would answer there.
     let listeners = await answers { node in probes.filter { $0.node == node.id && $0.port.use == .mesh } }
     if let taken = listeners.first(where: { !$0.isSilent }) {
       let ports = Self.secondPorts(taken.unreached)

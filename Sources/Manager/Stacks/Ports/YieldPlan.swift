@@ -2,9 +2,9 @@ package import ClusterModel
 package import ClusterStore
 import Orchestration
 
-/// Which of Warren's own ports the nodes will yield when services get new specs. Pure.
+/// Predicts which of Warren's own ports the nodes will give up because these services publish them.
 package struct YieldPlan: Sendable {
-  /// The second ports that other nodes must be able to reach before the change is accepted.
+  /// The fallback ports that Warren would move to. Other nodes must be able to reach them, or the change is refused.
   package private(set) var probes: [PortProbe] = []
   package private(set) var findings: [Finding] = []
 
@@ -21,8 +21,8 @@ package struct YieldPlan: Sendable {
     }
   }
 
-  /// The nodes that the service will probably run on. If the service runs on another node, that node requests the same
-  /// check before it yields a port.
+  /// Predicts the nodes that the service will run on. A wrong guess is safe: the actual node requests the same port
+  /// check before it gives up a port.
   private static func likelyNodes(of service: ClusterService, in view: StoreView, now: Timestamp) -> [NodeID] {
     let fitting = Scheduler.nodes(fitting: service, beside: view.tasks, nodes: view.nodes, now: now)
     return service.spec.mode.replicas.map { Array(fitting.prefix(min($0, 1))) } ?? fitting
@@ -40,7 +40,7 @@ package struct YieldPlan: Sendable {
 }
 
 extension StoreView {
-  /// Whether the service publishes a port that some node can yield.
+  /// Whether the service publishes a port that Warren itself uses on some node, and can give up.
   package func publishesOwnPort(_ spec: ServiceSpec) -> Bool {
     let ports = spec.task.ports
     return !ports.isEmpty && nodes.contains { $0.description.ownPorts.contains { $0.isWanted(by: ports) } }

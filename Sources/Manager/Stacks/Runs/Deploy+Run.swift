@@ -5,7 +5,7 @@ import Ingress
 import ManagerCore
 import Orchestration
 
-/// The part of a deploy that a run needs, for a file that is not deployed yet or has changed since.
+/// The part of a deploy that `compose run` needs when its Compose file is not deployed yet, or has changed since.
 extension Deploy {
   struct RunTemplate {
     /// The service as the deploy would store it.
@@ -13,8 +13,8 @@ extension Deploy {
     var findings: [Finding] = []
   }
 
-  /// Stores the resources, and places the service's data just as a deploy would, so that a later deploy finds the data
-  /// that the run wrote. A service that has already started is left unchanged; a new one is stored as stopped.
+  /// Stores the file's resources and places the service's data as a deploy would, so that a later deploy finds what the
+  /// one-off command wrote. A service that is already deployed stays unchanged; a new one is stored as stopped.
   func prepareRun(in transaction: inout StoreTransaction, _ context: Context) throws -> RunTemplate {
     let old = transaction.view.service(named: services[0].spec.name)
     let deployed = old.flatMap { $0.isDormant ? nil : $0 }
@@ -59,7 +59,7 @@ extension Deploy {
     return service
   }
 
-  /// Refuses the run if its data plan would stop a task or take data from the service, which only a deploy may do.
+  /// Throws if preparing the run would stop a task or detach the deployed service's data. Only a deploy may do that.
   private static func requireSameData(of service: ClusterService, in transaction: StoreTransaction) throws {
     let view = transaction.view
     let stopsTask = transaction.base.tasks.contains { $0.desiredState != view.task($0.id)?.desiredState }

@@ -2,8 +2,8 @@ package import ClusterModel
 package import ClusterStore
 
 package enum RunEnd {
-  /// - Throws: `failedPrecondition` if the task fills a slot, because ending such a task would only cause its
-  ///   replacement.
+  /// - Throws: `failedPrecondition` if the task is a service's replica rather than a one-off or scheduled run. An ended
+  ///   replica would just be replaced.
   package static func endRun(
     _ task: ClusterTask, removing: Bool, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {

@@ -13,7 +13,7 @@ package struct RunStart: Sendable {
   private let request: Warren_V1_StartRunRequest
   private let overrides: ContainerSpec
   private var ports: [PublishedPort] = []
-  /// The request's deploy, reduced to the service that is run.
+  /// The deploy that was sent with the request, reduced to the one service being run.
   private var declared: Deploy?
 
   package init(_ request: Warren_V1_StartRunRequest, newID: () -> ServiceID) throws(WarrenError) {
@@ -58,7 +58,7 @@ package struct RunStart: Sendable {
     try Self.requireRoom(for: run, of: stored, in: view)
 
     var task = ClusterTask(id: id, run, of: service, at: context.now)
-    // An undeployed template gets revision 0, since the service may later use its revision number for another template.
+    // Use revision 0 for a template that is not deployed, since a later deploy may reuse its revision number.
     if service.revision != stored.revision || stored.waitsToStart { task.revision = 0 }
     if service.spec.mode == .global { task.nodeID = try run.preferredNode ?? Self.firstNode(for: service, in: view) }
     override(&task.spec.container)
@@ -71,7 +71,7 @@ package struct RunStart: Sendable {
     try spec.refuseOwnContainerLabels(besides: service.spec.task.container.labels)
     try Self.requireFreePorts(task.spec.ports, of: stored, in: view)
     try transaction.put(task)
-    // Makes the transaction start over if the service is deleted meanwhile, or its schedule starts a run.
+    // Retry the transaction if the service changes meanwhile, for example if it is deleted or starts a scheduled run.
     if stored.meta.version != 0 { try transaction.check(stored) }
     return template.findings
   }
@@ -94,8 +94,8 @@ package struct RunStart: Sendable {
     if request.attach { container.options.keepsStdinOpen = false }
   }
 
-  /// The node to prefer for the run: the client's node if the run names paths or ports, or else the node of the
-  /// service's first task, which already has the image.
+  /// The preferred node for the run. If the run mounts host paths or publishes ports, that is the client's node.
+  /// Otherwise it is the node of the service's first task, which already has the image.
   private func preferredNode(for service: ClusterService, in view: StoreView) -> NodeID? {
     let tasks = view.wantedTasks(of: service)
     let running = tasks.sorted { ($0.slot, $0.nodeID ?? "") < ($1.slot, $1.nodeID ?? "") }.compactMap(\.nodeID)
@@ -130,7 +130,7 @@ package struct RunStart: Sendable {
       "nothing was run; \(service.spec.name) has \(mostRuns) runs already; end some with 'warren task stop'")
   }
 
-  /// Checks the conflicts that the scheduler misses: the service's own ports, and mesh ports on other nodes.
+  /// Rejects ports that clash with the service's own ports or with any mesh port. The scheduler checks neither.
   private static func requireFreePorts(_ ports: [PublishedPort], of own: ClusterService, in view: StoreView) throws {
     if ports.isEmpty { return }
     let wanted = PortIndex(ports)

@@ -3,7 +3,7 @@ import ClusterStore
 import DataRules
 package import ManagerCore
 
-/// The leader's loop that deletes a service of `docker run --rm -d` once its container has exited.
+/// A loop on the leader that deletes a service created by `docker run --rm -d` once its container has exited.
 package enum AutoRemoval {
   /// The delay before removal, so that a client waiting for the container to start or stop can read the result.
   private static let delay = Duration.seconds(5)

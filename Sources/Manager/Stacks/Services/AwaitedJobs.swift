@@ -1,11 +1,11 @@
 package import ClusterModel
 package import ClusterStore
 
-/// Ties the revision of a service to the revisions of the jobs that it was deployed with.
+/// Tracks which revisions of jobs, such as migrations, must complete before a service's new revision starts.
 package enum AwaitedJobs {
-  /// Makes the service's revision wait for its jobs' current revisions. Call it once the whole deploy is applied.
-  /// - Parameter isUpdated: whether the deploy made this revision. An older revision that has already run does not
-  ///   wait.
+  /// Makes the service wait for the current revisions of its unfinished jobs. Call this after applying the deploy.
+  /// - Parameter isUpdated: whether this deploy created the service's revision. An older revision that has already
+  ///   started does not wait.
   static func bindJobs(of id: ServiceID, isUpdated: Bool, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
     guard let old = view.service(id), isUpdated || old.waitsToStart || old.awaitsJobs else { return }
@@ -15,7 +15,7 @@ package enum AwaitedJobs {
     if Set(service.awaitedJobs) != Set(old.awaitedJobs) { try transaction.put(service) }
   }
 
-  /// Makes services await a job's new revision if the job is corrected or rerun, but not if it is reverted.
+  /// After a job is changed or rerun, makes the waiting services wait for its new revision. A revert is ignored.
   package static func followUpdate(
     ofJob old: ClusterService, to new: ClusterService, in transaction: inout StoreTransaction
   ) throws {
@@ -31,7 +31,7 @@ package enum AwaitedJobs {
     }
   }
 
-  /// The jobs that the service waits for, even indirectly: a service that starts after `web` also awaits `web`'s jobs.
+  /// The jobs that the service depends on, even indirectly: a service that starts after `web` also needs `web`'s jobs.
   private static func jobs(before service: ClusterService, in view: StoreView) -> [ClusterService] {
     var names: Set<String> = []
     var seen: Set<ServiceID> = [service.id]

@@ -34,7 +34,7 @@ package enum ControlRules {
     if service != old { try transaction.put(service) }
   }
 
-  /// Lets a deploy retry failed tasks, and restart a server that has exited with 0. A completed job is not rerun.
+  /// On a deploy, replaces failed tasks, and server tasks that have exited with status 0. A completed job is not rerun.
   static func startEndedTasks(
     of service: ClusterService, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -54,7 +54,7 @@ package enum ControlRules {
     try VolumeRecords.stop([ended], now: now, in: &transaction)
   }
 
-  /// Notes that an archive has replaced an image, so that the next deploy uses the new image, as it would after a pull.
+  /// Records that a loaded archive has replaced an image, so that the next deploy uses the new image, as after a pull.
   package static func noteLoad(of image: NodeImage, in transaction: inout StoreTransaction) throws {
     guard transaction.view.supports(.commands), let reference = try? ImageReference(image.reference) else { return }
     let loaded = transaction.view.imageRecord(of: image.reference)?.digests ?? [image.digest]
@@ -65,8 +65,8 @@ package enum ControlRules {
     }
   }
 
-  /// Notes the digest that a service's tag now points to. This is unnecessary for a new service or a changed image,
-  /// whose tag is resolved anyway.
+  /// Records the digest that the service's image tag points to after a pull. Does nothing for a new service or a
+  /// different image name, because a deploy resolves the tag anyway in those cases.
   package static func notePull(
     of reference: String, digest: String, for name: String, in transaction: inout StoreTransaction
   ) throws {

@@ -5,10 +5,10 @@ import WarrenAPI
 package import WarrenProto
 
 package enum Rebalancing {
-  /// A revision number that no template has, so that a rollout replaces exactly the tasks that are marked with it.
+  /// Tasks to be moved are given this revision number. No template has it, so a rollout replaces exactly those tasks.
   private static let surplusRevision: UInt64 = 0
 
-  /// Starts a rollout for each service with surplus tasks, keeping its revision, its image and its rollback target.
+  /// Starts a rollout for each service that has tasks to move. Its revision, image and rollback target do not change.
   package static func rebalance(
     singleReplicas: Bool = false, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [Warren_V1_TaskMove] {
@@ -27,7 +27,7 @@ package enum Rebalancing {
     return moves.map(\.wire)
   }
 
-  /// The moves of single-replica services, which a rebalance makes only with `singleReplicas`.
+  /// The moves that a rebalance skips unless `singleReplicas` is set: those of services with a single replica.
   package static func heldBack(now: Timestamp, in view: StoreView) -> [Warren_V1_TaskMove] {
     moves(among: Array(view.nodes), singleReplicas: true, now: now, in: view)
       .filter { view.service($0.task.serviceID)?.spec.isSingleContainer == true }.map(\.wire)

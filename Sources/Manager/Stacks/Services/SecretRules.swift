@@ -6,8 +6,8 @@ import Orchestration
 
 /// Keeps services and the secrets that they use consistent with each other.
 package enum SecretRules {
-  /// Returns the template with each reference pinned to a stored value, by default the current one.
-  /// - Parameter previous: the service's template until now.
+  /// Returns the template with each secret reference pinned to a stored version, by default the current one.
+  /// - Parameter previous: the service's template before this change.
   /// - Throws: `notFound` for a secret that does not exist; `failedPrecondition` for one that cannot be used that way.
   package static func bindSecrets(
     of template: TaskSpec, previous: TaskSpec? = nil, in transaction: inout StoreTransaction
@@ -51,14 +51,14 @@ package enum SecretRules {
     try removeValues(of: secret, keeping: retained.union([secret.currentValue]), in: &transaction)
   }
 
-  /// Starts a rollout to the secret's current version for as many outdated services as fit one transaction.
-  /// - Parameter done: services to skip, because they were handled and may have been rolled back since.
+  /// Rolls the secret's current version out to as many outdated services as fit in one transaction.
+  /// - Parameter done: services that an earlier batch updated. They are skipped even if they have rolled back since.
   /// - Returns: the changed services; empty when none are left.
   package static func rollOut(
     _ id: SecretID, skipping done: Set<ServiceID>, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [ServiceID] {
     guard let secret = transaction.view.secret(id) else { return [] }
-    // Leaves room for a new value in the same transaction.
+    // Leave room in the transaction for the secret's new value.
     var budget = TransactionBudget(bytes: maximumCommandSize - ClusterSecret.Kind.config.maximumBytes - (64 << 10))
     var changed: [ServiceID] = []
     for serviceID in transaction.view.services.map(\.id) where !done.contains(serviceID) {

@@ -23,10 +23,10 @@ package struct ServiceUpdate: Sendable {
   private var releasesPins = false
   /// Whether the spec comes from a file, so that differences of order and spelling do not count as changes.
   private var isDeclared = false
-  /// The kind of rollout to use when the spec is one that the service had before; otherwise nil.
+  /// The kind of rollout to use if this update restores one of the service's earlier specs; otherwise nil.
   private var restoration: Rollout.Kind?
 
-  /// The digest that the restored spec had, if that is known.
+  /// The image digest that the service ran with the earlier spec being restored, if known.
   var restoredDigest: String?
   /// - Parameter spec: must already be validated.
   init(to spec: ServiceSpec, version: UInt64, restoration: Rollout.Kind? = nil) {
@@ -64,9 +64,9 @@ package struct ServiceUpdate: Sendable {
     return DataSurvey.pathsToSurvey(for: [spec], in: view)
   }
 
-  /// Makes the planner remove the highest slots in a scale-down. The planner sees only slots that have tasks. If a low
-  /// slot has just lost its tasks, as when its node is removed, the planner would otherwise keep a higher slot with
-  /// different data.
+  /// In a scale-down, marks the tasks of the highest slots for removal. The planner sees only slots that have tasks. If
+  /// a low slot has just lost its tasks, for example with a removed node, the planner would otherwise drop that slot
+  /// and keep a higher one, which has different data.
   private static func keepVacantSlots(
     scaling old: ClusterService, to new: ClusterService, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
@@ -153,11 +153,11 @@ package struct ServiceUpdate: Sendable {
     return new
   }
 
-  /// Whether the file is unchanged, and the template differs only because of the client's machine or version.
+  /// Whether the declared template matches the stored one, apart from effects of the client's machine or version.
   private func keepsTemplate(of old: ClusterService, for declared: TaskSpec, in view: StoreView) -> Bool {
     let stored = old.spec.task
     var template = declared
-    // A deploy from a machine that is not a node sends the same files, but no live paths.
+    // A client that is not on a node sends no `livePaths`, even for the same files, so ignore their absence.
     if template.container.options.livePaths.isEmpty {
       template.container.options.livePaths = stored.container.options.livePaths
     }

@@ -15,9 +15,9 @@ struct DeclaredResources: Sendable {
 
   var networks: [ClusterNetwork] = []
   var volumes: [ClusterVolume] = []
-  /// The volumes whose names were derived from the stack's name and a key of the file.
+  /// The volume names that were generated as STACK_KEY, from the stack's name and the volume's key in the file.
   var derivedVolumeNames: Set<String> = []
-  /// The names of the records of the deploy's relative paths.
+  /// The names of the volume records that stand for the deploy's relative paths, such as `./data`.
   var copies: [String] = []
   var secrets: [Secret] = []
   /// Stored secrets that the deploy reverts to an earlier version.
@@ -32,8 +32,8 @@ struct DeclaredResources: Sendable {
     return Set((secrets + others).map(\.lowercased))
   }
 
-  /// Warns of a volume that another stack has created, as Compose does.
-  /// - Throws: `alreadyExists` when the names collide only by chance, unless the stack has used the volume before.
+  /// Warns, as Compose does, about each declared volume that another stack has created.
+  /// - Throws: `alreadyExists` if a generated name collides by accident with a resource that this stack has never used.
   func checkOwners(forStack stack: String, in view: StoreView) throws(WarrenError) -> [Finding] {
     try refuseNamesTakenByChance(forStack: stack, in: view)
     var findings: [Finding] = []
@@ -56,8 +56,8 @@ struct DeclaredResources: Sendable {
     return findings
   }
 
-  /// Refuses a chance collision, such as `shop_eu_back` for both `back` in stack `shop_eu` and `eu_back` in stack
-  /// `shop`. Sharing that object would give one stack's deployer access to the other stack.
+  /// Refuses an accidental name collision. For example, `back` in stack `shop_eu` and `eu_back` in stack `shop` are
+  /// both named `shop_eu_back`. Sharing that object would give one stack's deployer access to the other stack.
   private func refuseNamesTakenByChance(forStack stack: String, in view: StoreView) throws(WarrenError) {
     var existing = networks.compactMap { view.network(named: $0.name) }.map {
       (object: ObjectName(.network, $0.name), labels: $0.labels)
@@ -94,9 +94,9 @@ struct DeclaredResources: Sendable {
     return findings
   }
 
-  /// The host address for a template's ports, if they go through an external network that has a host address. As in
-  /// Docker, ports use the first network by name that is not internal. The client has already applied the file's own
-  /// networks.
+  /// Returns the host address to bind the task's ports to, if an external network sets one. As in Docker, the network
+  /// that counts is the alphabetically first one that is not internal. For networks that the file itself defines, the
+  /// client has already set the address.
   func externalHostAddress(for task: TaskSpec, in view: StoreView) -> String? {
     let own = task.networks.compactMap { used in
       networks.first { $0.name == used.name } ?? view.network(named: used.name)
@@ -164,8 +164,8 @@ struct DeclaredResources: Sendable {
     return [Finding(old == nil ? .created : .updated, ObjectName(secret.kind, secret.name))]
   }
 
-  /// Reverts a secret to an earlier version, and keeps that version's number, so that services match their earlier
-  /// revisions again.
+  /// Reverts a secret to an earlier version. The old version number is reused, so that the services' templates equal
+  /// their earlier revisions again.
   private static func restore(_ earlier: ClusterSecret, in transaction: inout StoreTransaction) throws -> [Finding] {
     guard var secret = transaction.view.secret(earlier.id), secret.version != earlier.version else { return [] }
     secret.highestVersion = max(secret.highestVersion, secret.version)

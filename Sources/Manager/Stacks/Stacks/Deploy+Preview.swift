@@ -13,8 +13,8 @@ extension Deploy {
     let ids = outcome.services
     var scratch = StoreTransaction(base: view)
     try AddressRules.admitNodesToNetwork(in: &scratch)
-    // Drop the tasks of deleted services, since their resources, such as the data that they write to, are about to be
-    // freed.
+    // Ignore the tasks of services that are being deleted. They are about to release their resources, such as the data
+    // that they write to.
     for task in view.tasks where view.service(task.serviceID)?.deleting == true {
       try scratch.remove(task)
     }

@@ -49,7 +49,7 @@ extension Deploy {
   private mutating func setStack(from request: Warren_V1_ApplyServicesRequest) throws(WarrenError) {
     let prunes = !request.pruneStack.isEmpty
     guard !request.stack.isEmpty else {
-      // Clients of 0.2.0 name the stack only in labels.
+      // A 0.2.0 client sends no stack name, so take the name from the services' labels.
       let labels = Set(services.map(\.spec.stack))
       stack = prunes ? request.pruneStack : labels.count == 1 ? services.first?.spec.stack : nil
       pruning = prunes ? .services : .nothing

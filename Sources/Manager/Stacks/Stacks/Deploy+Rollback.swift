@@ -41,7 +41,7 @@ extension Deploy {
       services[index].digest = successor?.previousDigests[name] ?? target.digests[name]
       remarks += services[index].dropLivePaths(changedFrom: target, to: current)
     }
-    // A service that was only given the stack's label, or was only stored for a run, is not part of any deploy.
+    // Ignore services that no deploy created: those that only carry the stack's label, or exist only for `compose run`.
     let deployed = current?.images ?? [:]
     let others = view.services(ofStack: stack.name).filter { deployed[$0.spec.name] == nil || $0.isDormant }
       .map(\.spec.name)

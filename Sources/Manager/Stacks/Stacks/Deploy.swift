@@ -5,8 +5,8 @@ import Ingress
 package import ManagerCore
 import WarrenProto
 
-/// Brings the store in line with what files declare, in one transaction, for `apply`, `stack deploy` and `stack
-/// rollback`. Pure: a dry run is the same plan in a transaction that is not committed.
+/// Applies the declared services and resources to the store in one transaction, for `apply`, `stack deploy` and `stack
+/// rollback`. It has no other side effects, so a dry run is the same code in a transaction that is not committed.
 package struct Deploy: Sendable {
   package struct Context: Sendable {
     package let sealer: SecretSealer
@@ -25,7 +25,7 @@ package struct Deploy: Sendable {
   package struct Outcome: Sendable {
     /// The deployed services, in the order in which they were declared.
     package var services: [ServiceID] = []
-    /// Findings about all changes other than those to the deployed services, and about anything that is missing.
+    /// Findings about missing objects, and about all changes except those to the deployed services themselves.
     package var findings: [Finding] = []
     /// The operation that deletes pruned resources once no task uses them.
     package var operation: OperationID?
@@ -50,7 +50,7 @@ package struct Deploy: Sendable {
 
   enum Pruning {
     case nothing
-    /// Prunes only services, for clients of 0.2.0, which delete the other members themselves.
+    /// Prunes only services. Used for 0.2.0 clients, which delete the stack's other objects themselves.
     case services
     case members
   }
@@ -59,7 +59,7 @@ package struct Deploy: Sendable {
   var resources = DeclaredResources()
   package internal(set) var stack: String?
   var pruning = Pruning.nothing
-  /// The lower-case names of the stack's services that are not declared, but are neither pruned nor reported.
+  /// The lower-case names of undeclared services of the stack that must be neither pruned nor reported as orphans.
   var ignoredServices: Set<String> = []
   /// The number of the deploy that a rollback returns to; nil for any other deploy.
   var restores: UInt64?
@@ -76,7 +76,7 @@ package struct Deploy: Sendable {
 
   package var specs: [ServiceSpec] { services.map(\.spec) }
 
-  /// The deploy with the request's intent resolved. Apply the result in the transaction that `view` came from.
+  /// Returns the deploy after `intent` has made its decisions. Apply it in the transaction that `view` came from.
   package func decided(in view: StoreView) throws -> Deploy {
     var deploy = self
     try intent?.decide(&deploy, in: view)
@@ -111,7 +111,7 @@ package struct Deploy: Sendable {
     }
     deploy.resources.copies = relative.resolved.compactMap { transaction.view.volume($0.record)?.name }
     var outcome = try deploy.applyResolved(to: &transaction, plan, context)
-    // Drop the finding about a mount if the finding about its relative path says the same.
+    // Avoid duplicates: drop a mount's finding if a finding about its relative path reports the same thing.
     let told = Set(relative.findings.filter(\.isAboutData).map(\.object))
     outcome.findings.removeAll { [.dataKept, .dataNew].contains($0.kind) && told.contains($0.object) }
     let replaced = relative.findings.filter { $0.kind == .dataLeftBehind && !$0.path.isEmpty }
@@ -131,7 +131,7 @@ package struct Deploy: Sendable {
     to transaction: inout StoreTransaction, _ plan: DataPlan, _ context: Context
   ) throws -> Outcome {
     try IngressRules.checkDeploy(ofStack: stack, specs: specs, in: transaction.view)
-    // While a manager is too old for stored stacks, a stack is only its label.
+    // Stacks are stored only once all managers support that. Until then, only a label marks a stack's objects.
     let isStored = transaction.view.supports(.operations)
     if let stack, isStored {
       try StackRecords.prepareDeploy(ofStack: stack, in: &transaction)
@@ -149,8 +149,8 @@ package struct Deploy: Sendable {
       try PortNodes.assign(to: id, localNode: localNode, in: &transaction)
     }
     outcome.findings += try plan.apply(to: outcome.services, orphans: undeclared, in: &transaction)
-    // Check a rollback for shared data. A stored deploy includes orphaned services that were not pruned, so its
-    // services may share data by accident.
+    // In a rollback, warn about services that share data. The earlier deploy's record includes orphaned services that
+    // were not pruned, and those may share data with the others by accident.
     for id in outcome.services where restores != nil {
       outcome.findings += plan.sharing(of: [id], in: transaction).filter { !outcome.findings.contains($0) }
     }
@@ -223,8 +223,8 @@ package struct Deploy: Sendable {
     var update = ServiceUpdate(to: declared.spec, version: declared.version, restoration: restoration)
     update.restoredDigest = declared.digest
     var new = try update.apply(to: old, in: &transaction, now: now)
-    // A relative path's new directory was written into the template without a new revision. Force a rollout, so that
-    // the deploy has one to wait for.
+    // Resolving a relative path may have changed the stored template without creating a revision. Force a rollout in
+    // that case, so that the deploy has a rollout to wait for.
     if new.revision == old.revision, old.spec.task != transaction.base.service(old.id)?.spec.task {
       new.update(to: new.spec.task, force: true, at: now)
       new.imageDigests[new.revision] = old.imageDigests[old.revision]
@@ -240,13 +240,13 @@ package struct Deploy: Sendable {
         try ControlRules.startEndedTasks(of: new, now: now, in: &transaction)
       }
     }
-    // Check even an unchanged service, because the whole deploy was based on the service's stored version.
+    // An unchanged service must still cause a conflict if it is modified concurrently, since the deploy relies on it.
     if new == old { try transaction.check(old) } else { try transaction.put(new) }
     if restores == nil { try AwaitedJobs.followUpdate(ofJob: old, to: new, in: &transaction) }
     return new.id
   }
 
-  /// Checks that a stack or a named project replaces only its own services.
+  /// Throws if the existing service belongs to a different stack or Compose project than its replacement.
   static func checkOwner(of old: ServiceSpec, _ new: ServiceSpec) throws(WarrenError) {
     if old.stack != new.stack {
       throw WarrenError(

@@ -3,7 +3,7 @@ package import ClusterStore
 import ManagerCore
 
 package enum DeployHistory {
-  /// Adds the stack's present state to its history, unless the current deploy already describes it.
+  /// Adds the stack's present state to its history, unless nothing has changed since the last recorded deploy.
   /// - Parameter services: the declared services. Services of the previous deploy that still exist are recorded too.
   static func recordDeploy(
     ofStack name: String, services ids: [ServiceID], pruned: [ClusterService], restores: UInt64?, commit: String = "",
@@ -22,7 +22,7 @@ package enum DeployHistory {
     deploy.restores = restores
     deploy.caller = transaction.caller
     deploy.commit = commit.clipped(toBytes: 80)
-    // Compare with the last deploy as stored before this transaction, which may have rewritten its relative paths.
+    // Read the last deploy from `base`, because this transaction may have rewritten that deploy's relative paths.
     let recorded = last.flatMap { transaction.base.stackDeploys[$0.id] } ?? last
     let hasLastFailed = last.map { hasFailed($0, of: stack, in: transaction.base) } ?? false
     if let recorded, !hasLastFailed { deploy.previousDigests = runningDigests(of: recorded, in: transaction.base) }
@@ -32,17 +32,17 @@ package enum DeployHistory {
       if let last, hasLastFailed, !stack.failedDeploys.contains(last.number) {
         stack.failedDeploys.append(last.number)
       }
-      // A second rollback undoes the first rollback, and never goes further back automatically.
+      // A rollback's only candidate for `previous` is the deploy that it replaces, so a second rollback undoes it.
       let candidates = restores == nil ? stack.deploys : Array(stack.deploys.suffix(1))
       deploy.previous = candidates.last { !stack.failedDeploys.contains($0) }
       try append(deploy, to: &stack, in: &transaction)
     }
-    // Store the stack even if it is unchanged, so that a deletion that begins meanwhile makes the deploy start over.
+    // Write the stack even if it is unchanged, so that a concurrent deletion conflicts with this deploy.
     if !stack.members.isEmpty { try transaction.put(stack) }
   }
 
-  /// Records what commands such as `service scale` have changed since the last deploy, so that the rollback of an
-  /// update does not undo that too.
+  /// Records the stack's present state as a deploy, so that rolling back an update does not also undo changes made
+  /// since the last deploy, such as by `service scale`.
   /// - Returns: the number of the current deploy; 0 if the stack is not deployed.
   package static func recordCurrentState(ofStack name: String, in transaction: inout StoreTransaction) throws -> UInt64
   {
@@ -73,7 +73,7 @@ package enum DeployHistory {
     return services.indexed(by: \.spec.name).compactMapValues(\.imageDigest)
   }
 
-  /// Pins each service that a rollback recreates to the image that it ran before, wherever its tag points now.
+  /// Pins each service that a rollback recreates to its earlier image digest, even if its tag has moved since.
   static func restoreImageDigests(
     of ids: [ServiceID], inStack name: String, before: StoreView, in transaction: inout StoreTransaction
   ) throws {
@@ -136,7 +136,7 @@ package enum DeployHistory {
     return deploy
   }
 
-  /// Whether a rollout of the deploy is paused or staged, was rolled back, or waits for a job.
+  /// Whether the deploy did not succeed: one of its rollouts is paused, staged or rolled back, or waits for a job.
   package static func hasFailed(_ deploy: StackDeploy, of stack: ClusterStack, in view: StoreView) -> Bool {
     guard deploy.number == stack.deploys.last else { return stack.failedDeploys.contains(deploy.number) }
     return deploy.images.keys.compactMap(view.service(named:)).contains { service in

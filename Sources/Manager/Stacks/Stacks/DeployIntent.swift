@@ -35,13 +35,13 @@ struct DeployIntent: Sendable {
       }
       deploy.services[index] = service
     }
-    // Inactive services are not treated as orphans, and do not take a newly pulled image.
+    // Services whose templates this deploy leaves alone are not orphans, and do not switch to a newly pulled image.
     let inactive = wire.services.map(\.spec.name).filter { scope.keepTemplates || !isInScope($0) }
     deploy.ignoredServices.formUnion(inactive.map { $0.lowercased() })
     if changing.count < wire.services.count { narrow(&deploy.resources, to: changing) }
   }
 
-  /// Performs the steps that depend on how the deploy has changed the services.
+  /// Runs after the deploy is applied, for the steps that need to compare the old and new services.
   func finish(_ outcome: inout Deploy.Outcome, in transaction: inout StoreTransaction, now: Timestamp) throws {
     for new in outcome.services.compactMap(transaction.view.service) {
       guard let old = transaction.base.service(new.id) else { continue }
@@ -81,8 +81,8 @@ struct DeployIntent: Sendable {
       warn(.portTaken, "\(text); it is opened on the task's node only")
     }
     guard !isStack, declared.fromCompose, let old else { return findings }
-    // Keep a mount that an earlier release stored without `createsSource`, so that deploying the same file again
-    // restarts nothing.
+    // An earlier release stored mounts without `createsSource`. If that is the only difference, keep the stored mount,
+    // so that deploying the same file again restarts nothing.
     for (index, var mount) in spec.task.container.mounts.enumerated() {
       mount.createsSource = false
       if old.task.container.mounts.contains(mount) { spec.task.container.mounts[index] = mount }
@@ -96,7 +96,7 @@ struct DeployIntent: Sendable {
     return findings
   }
 
-  /// Refuses a new service whose `container_name` another stack uses. Existing services keep their duplicate names.
+  /// Refuses a new service if another stack already uses its `container_name`. Existing services are not checked.
   private static func requireFreeContainerName(for spec: ServiceSpec, in view: StoreView) throws(WarrenError) {
     guard let name = spec.containerName,
       let other = view.services.first(where: {
@@ -109,7 +109,7 @@ struct DeployIntent: Sendable {
         + "rename one, or leave it out")
   }
 
-  /// The image built by this deploy, or else by an earlier one. A service may use the image that a sibling builds.
+  /// The image that this or an earlier deploy built for the service, or for another service with the same image name.
   private func builtImage(of service: Warren_V1_ServiceChange, in view: StoreView) -> String? {
     let image = service.spec.task.container.image
     let builder = ([service] + wire.services).first {
@@ -130,8 +130,8 @@ struct DeployIntent: Sendable {
     container.options.pullPolicy = old.options.pullPolicy
   }
 
-  /// Drops the resources that the tasks do not use, since a secret's new value would start rollouts of services outside
-  /// the deploy's scope.
+  /// Drops the declared resources that these tasks do not use. Otherwise a changed secret could start rollouts of
+  /// services that are outside the deploy's scope.
   private func narrow(_ resources: inout DeclaredResources, to tasks: [TaskSpec]) {
     let networks = Set(tasks.flatMap(\.networks).map(\.name))
     let volumes = Set(scope.extraVolumes + tasks.flatMap(\.namedVolumes).map(\.source))

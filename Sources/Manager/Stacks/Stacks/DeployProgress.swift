@@ -5,7 +5,7 @@ import Orchestration
 import WarrenAPI
 package import WarrenProto
 
-/// The progress of one service of a deploy. It is only displayed, and decides nothing.
+/// The progress of one service in a deploy. It is for display only, and does not affect the deploy's result.
 package struct DeployProgress {
   /// Keeps the answer small for a service with hundreds of replicas.
   private static let mostLines = 10
@@ -45,8 +45,8 @@ package struct DeployProgress {
     }
   }
 
-  /// Shows a successful rollout as complete, although slots may lack a proven task: a job has none between its runs, a
-  /// failure may be tolerated, and scaling may have just added a slot. Only a staged canary stays incomplete.
+  /// Shows a successful rollout as complete, unless it is a staged canary. The real count may be lower, because a job
+  /// has no task between its runs, a failure may be tolerated, or scaling may have just added a slot.
   private mutating func completeCount(of service: ClusterService, _ wanted: [ClusterTask]) {
     if let rollout = service.rollout, rollout.state == .staged, !rollout.isBlueGreen { return }
     if service.spec.mode == .global {

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension Deploy.Service {
-  /// Drops the live paths whose files differ between a rollback's two deploys, so that nodes mount the earlier copy.
+  /// Stops mounting a host path directly if its files changed since `earlier`, so that tasks get that deploy's copy.
   mutating func dropLivePaths(changedFrom earlier: StackDeploy, to current: StackDeploy?) -> [Finding] {
     let changed = spec.task.container.options.livePaths.filter {
       earlier.copy(of: $0, in: spec.name) != current?.copy(of: $0, in: spec.name)
@@ -15,7 +15,7 @@ extension Deploy.Service {
 }
 
 extension StackDeploy {
-  /// The stored values of the files that this deploy sent for the path. Its specs name configs without versions.
+  /// The ids of the config values that hold this deploy's copy of the path. The specs give only the configs' names.
   fileprivate func copy(of path: LivePath, in service: String) -> Set<SecretValue.ID> {
     let configs = services.first { $0.name == service }?.task.container.configs ?? []
     let names = Set(configs.filter { $0.target.isWithin(path.target) }.map(\.name))

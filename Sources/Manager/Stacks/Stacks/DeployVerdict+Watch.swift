@@ -2,14 +2,14 @@ package import ClusterModel
 import ClusterStore
 
 extension DeployVerdict {
-  /// What the caller waits for (`DeployWatch` in the API). Clients before 0.4.0 send no watch, and evaluate the deploy
-  /// themselves.
+  /// Describes what the caller is waiting for (`DeployWatch` in the API). Clients before 0.4.0 send none, and decide
+  /// the deploy's result themselves.
   package struct Watch {
     package var rollouts: [ServiceID: Rollout] = [:]
     package var jobs: [String] = []
     package var wayBack: String?
     package var isLenient = false
-    /// Narrows a lenient watch to whether each replica is up, which is what `service create` and `scale` ask.
+    /// With `isLenient`, waits only until each replica is up. Used by `service create` and `service scale`.
     package var awaitsOnlyReplicas = false
     /// Whether a service counts as deployed while its new tasks are still in their monitor time.
     package var skipsMonitor = false
@@ -26,7 +26,7 @@ extension DeployVerdict {
 }
 
 extension DeployVerdict.Watch {
-  /// The ports that the service listened on before the update, but on which this task is not known to listen. Empty
+  /// The ports that the service listened on before the update and that this task has not been seen to open. Empty
   /// unless the task is running and has no health check.
   package func closedPorts(of task: ClusterTask) -> Set<UInt16> {
     guard task.status.state == .running, task.readinessCheck == nil else { return [] }

@@ -5,7 +5,7 @@ import Orchestration
 import WarrenAPI
 import WarrenProto
 
-/// Whether a deploy's services run, and whether waiting can still help. A pure function of the store.
+/// Decides from the store alone whether a deploy has succeeded, has failed, or is still worth waiting for.
 package struct DeployVerdict {
   package struct Problem: Equatable {
     /// The name of the task, or of a service that has no task.
@@ -14,11 +14,11 @@ package struct DeployVerdict {
     package var lastLines: [String] = []
     /// Whether the message already names its subject and says how to roll back.
     package var isComplete = false
-    /// Whether the message quotes no output of the container, so that it may go into an alert.
+    /// Whether the message is free of container output, and so is safe to send in an alert.
     package var isOwnWords = false
   }
 
-  /// How long a task may have no node. A node may be restarting its daemon, or joining the cluster network.
+  /// How long a task may stay unscheduled, since a node may be restarting its daemon or joining the cluster network.
   static let placementGrace = Duration.seconds(5)
   /// How long a dependency without a health check may take to start serving. MySQL's first start takes half a minute.
   static let uncheckedStart = Duration.seconds(45)
@@ -27,7 +27,7 @@ package struct DeployVerdict {
   package private(set) var failures: [Problem] = []
   /// What is still awaited; at most one problem per service. The deploy has succeeded if this and `failures` are empty.
   package private(set) var waiting: [Problem] = []
-  /// The servers whose last check has failed, although nothing else is wrong with them. They may be reconnecting.
+  /// Services that served before the update and now have an unhealthy task. They may just be reconnecting.
   package private(set) var recovering: [Problem] = []
   package private(set) var notes: [String] = []
   package private(set) var progress: [DeployProgress] = []
@@ -45,7 +45,7 @@ package struct DeployVerdict {
   private let since: Timestamp
   private let now: Timestamp
   private let waitsForNodes: Bool
-  /// The services for which it is enough that their containers have started.
+  /// The services that count as up as soon as their containers have started, regardless of health.
   private var onlyStarting: Set<String> = []
 
   /// - Parameters:
@@ -84,14 +84,14 @@ package struct DeployVerdict {
       }
       if failures.count == before.failures { judgeStart(of: service, isWaiting: waiting.count > before.waiting) }
       if failures.count > before.failures { failed.insert(service.spec.name) }
-      // `untilStarted` shows progress only for a rollout or a wait for health or completion, which can take minutes.
+      // With `untilStarted`, show progress only for slow waits: a rollout, or a dependency's health or completion.
       let mayWaitLong = !Set(service.spec.startsAfter).isSubset(of: service.spec.startsAfterStart)
       let showsProgress = !untilStarted || outcome != nil || mayWaitLong
       guard watch != nil, showsProgress else { continue }
       let tasks = awaitsOnlyReplicas ? replicaTasks(of: service) : currentTasks(of: service)
       let settled = tasks.filter { settledAt($0, of: service) != nil }
       let hasSucceeded = before == (failures.count, waiting.count)
-      // A lenient rollout ends at its first failure, and that failure's message already includes the task's log.
+      // With `isLenient`, a rollout's first failure ends the wait and already quotes the log, so do not show it twice.
       let showsLogs = !isLenient || outcome == nil
       progress.append(
         DeployProgress(
@@ -113,7 +113,7 @@ package struct DeployVerdict {
     let name = service.spec.name
     let tasks = currentTasks(of: service)
     let unsettled = tasks.first { settledAt($0, of: service) == nil }
-    // A paused rollout that is not awaited matters only if it has left a task behind that does not start.
+    // If the caller is not waiting for this rollout, consider it only while one of the service's tasks is not up.
     let relevant = outcome ?? rolloutOutcome(of: service, awaiting: unsettled == nil ? nil : service.rollout)
     guard let rollout = service.rollout, let relevant else { return judgeTasks(of: service) }
     if let text = relevant.failure {
@@ -124,8 +124,8 @@ package struct DeployVerdict {
     } else if rollout.promotedAt != nil, !isDeclared,
       let task = tasks.first(where: { view.isOnDownNode($0) ? !$0.status.isUp : settledAt($0, of: service) == nil })
     {
-      // Keep waiting for a promoted task. The rollout no longer monitors it, and a task that keeps crashing appears to
-      // be up between its crashes.
+      // After a blue-green promotion the rollout no longer monitors its tasks, so wait here until they are stable. A
+      // task that keeps crashing appears to be up between its crashes.
       waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
     } else if outcome == nil || isDeclared && (!isLenient || jobs.contains(name)) {
       judgeTasks(of: service)
@@ -137,8 +137,8 @@ package struct DeployVerdict {
     }
   }
 
-  /// Applies an update's extra requirements to a new task, because the task's own checks would accept an exit with
-  /// status 0 or a closed port.
+  /// Applies the extra checks of `stack update` to the service's new tasks. The ordinary checks would accept a server
+  /// that has exited with status 0, or that no longer listens on its port.
   private mutating func judgeStart(of service: ClusterService, isWaiting: Bool) {
     guard let watch, !service.control.isStopped else { return }
     var closed: Problem?
@@ -212,15 +212,15 @@ package struct DeployVerdict {
     }
   }
 
-  /// Judges only whether each slot has a task that is up. The command has changed no template, so a failing rollout,
-  /// hook or health check does not count as a failure. A task whose restart policy has given up does count.
+  /// Checks only that each slot has a task that is up. The command did not change the template, so a failing rollout,
+  /// hook or health check is not a failure here. A task that has used up its restart attempts is one.
   private mutating func judgeReplicas(of service: ClusterService) {
     let name = service.spec.name
     let replicas = service.spec.mode.replicas
     let tasks = replicaTasks(of: service)
     let unsettled = tasks.filter { settledAt($0, of: service) == nil }
     let slots = Set(tasks.map(\.displayName)).count
-    // A failed task may be in a slot that the planner is about to remove.
+    // During a scale-down, ignore failed tasks: their slots may be about to be removed.
     let isScalingDown = replicas.map { slots > $0 } ?? false
     if service.deleting {
       failures.append(Problem(name: name, message: Self.deleted))
@@ -243,7 +243,7 @@ package struct DeployVerdict {
     return service.spec.mode == .global ? "fits no node yet" : "has not started all of its tasks yet"
   }
 
-  /// The wanted tasks of all revisions. A task is omitted if its slot is served only by a task of another revision.
+  /// The tasks that should run, from all revisions. If a slot has a task that is up, only that task's revision counts.
   private func replicaTasks(of service: ClusterService) -> [ClusterTask] {
     let wanted = view.wantedTasks(of: service).sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
     if wanted.allSatisfy({ $0.revision == service.revision }) { return wanted }
@@ -274,12 +274,12 @@ package struct DeployVerdict {
     !waitsForNodes && now >= max(since, meta.updatedAt) + Self.placementGrace && !view.mayMakeRoom
   }
 
-  /// When the task became healthy, completed, or had run for its monitor time; nil until then.
+  /// The time from which the task counts as up: when it became healthy, completed, or outlasted its monitor period.
   private func settledAt(_ task: ClusterTask, of service: ClusterService) -> Timestamp? {
     if task.status.state == .complete { return task.meta.updatedAt }
     if onlyStarting.contains(service.spec.name), task.hasRun, !view.isOnDownNode(task) { return task.meta.updatedAt }
     guard task.status.isUp, !jobs.contains(service.spec.name) else { return nil }
-    // A replica whose data keeps it on a node that is down must not hold up the scaling or failover of the others.
+    // With `awaitsOnlyReplicas`, accept a replica on a down node, or it would block the others' scaling or failover.
     if !awaitsOnlyReplicas, task.awaitsPostStart || view.isOnDownNode(task) { return nil }
     // A passed check is not enough after a crash, since a crash-looping container may pass the check between crashes.
     if task.readinessCheck != nil, task.status.lastExit?.isOwnFault != true { return task.meta.updatedAt }
@@ -314,7 +314,7 @@ package struct DeployVerdict {
     if let health = status.health, health.state == .unhealthy, health.lacksProgram {
       return "has a health check that cannot run; \(health.output); correct the check and deploy again"
     }
-    // The rollout's policy decides what a failure means.
+    // During a rollout, leave the failure of a new task to the rollout's own policy.
     if service.isRolling, task.provenAt == nil { return nil }
     if status.state == .failed { return task.givenUpText }
     if !status.postStartFailure.isEmpty {
@@ -326,8 +326,8 @@ package struct DeployVerdict {
     return "keeps exiting; \(status.message), after \(status.attempt) attempts; \(task.logsHint)"
   }
 
-  /// Whether the task failed while a service that it may need was not up yet: a dependency, or a service that was still
-  /// pulling its image.
+  /// Whether the task may have failed only because another service was not up yet. That service is either a declared
+  /// dependency, or any service that was still pulling its image.
   private func mayHaveLackedAnother(_ task: ClusterTask, of service: ClusterService) -> Bool {
     let needed = services.filter { service.spec.startsAfter.contains($0.spec.name) }.flatMap(currentTasks)
     if needed.allSatisfy({ $0.readinessCheck == nil }),
@@ -341,8 +341,8 @@ package struct DeployVerdict {
       guard service.spec.startsAfter.contains(other.spec.name) else {
         return tasks.contains { $0.status.state == .preparing && $0.status.attempt == 0 && !view.isOnDownNode($0) }
       }
-      // An unhealthy dependency does not excuse the failure: the dependency's start period is over, and its health
-      // check may itself need this task.
+      // Do not blame a dependency that is unhealthy. It is past its start period, and its health check may be failing
+      // because it needs this task.
       return tasks.contains {
         $0.status.health?.state != .unhealthy && settledAt($0, of: other).map { $0 > task.meta.updatedAt } ?? true
       }
@@ -366,8 +366,8 @@ extension StoreView {
 }
 
 extension ClusterTask {
-  /// Whether the task is up and its last check passed. A single failed check makes this false, since the retries may
-  /// take minutes.
+  /// Whether the task is up and its last health check passed. One failed check is enough for false, because it can take
+  /// minutes of retries until the task is marked unhealthy.
   package var isServing: Bool { status.isUp && status.health?.output.isEmpty != false }
 
   fileprivate var logsHint: String { "see 'warren service logs \(serviceName)'" }
@@ -388,7 +388,7 @@ extension ClusterTask {
 }
 
 extension TaskHealth {
-  /// A shell exits with 126 or 127 when it cannot run a program. `curl … || exit 1` hides that status, but not the
-  /// shell's message.
+  /// Whether the health check's program is missing or not executable. A shell then exits with 126 or 127. The shell's
+  /// message is matched too, because `curl … || exit 1` hides that status.
   fileprivate var lacksProgram: Bool { output.contains(/exited with 12[67]\b|sh: .*: (command )?not found$/) }
 }

@@ -2,11 +2,11 @@ package import ClusterModel
 package import ClusterStore
 import ManagerCore
 
-/// A deploy that changes only the digests to which the services' tags are pinned, and so needs no file.
+/// A deploy that only pins services to new image digests, and so needs no Compose file.
 package enum ImageDeploy {
   /// - Parameters:
-  ///   - digests: by service name.
-  ///   - restores: the deploy that this returns to, if it is a rollback.
+  ///   - digests: the new image digest of each service, keyed by service name.
+  ///   - restores: for a rollback, the number of the deploy to return to.
   package static func apply(
     _ digests: [String: String], toStack name: String, restores: UInt64? = nil, now: Timestamp,
     in transaction: inout StoreTransaction

@@ -54,7 +54,7 @@ package struct IngressChange: Sendable {
       spec.imageUpdates = spec.imageUpdates ?? ImageUpdatePolicy()
     }
     spec.task.placement.constraints = settings.constraints
-    // Release 0.4.0 stored a loopback address without the argument that makes it work.
+    // Release 0.4.0 stored trusted loopback addresses, but did not add `loopbackSource` to the proxy's arguments.
     let lacksLoopback = IngressStack.includesLoopback(settings.trustedProxies) && !spec.task.trustsLoopback
     if lacksLoopback || settings.trustedProxies != view.ingressSettings?.trustedProxies ?? [] {
       spec.task.container.args = IngressStack.arguments(spec.task.container.args, trusting: settings.trustedProxies)

@@ -22,7 +22,7 @@ enum PortNodes {
     let owners = workers.filter { $0.description.underlay?.addresses.contains(where: addresses.contains) == true }
     if owners.count == 1 { return owners.first?.id }
     let running = view.wantedTasks(of: service).first { $0.slot == 1 }?.nodeID
-    // Fall back to the oldest node, so that `down` and `up` from another machine choose the same node each time.
+    // The last choice is the oldest worker, so repeated remote runs of `compose down` and `up` pick the same node.
     let choices = [service.portNode, running, localNode].compactMap(\.self) + workers.map(\.id)
     return choices.first { view.node($0)?.isWorker == true }
   }

@@ -7,7 +7,7 @@ package import WarrenProto
 
 /// Keeps the files that a stack was last deployed from. They are sealed, because they may hold passwords.
 package enum ProjectFiles {
-  /// The bytes allowed on top of the files' content, for their names and those of omitted files.
+  /// The extra bytes allowed for file names, including the names of files whose content was omitted.
   private static let mostOverhead = 64 << 10
 
   static func keep(

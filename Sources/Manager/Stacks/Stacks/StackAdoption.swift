@@ -2,8 +2,8 @@ import ClusterModel
 import ClusterStore
 package import ManagerCore
 
-/// The leader's loop that keeps each stack's object in step with the labels of its members. The loop adopts the stacks
-/// of 0.2.0 once every manager can store stacks, and tracks members that are created or deleted individually.
+/// The leader loop that updates each `ClusterStack` to list the objects that carry its stack label. Release 0.2.0 had
+/// only the labels, so the loop also creates the missing `ClusterStack`s once every manager can store them.
 package enum StackAdoption {
   package static func run(in loops: LoopContext) async {
     await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching(\.concernsStacks)) {
@@ -11,7 +11,7 @@ package enum StackAdoption {
     }
   }
 
-  /// Uses one transaction per stack, since each may store a whole deploy. A failed stack does not hold up the rest.
+  /// Syncs each outdated stack in its own transaction, since a sync may write a whole deploy. Continues after an error.
   private static func syncAll(in loops: LoopContext) async throws -> LeaderLoop.Next {
     var failure: WarrenError?
     for name in outdatedStacks(in: loops.store.view) where !Task.isCancelled {
@@ -23,7 +23,7 @@ package enum StackAdoption {
     return .done
   }
 
-  /// The stacks whose objects `syncStack` would change.
+  /// The names of the stacks whose stored `ClusterStack` would be changed by `syncStack`.
   static func outdatedStacks(in view: StoreView) -> [String] {
     guard view.supports(.operations) else { return [] }
     let members = view.labelledMembers()

@@ -11,7 +11,7 @@ struct StackCleanup {
     case advanced
     /// Tasks have to stop, or a rollout or a copy has to end.
     case waitsForStore
-    /// A node that has data to delete has no session yet.
+    /// Some data to be deleted is on a node that has not connected to the leader yet.
     case waitsForNode
     case done
   }
@@ -42,8 +42,8 @@ struct StackCleanup {
       return .waitsForStore
     }
     if operation.kind == .deleteStack { try StackRecords.syncStack(operation.subject, in: &transaction) }
-    // Read the members anew, since a resource may have become external since the operation began, and must then be
-    // kept.
+    // List the stack's resources again. A deploy may have declared a resource external since this operation began, and
+    // external resources must be kept.
     let members = transaction.view.labelledMembers()[operation.subject] ?? []
     let ordered = members.filter { $0.kind == .network } + members.filter { $0.secretKind != nil }
     let resources = ordered.filter { operation.deletes($0) }
@@ -70,7 +70,7 @@ struct StackCleanup {
     operation.work = .deleteStack(services: services, volumes: volumes, stage)
     let unmarked = all.filter { !$0.deleting }
     var budget = TransactionBudget()
-    // Mark waiting services first, because deleting their dependencies first would let them start.
+    // Mark dependent services first. A service that waits for a dependency would start if that dependency were deleted.
     for var service in unmarked.filter(\.mayWaitForOthers) + unmarked.filter({ !$0.mayWaitForOthers }) {
       guard budget.take(service) else { break }
       service.deleting = true
@@ -80,7 +80,7 @@ struct StackCleanup {
     return !unmarked.isEmpty
   }
 
-  /// - Returns: false when some resources have to wait for their last users.
+  /// - Returns: false if some resources cannot be deleted yet, because services still use them.
   private func delete(
     _ resources: [ObjectName], of operation: inout ClusterOperation, in transaction: inout StoreTransaction
   ) throws -> Bool {
@@ -113,8 +113,8 @@ struct StackCleanup {
     return isComplete
   }
 
-  /// Decides whether to delete, keep or wait for a resource. It waits only if all users are leaving: deleted services,
-  /// and the stack's own services that no longer need the resource.
+  /// Decides whether to delete a resource now, keep it, or wait. The result is `wait` only if each service that uses
+  /// the resource is being deleted, or belongs to this stack and has a new spec without the resource.
   private func verdict(on resource: ObjectName, users: [String], stack: String, in view: StoreView) -> Verdict {
     if users.isEmpty { return .delete }
     let areLeaving = users.compactMap(view.service(named:)).allSatisfy { user in
@@ -123,8 +123,8 @@ struct StackCleanup {
     return areLeaving ? .wait : .keep
   }
 
-  /// Deletes the volumes if that was asked for, and reports those that stay.
-  /// - Returns: what has to be waited for first, or nil when the volumes are done.
+  /// Deletes the stack's volumes if the user requested it, and adds a finding for each volume that is kept.
+  /// - Returns: the reason to wait, or nil if all volumes have been handled.
   private func finishVolumes(
     among members: [ObjectName], of operation: inout ClusterOperation, in transaction: inout StoreTransaction
   ) throws -> Progress? {
@@ -140,7 +140,7 @@ struct StackCleanup {
     let volumes = Set(named + unnamed).sorted { ($0.name, $0.id) < ($1.name, $1.id) }
     let users = view.volumeUsers()
     let unwanted = volumes.filter { volume in
-      // As in Compose, a path's files belong to the user and are kept, even if they are stored in a volume.
+      // As in Compose, the files of a bind mount are never deleted, even if Warren stores them in a volume.
       let holdsUsersFiles = volume.isPath || volume.origin != nil
       let hasStayingUser = users[volume.id, default: []].contains { view.service(named: $0)?.deleting == false }
       return disposal != nil && !holdsUsersFiles && !hasStayingUser

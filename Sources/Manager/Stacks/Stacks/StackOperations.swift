@@ -51,7 +51,7 @@ package enum StackOperations {
     }
   }
 
-  /// - Returns: the operation that deletes the proxy's stack; nil when there is none.
+  /// - Returns: the id of the operation that deletes the ingress proxy's stack, or nil if nothing is left to delete.
   package static func disableIngress(in transaction: inout StoreTransaction) throws -> OperationID? {
     if transaction.view.ingressProxy != nil { return try startDeletion(of: IngressProxy.stack, in: &transaction) }
     try IngressRules.setIngress(nil, in: &transaction)

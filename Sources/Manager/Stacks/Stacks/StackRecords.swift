@@ -4,8 +4,8 @@ import ManagerCore
 import Orchestration
 
 package enum StackRecords {
-  /// Creates, updates or removes the stack's object. Services without a history, such as those that 0.2.0 deployed,
-  /// become its first deploy. No task is touched.
+  /// Creates, updates or removes the stored `ClusterStack`. If the stack has no deploy history (0.2.0 kept none), its
+  /// current services are recorded as the first deploy. Tasks are not changed.
   /// - Parameter members: the stack's entry of `labelledMembers`, if the caller already has it.
   package static func syncStack(
     _ name: String, members: [ObjectName]? = nil, in transaction: inout StoreTransaction
@@ -32,7 +32,7 @@ package enum StackRecords {
     }
   }
 
-  /// Adopts the stack if the leader's loop has not done so yet, so that the deploy can be rolled back.
+  /// Records the stack's current services if it has no history yet, so that the coming deploy can be rolled back.
   static func prepareDeploy(ofStack name: String, in transaction: inout StoreTransaction) throws {
     try transaction.view.stack(name)?.requireDeployable()
     try syncStack(name, in: &transaction)
@@ -51,8 +51,8 @@ package enum StackRecords {
     return disowned.map { Finding(.disowned, $0, text: "\($0) is now external, and no longer belongs to the stack") }
   }
 
-  /// Takes back the resources that the stack disowned earlier and now declares again. Resources that the stack did not
-  /// create are never taken.
+  /// Undoes `disown`: restores the stack label on resources that the Compose file no longer declares as external.
+  /// Resources that the stack did not create never get the label.
   /// - Parameter declared: the declared resources, in lower case.
   static func reclaim(
     _ declared: Set<ObjectName>, forStack name: String, in transaction: inout StoreTransaction
@@ -87,7 +87,7 @@ package enum StackRecords {
     of stack: inout ClusterStack, to members: [ObjectName]? = nil, in view: StoreView
   ) -> [ClusterService] {
     stack.members = members ?? view.labelledMembers()[stack.name] ?? []
-    // Forget deleted objects, since a new object with the same name would never have belonged to the stack.
+    // Drop deleted objects from `disowned`. Otherwise the stack could reclaim an unrelated object with the same name.
     stack.disowned.removeAll { !view.contains($0) }
     let names = stack.members.filter { $0.kind == .service }.map(\.name)
     let services = names.compactMap(view.service(named:)).filter { !$0.deleting }
