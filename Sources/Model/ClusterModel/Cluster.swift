@@ -19,41 +19,41 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var revoked: [RevokedCertificate] = []
   /// The highest Raft member id ever assigned. 0 in a store written by a version that supported only one manager.
   package var lastMemberID: UInt64 = 0
-  /// The key fingerprints of the most recently removed nodes, newest last. If a node was offline when it was removed,
-  /// the cluster recognises its key later and tells it of the removal.
+  /// The key fingerprints of recently removed nodes, newest last. A node that was offline during its removal is
+  /// recognised by its key when it reconnects, and is told that it was removed.
   package var removedKeys: [String] = []
-  /// The id of the Raft member that founded the current Raft group, at the last recovery or restore. Members with lower
-  /// ids no longer belong to the cluster. 0 for the original group.
+  /// The id of the Raft member that started a new Raft group at the last recovery or restore. Members with lower ids no
+  /// longer belong to the cluster. 0 if the cluster still has its original Raft group.
   package var founder: UInt64 = 0
   package var formerManagers: [FormerManager] = []
   /// Nil if the cluster has never been restored from a backup.
   package var restoration: Restoration?
-  /// The highest feature level that a stored object has ever needed. Every manager has at least this level.
+  /// The highest `FeatureLevel` that any stored object has required so far. Every manager supports at least this level.
   package var featureLevel = FeatureLevel.base
-  /// Nil until the cluster network is on.
+  /// The address range of the cluster network. Nil until that network is enabled.
   package var range: ClusterRange?
   /// The value of `--cluster-range`: the range to use when the cluster network is turned on.
   package var requestedRange: ClusterRange?
   /// Whether the volume records have yet to be compared with the nodes' disks after a restore or a recovery.
   package var verifiesData = false
-  /// Nil unless this version has restored or recovered the cluster.
+  /// The state of locating volume data after a restore or recovery. Nil if there was none, or an older version ran it.
   package var dataRecovery: DataRecovery?
-  /// When each recently deleted or released volume was removed, by lower-case name. This keeps a leftover directory of
-  /// that name, unused since the removal, from being mistaken for the volume's data.
+  /// The time at which each recently deleted or released volume was removed, keyed by lower-case name. If a node still
+  /// has such a volume's directory and has not used it since that time, Warren does not adopt the directory.
   package var discardedVolumes: [String: Timestamp] = [:]
   package var silences: [AlertSilence] = []
-  /// For each context name, the newest long-lived context.
+  /// The long-lived client certificates whose expiry is monitored: the latest certificate for each context name.
   package var contexts: [ContextRecord] = []
   /// Nil while the ingress is off.
   package var ingress: IngressSettings?
-  /// Incremented whenever a service claims a host name, so that a concurrent claim conflicts and is retried.
+  /// Incremented when a service claims a host name, so that concurrent claims conflict in the store and one is retried.
   package var hostClaims: UInt64 = 0
   /// Nil until a service publishes a private host name.
   package var privateAuthority: PrivateAuthority?
   /// Nil while the managers serve no dashboard.
   package var dashboard: DashboardSettings?
-  /// The settings that the dashboard had when it was disabled. They are kept so that enabling it again does not make it
-  /// listen on more addresses than before.
+  /// The dashboard's last settings before it was disabled. Re-enabling starts from them, so that a dashboard that was
+  /// restricted to one address does not start listening on all addresses.
   package var disabledDashboard: DashboardSettings?
   package var unknown = UnknownFields()
 
@@ -67,8 +67,8 @@ package struct Cluster: Hashable, Sendable, Identifiable {
     removedKeys = (removedKeys + keys).suffix(Self.mostRemovedKeys)
   }
 
-  /// A manager of an earlier Raft group, which a recovery or a restore has replaced. If that manager comes back, it is
-  /// told that it has been superseded.
+  /// A manager that belonged to the Raft group before a recovery or restore. If the manager reconnects, it is told that
+  /// its Raft group has been replaced.
   package struct FormerManager: Hashable, Sendable {
     package var node: NodeID
     package var memberID: UInt64

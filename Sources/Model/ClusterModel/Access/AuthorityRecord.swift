@@ -1,7 +1,7 @@
 /// The cluster's certificate authority as the store keeps it.
 package struct AuthorityRecord: Hashable, Sendable {
-  /// The trusted root certificates, in DER. The first is the one that signs now. The list has a second root only while
-  /// the authority is being rotated.
+  /// The trusted root certificates, in DER. The first root signs new certificates. The list has a second root only
+  /// while the authority is being rotated.
   package var roots: [[UInt8]]
   /// The cross-signed certificates in which the old root vouches for the new one, in DER.
   package var links: [[UInt8]]

@@ -1,4 +1,4 @@
-/// An exported context, recorded so that the cluster can warn before its certificate expires.
+/// A record of an exported client credential, kept so that the cluster can warn before its certificate expires.
 package struct ContextRecord: Hashable, Sendable {
   package var name: String
   package var serial: String

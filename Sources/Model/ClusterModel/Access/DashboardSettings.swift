@@ -2,11 +2,11 @@
 package struct DashboardSettings: Hashable, Sendable {
   /// The default port is near Warren's fallback ports (see `OwnPort`), which applications are unlikely to publish.
   package static let defaultListen = HostPort(host: "", port: 24780)
-  /// The host name in the fallback certificate. The private authority signs that certificate, and the dashboard serves
-  /// it while `host` has no certificate of its own.
+  /// The host name in the dashboard's fallback certificate, which Warren's private certificate authority signs. The
+  /// dashboard serves the fallback certificate until a certificate for `host` exists.
   package static let fallbackName = "dashboard.warren.internal"
 
-  /// The name in the dashboard's certificate and in its links. May be empty.
+  /// The host name used in the dashboard's certificate and URLs. May be empty.
   package var host = ""
   /// The address on which every manager serves the dashboard.
   package var listen = defaultListen

@@ -18,7 +18,7 @@ package struct IssuedContext: Hashable, Sendable, Identifiable {
   package var expiresAt: Timestamp
   package var lastUsedAt: Timestamp?
   package var revokedAt: Timestamp?
-  /// Whether the context belongs to a browser that is logged in to the dashboard. Its certificate records this too.
+  /// Whether this credential was issued to a browser at a dashboard login. The certificate carries the same flag.
   package var isBrowser = false
   package var unknown = UnknownFields()
 

@@ -5,8 +5,8 @@ package struct JoinToken: Hashable, Sendable, Identifiable {
   package var meta = Meta()
   package var role: ClusterNode.Role
   package var expiresAt: Timestamp
-  /// When a newer token replaced this one and made it invalid. The record is kept so that a machine that still presents
-  /// the old token can be told why it is refused.
+  /// The time at which token rotation invalidated this token. The record is kept so that a machine that still presents
+  /// the token can be told why it is refused.
   package var rotatedAt: Timestamp?
   package var unknown = UnknownFields()
 

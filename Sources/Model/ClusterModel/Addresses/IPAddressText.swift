@@ -2,15 +2,15 @@
 package enum IPAddressText {
   package static func isValid(_ text: String) -> Bool { isIPv4(text) || isIPv6(text) }
 
-  /// The key under which per-client limits count this address. For IPv4 it is the address itself, even if it is
-  /// IPv4-mapped (`::ffff:10.0.0.1`). For IPv6 it is the /64, because one host can use every address in its /64.
+  /// Returns the key that identifies a client for per-client limits. The key of an IPv4 or IPv4-mapped address is the
+  /// IPv4 address. The key of an IPv6 address is its /64 prefix, because one host can use any address in that range.
   /// - Parameter address: an address as the kernel formats it. Any other text is returned unchanged.
   package static func source(of address: String) -> String {
     let parts = address.fields(separator: ":")
     guard parts.count > 2, let last = parts.last else { return address }
     if address.hasPrefix("::ffff:"), isIPv4(String(last)) { return String(last) }
     var groups = parts.filter { !$0.isEmpty }
-    // `::` stands for the zeros that are missing.
+    // Expand `::` to the groups of zeros that it abbreviates.
     let gap = parts.firstIndex(of: "") ?? groups.count
     groups.insert(contentsOf: repeatElement("0", count: max(0, 8 - groups.count)), at: gap)
     return "\(groups.prefix(4).joined(separator: ":"))::/64"

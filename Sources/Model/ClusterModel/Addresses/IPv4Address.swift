@@ -5,8 +5,8 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
 
   /// Parses `a.b.c.d`, and returns nil for any other text.
   package init?(_ text: some StringProtocol) {
-    // Copy the bytes into an array: other modules call this initializer unspecialized, and splitting a generic view is
-    // slow in that case.
+    // Copy the bytes into an array first. Calls from other modules use the unspecialized generic code, in which
+    // splitting `text.utf8` directly is slow.
     let parts = Array(String(text).utf8).split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     let bytes = parts.compactMap { UInt8(String(decoding: $0, as: UTF8.self)) }
     guard parts.count == 4, bytes.count == 4 else { return nil }

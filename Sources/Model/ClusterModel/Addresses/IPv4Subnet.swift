@@ -1,6 +1,6 @@
 /// An IPv4 subnet such as `10.88.0.0/16`.
 package struct IPv4Subnet: Hashable, Sendable, CustomStringConvertible {
-  /// Addresses that no task can have.
+  /// The address ranges that must never be assigned to a task.
   static let reserved = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"].compactMap { try? IPv4Subnet($0) }
 
   package let network: IPv4Address

@@ -6,10 +6,10 @@ package struct AlertNotice: Hashable, Sendable {
   package var isDelivered = false
   /// How long a flapping condition must remain absent before its recovery is reported. Zero if it is not flapping.
   package var flapHold = Duration.zero
-  /// The time at which this notice was last raised: for a new condition, an escalation or a reminder. Nil in notices
-  /// stored by Warren 0.3.0.
+  /// When this alert was last triggered: by a new condition, a rise in severity or a reminder. Nil in notices stored by
+  /// Warren 0.3.0.
   package var raisedAt: Timestamp?
-  /// Whether the condition ended only because its subject no longer exists.
+  /// Whether the alert ended because the affected object was deleted, and not because the object recovered.
   package var isWithdrawn = false
 
   package init(_ condition: Condition) { self.condition = condition }

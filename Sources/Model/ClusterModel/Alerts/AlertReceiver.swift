@@ -8,7 +8,7 @@ package struct AlertReceiver: Hashable, Sendable, Identifiable {
   package var format = Format.json
   /// How long a condition must last before it is sent.
   package var after = Duration.seconds(60)
-  /// The name of a stack. Only the conditions that affect it are sent. If empty, all conditions are sent.
+  /// If not empty, the receiver gets alerts only for conditions that affect this stack.
   package var stack = ""
   package var sealedURL: [UInt8] = []
   /// The part of the URL that may be shown.

@@ -1,4 +1,4 @@
-/// A maintenance window: new conditions of the subject are not sent until it ends.
+/// A maintenance window. Alerts for new conditions of `subject` are held back until the window ends.
 package struct AlertSilence: Hashable, Sendable {
   package var subject: ConditionSubject
   package var until: Timestamp

@@ -25,7 +25,7 @@ package struct Condition: Hashable, Sendable, Identifiable {
   package var stacks: [String] = []
   package var isSilenced = false
 
-  /// - Parameter incident: a name shared by all kinds of condition that are stages of one incident. Defaults to `kind`.
+  /// - Parameter incident: a name that keeps `id` stable when a problem's `kind` changes. Defaults to `kind`.
   package init(
     _ kind: String, _ severity: Severity, _ subject: ConditionSubject, incident: String? = nil, since: Timestamp,
     summary: String, nextStep: String

@@ -3,7 +3,7 @@
 ///
 /// There is one property for each kind of state. A worker applies dependencies before the tasks that need them.
 package struct Assignment: Sendable, Equatable {
-  /// Whether this assignment has the node's whole desired state. If so, the worker removes everything that it omits.
+  /// Whether this is the node's whole desired state. If so, the worker removes every object that is not listed.
   package var isComplete = false
   package var secrets = Changes<NodeSecret>()
   package var network = Changes<NetworkRecord>()

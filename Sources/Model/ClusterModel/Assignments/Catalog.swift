@@ -3,7 +3,7 @@ package struct Catalog: Sendable {
   package private(set) var records: [String: CatalogRecord] = [:]
   /// Changes whenever the records change.
   package var version: UInt64 = 0
-  // Lookup tables. A reverse proxy inspects every container after each event, so an inspection must not scan records.
+  // Indexes into `records`. A reverse proxy inspects every container after each event, so lookups must be fast.
   private var networksByID: [String: ClusterNetwork] = [:]
   private var tasksByHostname: [String: Set<TaskID>] = [:]
 
@@ -83,7 +83,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     (copy.description.resources, copy.description.warrenVersion) = (
       node.description.resources, node.description.warrenVersion
     )
-    // A worker has no API address, so the copy reuses this field for the node's IP address, whatever its role.
+    // The copy stores the node's IP address in `apiAddress`. In the original, only managers have that field set.
     copy.apiAddress = node.description.underlay?.addresses.first ?? HostPort(node.apiAddress)?.host ?? ""
     if node.isRebooting { copy.orderedRestart = OrderedRestart(.reboot, deadline: .epoch) }
     self = .node(copy)
@@ -117,7 +117,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     if state == .running { state = !task.isMeantToRun ? .stopping : task.status.isServing ? .running : .starting }
     copy.status = TaskStatus(state: state, attempt: task.status.attempt, since: task.status.since)
     copy.status.exposedPorts = task.status.exposedPorts
-    // A one-off command has a slot number too, so mark it as a run to keep it from being mistaken for that replica.
+    // A one-off task carries a slot number. Set `run` so that the task is not mistaken for the replica in that slot.
     if task.isOneOff { copy.run = TaskRun() }
     return copy
   }

@@ -12,7 +12,7 @@ package struct BackupDestination: Hashable, Sendable, Identifiable {
   /// The only stack whose data is backed up to this destination. If empty, all data is backed up.
   package var stack = ""
   package var maxFreeze = Duration.seconds(5)
-  /// The period within which the automatic checks read all backup data once. Zero disables that reading.
+  /// Automatic checks read all backup data once per this period. If zero, they do not read the data.
   package var verifyEvery = defaultVerifyEvery
   /// When restore drills run, as a cron expression in the time zone of `schedule`. Empty means never.
   package var drillSchedule = ""
@@ -30,7 +30,7 @@ package struct BackupDestination: Hashable, Sendable, Identifiable {
     self.repository = repository
   }
 
-  /// Whether Warren prunes the repository by itself. It does not prune a REST server, which is usually append-only so
-  /// that no node can delete backups.
+  /// Whether Warren prunes the repository automatically. False for restic's REST server, which is usually append-only
+  /// so that no node can delete backups.
   package var isPrunedAutomatically: Bool { !repository.hasPrefix("rest:") }
 }

@@ -16,13 +16,13 @@ package struct BackupPlan: Hashable, Sendable, Identifiable {
   }
 
   package var destination: BackupDestination
-  /// The nodes' credentials. Their password opens only the repository that holds the volumes.
+  /// The credentials given to nodes. They open the repository of volume backups, but not that of the cluster's state.
   package var access: BackupAccess
   package var cluster: ClusterID
   /// See `BackupSnapshot.generation`.
   package var generation = ""
   package var items: [Item] = []
-  /// Whether the backup rereads files that look unchanged, so that data which the repository has lost is saved again.
+  /// Whether the backup also reads files that look unchanged, to upload data that is missing from a damaged repository.
   package var rereadsAll = false
 
   package init(destination: BackupDestination, access: BackupAccess, cluster: ClusterID) {

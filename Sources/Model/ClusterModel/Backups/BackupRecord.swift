@@ -1,6 +1,6 @@
 /// The latest attempt and the latest success of one subject, such as a volume, at one backup destination.
 package struct BackupRecord: Hashable, Sendable, Identifiable {
-  /// This constant and the next four name the subjects that are not volumes. The leader handles those subjects itself.
+  /// Values and prefixes of `subject` for the backup work that the leader does itself, as opposed to volume backups.
   package static let state = "cluster state"
   package static let pruning = "pruning"
   package static let check = "check"
@@ -9,7 +9,7 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
 
   package var meta = Meta()
   package var destinationID: BackupDestination.ID
-  /// A volume's id, one of the constants above, or one of the prefixes followed by the name of an image or a stack.
+  /// What the record is about: a volume id, `state`, `pruning`, `check`, "image IMAGE" or "drill STACK".
   package var subject: String
   package var attemptedAt: Timestamp?
   /// Whether an attempt is in progress. If so, all fields except `attemptedAt` still describe the previous attempt.
@@ -30,10 +30,10 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
   package var sharesDisk = false
   /// A warning for the user about an attempt that succeeded.
   package var warning = ""
-  /// When the volume's last non-empty backup was made. Set only while its current backups are empty.
+  /// If the volume's latest backup is empty, the time of its last backup that contained data. Otherwise nil.
   package var lastDataAt: Timestamp?
 
-  // These fields are set only for the subject `check`.
+  // These fields are set only in the record of repository checks (`subject == check`).
   package var progress: CheckProgress?
   package var damage: BackupDamage?
   package var unknown = UnknownFields()

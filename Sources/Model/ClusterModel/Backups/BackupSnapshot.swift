@@ -19,9 +19,9 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
   /// The fields that are needed to recreate the volume: id, name, node, path, origin, owner, labels and users.
   package var volume: ClusterVolume?
   package var stack = ""
-  /// An id shared by the snapshots of volumes that were copied at the same moment.
+  /// An id that groups the snapshots of several volumes taken at the same point in time.
   package var moment = ""
-  /// The number of volumes that share `moment`.
+  /// The number of snapshots in the group that `moment` identifies.
   package var members = 1
   /// Whether the snapshot contains nothing but directories.
   package var isEmpty = false
@@ -32,15 +32,15 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
   package var isIncomplete = false
   /// Whether restic derived this snapshot from another, as `restic repair` does when it cuts lost data out of files.
   package var isRewritten = false
-  /// When a repair last failed to heal the snapshot. Nil unless the snapshot is marked as damaged.
+  /// When a repair last failed to recover this snapshot's lost data. Nil unless the snapshot is marked as damaged.
   package var markedDamagedAt: Timestamp?
-  /// The volume's `epochStart` at the time of the backup, or zero if it had none. Nil if Warren 0.3.0 made the
-  /// snapshot.
+  /// When the volume had last been taken over from an unreachable node, as of this backup. Zero if that had never
+  /// happened. Nil if Warren 0.3.0 made the snapshot.
   package var epochStart: Timestamp?
-  /// Whether the volume's former node made this snapshot after another node had taken the volume over. See
-  /// `[BackupSnapshot].markingSuperseded`.
+  /// Whether this is a snapshot of stale data: the volume had already been taken over by another node when its old node
+  /// made the backup. Set by `markingSuperseded`.
   package var isSuperseded = false
-  /// For a snapshot of the cluster's state: the short ids of the image snapshots that it needs.
+  /// The short ids of the image snapshots that belong to this snapshot. Set only for snapshots of the cluster's state.
   package var images: [String] = []
 
   package init(name: String, kind: Kind, cluster: ClusterID, time: Timestamp) {
@@ -62,8 +62,8 @@ extension ClusterVolume {
 }
 
 extension [BackupSnapshot] {
-  /// For an empty snapshot, the time of the last earlier snapshot of the same volume that had data. Nil if there is
-  /// none, or if `snapshot` is not empty.
+  /// If `snapshot` is empty, returns the time of the volume's last non-empty snapshot before it. Returns nil if
+  /// `snapshot` has data, or if no earlier snapshot had any.
   package func lastData(before snapshot: BackupSnapshot) -> Timestamp? {
     guard snapshot.isEmpty else { return nil }
     let earlier = filter { !$0.isEmpty && $0.time < snapshot.time && $0.cluster == snapshot.cluster }

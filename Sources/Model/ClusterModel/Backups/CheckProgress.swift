@@ -1,4 +1,4 @@
-/// The progress of a destination's checks, which read all of its data in several parts.
+/// The progress of verifying a backup repository. Each check reads one part of the data, until all parts are read.
 package struct CheckProgress: Hashable, Sendable {
   /// The number of parts that the data is divided into.
   package var parts = 1
@@ -9,7 +9,7 @@ package struct CheckProgress: Hashable, Sendable {
   package init() {}
 }
 
-/// Records that a destination had unreadable data. The record is kept until all data has been read without an error.
+/// Records that a check found unreadable data in a backup repository. Cleared once all data was read without error.
 package struct BackupDamage: Hashable, Sendable {
   package var foundAt: Timestamp
   package var text: String

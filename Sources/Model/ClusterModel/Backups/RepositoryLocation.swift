@@ -17,7 +17,7 @@ package enum RepositoryLocation: Hashable, Sendable {
     self = location
   }
 
-  /// Users and hosts become arguments of ssh, so they may contain no spaces or quotes, and may not begin with a dash.
+  /// Rejects a user or host that has spaces, quotes or a leading dash, because both are passed to ssh as arguments.
   private static func parse(_ text: String) -> Self? {
     if text.hasPrefix("/") { return text.isCleanAbsolutePath && text.normalisedPath != "/" ? .directory(text) : nil }
     let url = #/sftp://(?:(\w[\w.-]*)@)?(\w[\w.-]*|\[[0-9A-Fa-f:]+\])(?::([0-9]+))?/[^?#]+/#

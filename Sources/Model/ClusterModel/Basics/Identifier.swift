@@ -1,4 +1,4 @@
-/// The id of one object in the cluster. It is typed by its entity, so that a task's id cannot be passed as a node's.
+/// The id of an object in the cluster. The `Entity` parameter keeps a task id from being passed as a node id.
 package struct Identifier<Entity>: Hashable, Comparable, Sendable, CustomStringConvertible, ExpressibleByStringLiteral {
   package let rawValue: String
 
@@ -11,7 +11,7 @@ package struct Identifier<Entity>: Hashable, Comparable, Sendable, CustomStringC
   /// A new random identifier: 20 characters of lower-case base 32 (Crockford's alphabet), 100 bits.
   package static func random(using generator: inout some RandomNumberGenerator) -> Self {
     let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz".utf8)
-    // Each random number yields ten characters, because each draw from the system's generator is a system call.
+    // Take ten characters from each random number to save system calls: the system's generator makes one per number.
     let characters = (0..<2).flatMap { _ in
       let bits: UInt64 = generator.next()
       return (0..<10).map { alphabet[Int(bits >> (5 * $0) & 31)] }

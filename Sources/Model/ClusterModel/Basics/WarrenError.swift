@@ -1,4 +1,4 @@
-/// The one error type that crosses targets. It maps 1:1 to a gRPC status and to an exit code of the command line.
+/// The error type that all modules share. Its code maps 1:1 to a gRPC status and to an exit code of the command line.
 package struct WarrenError: Error, Sendable, CustomStringConvertible {
   /// The kind of failure. It decides the gRPC status and the exit code.
   package enum Code: String, Sendable, CaseIterable {
@@ -20,11 +20,11 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     case notTakenIn
     /// The manager forwarded the call to a node that is no longer the leader. The call can be retried at once.
     case leaderChanged
-    /// A manager lacks the feature level that the call needs.
+    /// A manager runs a version of Warren that is too old for this call.
     case managersTooOld
     /// The caller's certificate was revoked.
     case certificateRevoked
-    /// A node has not answered since the cluster was restored, so the stored records of where data is may be wrong.
+    /// The cluster was restored from a backup and a node has not reported since, so data locations may be outdated.
     case restoreIncomplete
   }
 

@@ -1,6 +1,6 @@
 /// The cluster's account at ACME servers. A cluster has at most one.
 package struct ACMEAccount: Hashable, Sendable, Identifiable {
-  /// An order that still counts towards a server's rate limits.
+  /// A recent certificate order, kept for as long as it counts towards the ACME server's rate limits.
   package struct Order: Hashable, Sendable {
     package var names: [String]
     package var server: String

@@ -1,4 +1,4 @@
-/// A certificate for the ingress's proxies, and the state of its orders.
+/// A TLS certificate for the ingress proxies, and the state of ordering it from an ACME server.
 package struct IngressCertificate: Hashable, Sendable, Identifiable {
   package enum Source: UInt8, Sendable, CaseIterable {
     /// Ordered and renewed automatically for as long as a service publishes the host name.
@@ -14,7 +14,7 @@ package struct IngressCertificate: Hashable, Sendable, Identifiable {
   /// The host names to order. The first identifies the certificate.
   package var names: [String]
   package var source: Source
-  /// Nil for the HTTP challenge.
+  /// The settings for a DNS-01 challenge. Nil if the certificate is ordered with an HTTP-01 challenge.
   package var dns: DNSChallenge?
   /// The current certificate, which is served until a new order replaces it.
   package var issued: IssuedCertificate?

@@ -7,7 +7,7 @@ package struct OrderFailure: Hashable, Sendable {
   package var count = 0
   package var since: Timestamp
   package var lastAt = Timestamp.epoch
-  /// A digest of the settings and the secret version that the last order used. A change of either ends the backoff.
+  /// A hash of the settings and the DNS secret's version at the last order. If it changes, the retry backoff ends.
   package var inputs = ""
   /// The addresses that the certificate's names resolved to before the order. Empty if they resolved to nothing, and
   /// nil if the lookup failed.

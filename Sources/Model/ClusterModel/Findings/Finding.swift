@@ -1,4 +1,4 @@
-/// One statement in a deploy's plan or in an operation's result. Code branches on `kind`; `text` is only displayed.
+/// One message in a deploy's plan or an operation's result. Code must branch on `kind`; `text` is only for display.
 package struct Finding: Hashable, Sendable {
   package enum Kind: UInt8, Sendable {
     case created = 1
@@ -26,11 +26,11 @@ package struct Finding: Hashable, Sendable {
     case dataMissing
     /// A service from another Compose file also writes to the data.
     case dataShared
-    /// A node had data without a record, and a record now points to that data.
+    /// Warren found existing data on a node that the store did not know about, and now uses that data.
     case dataFound
     /// A partial restore could not read this file, or only a part of it.
     case fileUnreadable
-    /// Warren gives up one of its own default ports, so that the service can publish it.
+    /// Warren moves one of its own listeners off its default port, so that the service can publish that port.
     case portYielded = 30
     /// Warren itself holds the port on some node, so the port is not published on every node.
     case portTaken = 40
@@ -41,7 +41,7 @@ package struct Finding: Hashable, Sendable {
     case lifeCycleChanged
     /// In a drill, the service has passed its checks on restored data.
     case drillHealthy = 50
-    /// In a drill, the service has started, but it has no check to pass or is running without its data.
+    /// In a restore drill, the service started but was not verified: it has no check, or it ran without its data.
     case drillStarted
     case drillSkipped
     /// Says which data a standby covers, or why a standby would not help.
@@ -55,21 +55,21 @@ package struct Finding: Hashable, Sendable {
     case warning
   }
 
-  /// A command with which the user can unblock a task that is waiting for the data in this finding.
+  /// A command that the user can run to unblock a task that cannot start because of the data in this finding.
   package enum Remedy: UInt8, Sendable {
-    /// `volume adopt`: use this data, although a node that has not answered since a restore may have newer data.
+    /// `volume adopt`: use this data, even though a node that is unreachable since a restore may have a newer copy.
     case adopt = 1
-    /// `volume create`: start empty, although a node that has not answered since a restore may have data.
+    /// `volume create`: start empty, even though a node that is unreachable since a restore may still have the data.
     case create
     /// `volume release`: start without this data.
     case release
-    /// A deploy with `--use-local`: give a relative path another directory.
+    /// `deploy --use-local`: mount a different directory for the relative path.
     case useLocal
     /// `volume update --no-standby`: remove the standby, which must be done before the volume can be released.
     case removeStandby
     /// `service update --constraint-rm`: remove the constraint that keeps the task off the node with its data.
     case removeConstraint
-    /// `volume move`: move the volume to the node that has the slot's other data.
+    /// `volume move`: move the volume to the node that holds the replica's other volumes and bind mounts.
     case move
     /// `service update --mount-rm`: run without this data, which remains available to other services.
     case removeMount
@@ -104,7 +104,7 @@ package struct Finding: Hashable, Sendable {
     }
   }
 
-  /// Whether the finding says what a change means for the data of a mount.
+  /// Whether the finding describes how a change affects the data in a volume or bind mount.
   package var isAboutData: Bool {
     [.dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .standby].contains(kind)
   }
@@ -114,6 +114,6 @@ package struct Finding: Hashable, Sendable {
     [.missingExternal, .unplaceable, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged].contains(kind)
   }
 
-  /// Whether the finding describes a change made by the transaction that applies the plan.
+  /// Whether the finding reports a change to a stored object that takes effect in the deploy's own transaction.
   package var isChange: Bool { [.created, .updated, .deleted, .disowned].contains(kind) }
 }

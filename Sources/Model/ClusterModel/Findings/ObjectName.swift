@@ -1,4 +1,4 @@
-/// The kind and name of a service or of an object that services use, as files and commands refer to it.
+/// Identifies a service, or a resource such as a volume, by the kind and name that files and commands use.
 package struct ObjectName: Hashable, Comparable, Sendable, CustomStringConvertible {
   /// The raw values are those of `warren.v1.ObjectKind`.
   package enum Kind: UInt8, Sendable {

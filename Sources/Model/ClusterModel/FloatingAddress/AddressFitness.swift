@@ -1,9 +1,9 @@
-/// Decides whether a node is fit to hold the floating address and serve the ingress's clients. It has no I/O and no
-/// clock. See docs/design/network.md.
+/// Decides whether a node is fit to hold the floating address (a VRRP virtual IP) and serve ingress traffic. It has no
+/// I/O and no clock. See docs/design/network.md.
 ///
-/// A node becomes unfit when two things hold for `settlingTime`: some service is unreachable from it, and most of its
-/// peers do not answer. If it has no session with a manager, at least two peers must also be silent. An unfit node does
-/// not drop the address. It lowers its VRRP priority, so it loses the address only to a node that is fit.
+/// A node is unfit once some service has been unreachable from it, and most of its peers silent, for `settlingTime`.
+/// Without a manager session, the silent peers must also number at least two. An unfit node only lowers its VRRP
+/// priority, so it keeps the address unless a fit node can take over.
 package struct AddressFitness: Sendable {
   /// The node's connectivity, which it can observe without any manager.
   package struct Reach: Equatable, Sendable {
@@ -22,12 +22,12 @@ package struct AddressFitness: Sendable {
     }
   }
 
-  /// How long a verdict of "fit" stays valid. A restarting daemon renews it in time; a stopped or hung daemon does not.
+  /// How long a "fit" result stays valid: long enough for a daemon restart. It expires if the daemon stops or hangs.
   package static let lifetime = Duration.seconds(15)
   /// How long connectivity must be impaired before the node is unfit. This gives the mesh time to find a relay.
   package static let settlingTime = Duration.seconds(6)
-  /// A node's VRRP priority is its rank plus the weights that apply to it. So a fit node beats an unfit holder of the
-  /// address, and the holder beats any node that is equally fit.
+  /// A node's VRRP priority is its rank, plus `fitWeight` if it is fit, plus `holderWeight` if it holds the address. So
+  /// a fit node takes the address from an unfit holder, but between equally fit nodes the address does not move.
   package static let fitWeight = 100
   package static let holderWeight = 50
   package static let highestRank = 45
@@ -42,10 +42,10 @@ package struct AddressFitness: Sendable {
   /// its peers, at least two, are silent.
   package var isCutOff: Bool { !reach.hasSession && reach.silentPeers >= 2 && isInMinority }
 
-  /// Whether this node releases the address if another holder answers ARP but that holder's VRRP packets do not arrive.
+  /// Whether this node should release the address when a second holder is visible through ARP but not through VRRP.
   package var yieldsToOtherHolder: Bool { !isFit || isCutOff }
 
-  /// Whether most peers are silent. Without this test, one node's death would make all others unfit, one after another.
+  /// Whether most peers are silent. Requiring a majority keeps one dead node from making all other nodes unfit.
   private var isInMinority: Bool { reach.silentPeers * 2 > reach.peers }
 
   package mutating func observe(_ reach: Reach, at now: Duration) {

@@ -9,7 +9,7 @@ package struct AddressStatus: Hashable, Sendable {
     case otherNetwork
     case keepalivedMissing
     case failed
-    /// The node has yielded the address to another holder, whose VRRP announcements do not reach it.
+    /// The node has released the address, because another node also holds it and VRRP packets do not get through.
     case cutOff
   }
 

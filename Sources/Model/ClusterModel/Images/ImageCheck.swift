@@ -29,16 +29,16 @@ package struct ImageCheck: Hashable, Sendable {
   package var checkedAt = Timestamp.epoch
   package var runningDigest = ""
   package var tagDigest = ""
-  /// When `tagDigest` was first seen. Nil unless that image differs from the running one on the service's platform.
+  /// When `tagDigest` was first seen. Nil if the tag still points to the running image for the service's platform.
   package var newSince: Timestamp?
   package var newerTag = ""
   package var newerMajorTag = ""
-  /// Whether the tag's version was compared with the registry's other tags.
+  /// Whether the check searched the registry's other tags for a newer version.
   package var hasComparedTags = false
   /// Why the service's image does not track a tag in a registry.
   package var note = ""
-  /// Whether the service's image, which was loaded from an archive, may be a copy of an image in a registry. Only the
-  /// user can confirm that.
+  /// Whether the image was loaded from an archive and may also exist in a registry. Warren tracks the registry's tag
+  /// only after the user confirms that it is the same image.
   package var mayFollow = false
   /// Why the tag could not be resolved. If set, the digest and tag fields still come from the last successful check.
   package var problem = ""
@@ -48,7 +48,7 @@ package struct ImageCheck: Hashable, Sendable {
   /// The new digest and tags that have already been announced to the user under the `notify` policy.
   package var announced: [String] = []
   package var announcedAt: Timestamp?
-  /// When the service's update schedule was last due, or when the leader first saw that schedule.
+  /// When the last scheduled update was due. Before the first such update, when the leader first saw the schedule.
   package var scheduledAt: Timestamp?
   /// The digests that earlier updates tried or replaced. Scheduled updates skip these, so that they never undo a
   /// rollback or a later update.

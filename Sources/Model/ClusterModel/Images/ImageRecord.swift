@@ -1,4 +1,4 @@
-/// An image that an administrator has loaded or built. Nodes may copy it from each other.
+/// An image that an administrator has loaded or built. Nodes may fetch the image from other nodes.
 package struct ImageRecord: Hashable, Sendable, Identifiable {
   /// Where the image came from. An update or a pull may replace the image only if it came from a registry.
   package enum Origin: UInt8, Sendable {
@@ -11,10 +11,10 @@ package struct ImageRecord: Hashable, Sendable, Identifiable {
   /// The normalised reference.
   package var id: Identifier<ImageRecord>
   package var meta = Meta()
-  /// The digests of the image's indexes and of each platform's manifest. The leader reads them from the archive, and
-  /// does not rely on any worker for them.
+  /// The digests of the image's indexes and of each platform's manifest. The leader reads them from the archive itself,
+  /// so that it need not trust a worker's report.
   package var digests: Set<String>
-  /// The total size of the archive's files. It is the size limit for a copy between nodes.
+  /// The total size of the files in the image archive. A transfer of the image between nodes may not exceed this size.
   package var archiveBytes: Int64
   /// The nodes that the image was loaded on or copied to.
   package var nodes: Set<NodeID> = []
@@ -25,7 +25,7 @@ package struct ImageRecord: Hashable, Sendable, Identifiable {
   package var origin = Origin.unknown
   /// The image's digest in Docker, which differs from the digest of its `docker save` archive.
   package var originDigest = ""
-  /// Whether the tag now points to another image. This image is kept as `NAME:TAG@DIGEST` for revisions pinned to it.
+  /// Whether a newer image has taken this image's tag. This one is kept as `NAME:TAG@DIGEST` for pinned revisions.
   package var isReplaced = false
   package var unknown = UnknownFields()
 

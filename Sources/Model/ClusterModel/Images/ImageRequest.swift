@@ -1,10 +1,10 @@
-/// Asks a task's node to pull the image of the task's replacement in advance.
+/// Asks the node of a task to pull, ahead of an update, the image that the replacement task will use.
 package struct ImageRequest: Hashable, Sendable {
   /// When the request was made. The time distinguishes a retry from an earlier request that failed.
   package var requestedAt: Timestamp
   package var revision: UInt64
   package var reference: String
-  /// The digest to fetch; empty while the tag is not pinned.
+  /// The digest to pull. Empty if the tag has not been resolved to a digest yet.
   package var digest = ""
   package var pullPolicy = ContainerOptions.PullPolicy.always
 
@@ -18,9 +18,9 @@ package struct ImageRequest: Hashable, Sendable {
 /// A node's request for an image that another node has loaded from an archive.
 package struct MissingImage: Hashable, Sendable {
   package var reference: String
-  /// The required digest; empty while the tag is not pinned.
+  /// The required digest. Empty if the tag has not been resolved to a digest yet.
   package var digest = ""
-  /// The digest of a different image that the node has loaded under this name; empty if it has none.
+  /// If the requesting node already has a different image under this name, that image's digest. Otherwise empty.
   package var ownDigest = ""
 
   package init(reference: String, digest: String = "", ownDigest: String = "") {

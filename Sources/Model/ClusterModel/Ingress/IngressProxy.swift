@@ -11,21 +11,21 @@ package enum IngressProxy {
   /// The URL path of the proxy's health check. It answers 200 on port 80, for any host name, while the proxy is
   /// configured and is not stopping.
   package static let healthPath = "/.well-known/warren/health"
-  /// The URL path at which the proxy asks its node's daemon for the `AddressFitness` verdict. The proxy includes that
-  /// verdict in its answer at `healthPath`.
+  /// The URL path at which the node's daemon tells the proxy whether the node can reach the rest of the cluster (see
+  /// `AddressFitness`). The proxy's health check at `healthPath` includes that result.
   package static let fitnessPath = "/.well-known/warren/fitness"
-  /// The port on the proxy's own loopback interface to which it forwards ACME challenges.
+  /// The proxy forwards ACME challenge requests to this port on the loopback interface of its container.
   package static let challengePort: UInt16 = 8402
-  /// The source address of connections that the node relays from IPv6. Each of them begins with a PROXY header.
+  /// The source address that the proxy sees for IPv6 clients. The node relays them over IPv4, with a PROXY header.
   package static let relaySource = "169.254.46.1"
-  /// The source address that the proxy sees for clients on its node's loopback interface, because a container cannot
-  /// see 127.0.0.1 as a source. It is used only if the proxy's arguments contain it.
+  /// The source address that the proxy sees for clients that connect from the node's 127.0.0.1, which cannot be a
+  /// source inside a container. The node uses this address only if the proxy's arguments list it as trusted.
   package static let loopbackSource = "169.254.46.3"
   /// The argument that makes Traefik read the configuration files that its node writes.
   package static let fileProviderArgument = "--providers.file.directory=\(directory)/config"
 
-  /// The command that applies the update found by `check`. It skips the rehearsal, because a test copy of the proxy
-  /// would get no routes.
+  /// The command that installs the proxy update found by `check`. The command skips the trial run on a test copy
+  /// (`--no-rehearsal`), because a test copy of the proxy would get no routes.
   package static func updateCommand(after check: ImageCheck) -> String {
     if check.newSince != nil { return "warren stack update \(stack) --no-rehearsal" }
     let repository = check.image.prefix { $0 != "@" }.split(separator: ":").dropLast().joined(separator: ":")
@@ -35,11 +35,10 @@ package enum IngressProxy {
 }
 
 extension ServiceSpec {
-  /// Whether this is the ingress's proxy, which is given the keys of all certificates.
+  /// Whether this is the ingress proxy, which receives the private keys of all certificates.
   ///
-  /// Security depends on the service name, which only an administrator may use; any user can set labels and arguments.
-  /// Those are checked only to distinguish the proxy from a user's service that had this name before the ingress
-  /// existed.
+  /// Only the name check provides security: the name is reserved for administrators, but any user can set labels and
+  /// arguments. `hasProxySettings` only excludes a user's service that had this name before Warren had an ingress.
   package var isIngressProxy: Bool { name == IngressProxy.service && task.hasProxySettings }
 }
 
@@ -54,7 +53,7 @@ extension TaskSpec {
       && container.args.contains(IngressProxy.fileProviderArgument)
   }
 
-  /// Whether a proxy with this template accepts forwarded headers from clients on its node's loopback interface.
+  /// Whether this spec makes the proxy trust forwarded headers from clients on the node's loopback interface.
   package var trustsLoopback: Bool {
     container.args.contains { $0.split { $0 == "=" || $0 == "," }.contains("\(IngressProxy.loopbackSource)") }
   }

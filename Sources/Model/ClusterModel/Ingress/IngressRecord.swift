@@ -5,8 +5,8 @@ package enum IngressRecord: Hashable, Sendable, Identifiable {
   /// The thumbprint of the ACME account's key (RFC 7638), with which the node answers challenges.
   case account(thumbprint: String)
   case address(AddressPlan)
-  /// Present if other nodes may run the proxy too. A load balancer can then choose a node, so the proxy's health URL
-  /// also reports the node's fitness.
+  /// Marks that other nodes may also run the proxy. The proxy's health check then includes the node's connectivity
+  /// (`AddressFitness`), so that a load balancer can choose another node.
   case peers
 
   package var id: String {
@@ -30,8 +30,8 @@ package struct IngressRoute: Hashable, Sendable, Identifiable {
   /// The names served on port 80.
   package var plainHosts: [HTTPSName] = []
   package var usesGRPC = false
-  /// Whether a trusted proxy is in front of the ingress. If so, port 80 also serves requests that reached that proxy
-  /// over HTTPS.
+  /// Whether a trusted reverse proxy is in front of the ingress. If so, port 80 also serves the HTTPS requests that the
+  /// reverse proxy has decrypted and forwarded.
   package var isBehindProxy = false
   /// The service's Traefik labels, adapted to the ingress.
   package var labels: [String: String] = [:]

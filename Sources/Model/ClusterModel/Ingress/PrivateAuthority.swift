@@ -1,7 +1,7 @@
 /// The certificate authority that signs the ingress's certificates for private names. It is separate from the authority
 /// that signs the nodes' certificates.
 package struct PrivateAuthority: Hashable, Sendable {
-  /// The value that stands for this authority where an ACME server's URL is expected.
+  /// The value stored in place of an ACME server's URL for certificates that this authority signs.
   package static let server = "cluster"
 
   /// The root certificate in PEM.

@@ -1,12 +1,12 @@
-/// A grantor's view of the lease of one standby group, timed by the grantor's own monotonic clock.
+/// The state of a standby group's lease, as seen by a node that grants it. Durations use that node's monotonic clock.
 package struct GrantorStatus: Hashable, Sendable {
-  /// The time until the grantor's last grant has certainly expired.
+  /// The time left until the last lease that this grantor granted is certain to have expired.
   package var remaining: Duration
   /// The time since the primary last asked for the lease. If it has never asked, the time since the grantor started.
   package var silence: Duration
   package var hasHeardPrimary: Bool
-  /// The promotion operation for which the grantor has stopped granting the lease. It is set only once that decision is
-  /// on disk, so that it survives a restart.
+  /// The id of the failover that made the grantor stop granting the lease. It is set only after the grantor has saved
+  /// that decision to disk, so that the decision survives a restart.
   package var revokedFor: OperationID?
 
   package init(remaining: Duration, silence: Duration, hasHeardPrimary: Bool, revokedFor: OperationID?) {

@@ -1,5 +1,5 @@
-/// The address range of the cluster network. Seven eighths are /24 blocks for nodes and their tasks, one sixteenth is
-/// virtual IPs, and one sixteenth is lanes. A lane is the subnet through which one relay forwards mesh traffic.
+/// The address range of the cluster network. 7/8 of it is divided into /24 blocks for nodes and their tasks, 1/16 holds
+/// virtual IPs, and 1/16 holds lanes. A lane is the subnet for the WireGuard traffic that one relay node forwards.
 package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
   /// The default ranges, in the order in which they are tried. The last is reserved for benchmarks (RFC 2544), so few
   /// sites use it.
@@ -40,12 +40,12 @@ package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
     IPv4Subnet(address: lanes[(number - 1) * lanes.count / 16], prefixLength: lanes.prefixLength + 4)
   }
 
-  /// A node's address in a relay's lane. It is derived from the node's first block.
+  /// A node's address in the subnet of relay `number`. `block` is the node's first /24, whose index is the host part.
   package func address(of block: IPv4Subnet, inLane number: Int) -> IPv4Address {
     lane(number)[Int(block.network.rawValue &- subnet.network.rawValue) / 256]
   }
 
-  /// The subnets that these nodes have been given: their blocks, and the lanes of the relays among them.
+  /// The subnets allocated to these nodes: each node's /24 blocks and, if the node is a relay, its relay subnet.
   package func subnets(of peers: some Sequence<MeshPeer>) -> Set<IPv4Subnet> {
     Set(peers.flatMap { peer in peer.blocks + (peer.relayLane.map { [lane($0)] } ?? []) })
   }

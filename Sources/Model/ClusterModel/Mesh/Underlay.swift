@@ -12,11 +12,11 @@ package struct Underlay: Hashable, Sendable {
   package var addresses: [String] = []
   /// The subnets that the node has routes to. The cluster's range is chosen to avoid them.
   package var routes: [IPv4Subnet] = []
-  /// The DNS servers and connected peers that the node reaches through its default gateway. The cluster avoids giving
-  /// these addresses to its own nodes and tasks.
+  /// The addresses of DNS servers and other hosts that the node talks to through its default gateway. The cluster
+  /// avoids giving these addresses to its own nodes and tasks.
   package var remoteHosts: [IPv4Address] = []
-  /// Describes a firewall that admits containers on the node's bridge, but would drop packets of the cluster network.
-  /// Empty if there is no such problem.
+  /// A message for the user if the node's firewall allows traffic on the local bridge but would drop packets of the
+  /// cluster network. Otherwise empty.
   package var firewallProblem = ""
   package var unknown = UnknownFields()
 
@@ -27,10 +27,10 @@ package struct Underlay: Hashable, Sendable {
 }
 
 extension ClusterNode {
-  /// The label that makes a worker a relay (`true`), or keeps a manager from being one (`false`).
+  /// The node label that sets whether a node relays WireGuard traffic for other nodes. By default only managers do.
   package static let relayLabel = "mesh.relay"
 
-  /// Why the node cannot be given a block of this range, or nil if it can.
+  /// Returns the reason why the node cannot join a cluster network with this address range, or nil if it can.
   package func obstacle(to range: ClusterRange) -> String? {
     guard description.featureLevel >= .networks, let underlay = description.underlay else {
       return "its version of Warren has no cluster network; upgrade it"

@@ -1,6 +1,6 @@
 extension ClusterNetwork {
-  /// The network label that holds the default host address for published ports. Its key is the name of Docker's driver
-  /// option. Storing the option as a label makes it apply to stacks that join the network later, too.
+  /// The network label that holds the default host address for published ports, named after Docker's driver option. The
+  /// option is stored on the network so that it also applies to stacks that join the network later.
   package static let hostAddressLabel = "com.docker.network.bridge.host_binding_ipv4"
 }
 

@@ -11,7 +11,7 @@ package struct ClusterNetwork: Hashable, Sendable, Identifiable {
   package var labels: [String: String] = [:]
   /// A task whose networks are all internal cannot reach anything outside the cluster.
   package var isInternal = false
-  /// Incremented whenever a service joins, so that a concurrent deletion conflicts and is retried.
+  /// Incremented when a service joins the network, so that a concurrent deletion of the network conflicts in the store.
   package var bindings: UInt64 = 0
   package var unknown = UnknownFields()
 
@@ -22,7 +22,7 @@ package struct ClusterNetwork: Hashable, Sendable, Identifiable {
 }
 
 extension TaskSpec {
-  /// The networks that the tasks join. Each has its name in lower case, and all aliases that apply in that network.
+  /// The networks that the task joins, with lower-case names, and with `networkAliases` added to each one's aliases.
   package var memberships: [NetworkAttachment] {
     if network == .none { return [] }
     return (networks.isEmpty ? [NetworkAttachment(name: ClusterNetwork.default.name)] : networks).map {

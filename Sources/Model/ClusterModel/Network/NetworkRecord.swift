@@ -1,4 +1,4 @@
-/// One entry of a node's view of the cluster network. Each is a projection of one stored object.
+/// One item of the network configuration that the leader sends to a node. Each is derived from one stored object.
 package enum NetworkRecord: Hashable, Sendable, Identifiable {
   case range(ClusterRange)
   case peer(MeshPeer)
@@ -71,11 +71,11 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
   package var hasOwnDNS = false
   /// The task's state as last reported to the managers.
   package var state = State.notReady
-  /// Whether the task belongs to a stack. If so, the task's own DNS names resolve to its own address, and the service's
-  /// name resolves to this task while no task is ready.
+  /// Whether the task belongs to a stack. Such a task follows Compose's DNS rules: its container name resolves to its
+  /// own address, and the service name may resolve to it while none of the service's tasks is ready.
   package var isInStack = false
-  /// Whether the task was running at its last report. Like `isStandby`, this is set only for tasks of a stack, so that
-  /// state changes of other tasks cause no extra updates.
+  /// Whether the task was running at its last report. Always false for tasks outside a stack, as is `isStandby`, so
+  /// that their state changes cause no extra network updates.
   package var isRunning = false
   package var isStandby = false
   /// The task's first fixed address, which the container sees as its own IP address.
@@ -98,8 +98,8 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
     isStandby = isInStack && task.isStandby
     fixedAddress = task.spec.fixedAddresses.first
     guard task.run != nil else { return }
-    // Give a run its own service id. That keeps it out of its service's DNS name and virtual IP, even on older nodes
-    // that do not support runs.
+    // A one-off or job task must get no traffic through its service's DNS name or virtual IP. A service id of its own
+    // ensures this, even on older nodes that do not know such tasks.
     service = ServiceID(task.id.rawValue)
     if !task.spec.container.hostname.isEmpty { hostname = task.id.rawValue }
   }

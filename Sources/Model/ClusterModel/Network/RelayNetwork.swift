@@ -1,10 +1,10 @@
-/// The network namespace from which a node's IPv6 relay connects to published ports on behalf of IPv6 clients.
+/// The network namespace of a node's IPv6 relay. The relay accepts IPv6 clients and connects to published IPv4 ports.
 ///
-/// These connections reach the node over a link, like those of IPv4 clients, so the node's forward rules apply to both.
+/// Relayed connections enter the node through a network interface, so the firewall treats them like IPv4 clients.
 package struct RelayNetwork: Hashable, Sendable {
   /// The destination of the relayed connections. No interface has this address, so only published ports answer there.
   package static let gateway = IPv4Address(bytes: [169, 254, 46, 2])
-  /// The destination for clients at `::1`. They are relayed outside the namespace, and count as loopback clients.
+  /// The address that the relay connects to for clients at `::1`. It does so from the host, so they stay local clients.
   package static let loopbackTarget = "127.0.46.1"
   private static let headerPrefix = "bridge "
 
@@ -24,9 +24,9 @@ package struct RelayNetwork: Hashable, Sendable {
   package var namespace: String { "\(bridge).ipv6" }
   package var namespacePath: String { "/run/netns/\(namespace)" }
 
-  /// The IPv4 source addresses that stand for IPv6 clients. They are in the reserved 240.0.0.0/4 (RFC 1112) and not in
-  /// a private range, because applications trust private addresses. The subnet depends on the bridge's name, so that a
-  /// second daemon on the same machine gets a separate route.
+  /// The subnet of IPv4 source addresses that the relay substitutes for IPv6 clients. It is part of the reserved
+  /// 240.0.0.0/4 (RFC 1112), because applications would trust a private range. The subnet depends on the bridge's name,
+  /// so that a second daemon on the same machine gets a separate route.
   package var clients: IPv4Subnet {
     let first = bridge == "warren0" ? 240 : 241 + UInt8(bridge.stableHash % 14)
     return IPv4Subnet(address: IPv4Address(bytes: [first, 0, 0, 0]), prefixLength: 8)

@@ -23,8 +23,8 @@ package struct CopySource: Sendable, Equatable {
 
 package struct CopyDestination: Sendable, Equatable {
   package var path: String
-  /// The name of the archive's only top-level entry. That entry is stored as `path`, unless `path` is a directory. Nil
-  /// if the archive may have any entries; `path` must then be a directory.
+  /// The name of the archive's only top-level entry. As with `cp`, the entry is unpacked into `path` if that is a
+  /// directory, and as `path` otherwise. Nil allows any entries, and `path` must then be a directory.
   package var sourceName: String?
   /// Whether the container's user becomes the owner of the files. If this is false, or that user is root, the files
   /// keep the owners recorded in the archive.

@@ -1,12 +1,12 @@
 import Synchronization
 
-/// A file, directory or link inside a volume that holds a copy of a Compose file's relative path.
+/// A file, directory or link in a volume that holds the uploaded contents of a relative bind mount, such as `./conf`.
 package struct SyncedFile: Hashable, Sendable, Codable {
   package enum Kind: UInt8, Sendable, Codable {
     case file = 1
     case directory
     case link
-    /// An entry that never compares equal: a socket, a device, or a path whose last-sent state is unknown.
+    /// A socket, a device, or a path whose content at the last sync is unknown. Such entries always count as changed.
     case other
   }
 
@@ -52,10 +52,10 @@ package struct FileSync: Hashable, Sendable {
 
   /// The client's current files.
   package var files: FileTree = [:]
-  /// The rule for each subpath; the empty key stands for the root. The innermost rule applies to a path, and a path
-  /// that no rule covers is left unchanged.
+  /// The rule for each subpath; the empty key is the root. A file follows the rule of the longest subpath that contains
+  /// it, and is left unchanged if there is none.
   package var rules: [String: Rule] = [:]
-  /// The files whose bytes follow the request, in this order.
+  /// The paths of the files whose contents are streamed after this request, in the order in which they are sent.
   package var contents: [String] = []
   package var isDryRun = false
 
@@ -64,7 +64,7 @@ package struct FileSync: Hashable, Sendable {
   package var dataID = ""
   /// Whether the services that use the volume have been stopped.
   package var isExclusive = false
-  /// The directory that receives the volume's versions of overwritten or removed files. It is created on demand.
+  /// The directory in which the node saves files before the sync overwrites or removes them. It is created on demand.
   package var displaced = VolumeCopy(dataID: "", name: "")
 
   package init() {}
@@ -107,8 +107,8 @@ package struct FileSync: Hashable, Sendable {
   }
 }
 
-/// The changes that a `FileSync` made, or would make. In every list except `written`, a database is listed only once,
-/// under the name of its file or directory.
+/// The changes that a `FileSync` made, or would make. A database may consist of many files, but appears as a single
+/// path in every list except `written`.
 package struct FileSyncReport: Hashable, Sendable {
   /// The files, links and directories that were written.
   package var written: [String] = []
@@ -123,7 +123,7 @@ package struct FileSyncReport: Hashable, Sendable {
   package var displaced: [String] = []
   /// Whether the sync replaces a database. If so, no container may mount the volume during the sync.
   package var replacesDatabase = false
-  /// Whether the sync changes the volume's files or the last-sent tree that the node keeps for comparison.
+  /// Whether the sync changes the volume's files, or the node's record of which files the client sent last time.
   package var changesAnything = false
 
   package init() {}

@@ -5,8 +5,8 @@ package struct LogMark: Sendable, Equatable {
   /// The number of lines with the timestamp `at` that have been read or skipped.
   private var count: Int
 
-  /// - Parameter isTail: whether earlier lines were skipped. Some skipped lines may have the same timestamp, so in that
-  ///   case every line with this timestamp counts as read.
+  /// - Parameter isTail: whether reading skipped the start of the log. The number of skipped lines with this timestamp
+  ///   is then unknown, so all lines with this timestamp count as read.
   package init(at time: Timestamp, isTail: Bool = false) {
     at = time
     count = isTail ? .max : 1
@@ -17,7 +17,7 @@ package struct LogMark: Sendable, Equatable {
     if time != at { self = LogMark(at: time) } else if count < .max { count += 1 }
   }
 
-  /// Whether a line has been read before. Call it once for each line, in order, when rereading the log from `at` on.
+  /// Whether the next line, with this timestamp, was already read. Call once per line, in order, when resuming at `at`.
   package mutating func covers(_ time: Timestamp) -> Bool {
     if time != at { return time < at }
     if count < .max { count -= 1 }

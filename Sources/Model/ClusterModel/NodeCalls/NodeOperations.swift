@@ -5,8 +5,8 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOp
   /// Log lines of one task, oldest first; with `follow` the stream stays open until the task is gone or the reader
   /// stops.
   func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error>
-  /// Runs a command in a running task. The stream ends after `.exit`. If the command has no arguments, the call instead
-  /// attaches to a run that is waiting for its client.
+  /// Runs a command in a running task. The stream ends after `.exit`. An empty command instead attaches to a one-off
+  /// task that is waiting for its client.
   func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<
     ExecOutput, any Error
   >
@@ -34,8 +34,8 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOp
 
   /// How the node reaches the other nodes of the mesh.
   func listPeers() async throws -> [MeshPeerStatus]
-  /// Checks that this node can reach other nodes on their fallback ports (`OwnPort.secondPort`). A mesh probe that
-  /// names this node itself is different: it makes the node answer other nodes' probes on that port for a while.
+  /// Checks that this node can reach other nodes on their fallback ports (`OwnPort.secondPort`). A probe of this node's
+  /// own WireGuard port instead makes the node listen on that port for a while, so that others can probe it.
   /// - Returns: the probes that failed.
   func probePorts(_ probes: [PortProbe]) async throws -> [PortProbe]
   /// Looks for the address on the node's LANs, which takes up to three seconds.

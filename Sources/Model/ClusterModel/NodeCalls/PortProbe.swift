@@ -1,7 +1,7 @@
 /// A request to check that a node is reachable on a fallback port (`OwnPort.secondPort`).
 package struct PortProbe: Hashable, Sendable {
   package var node: NodeID
-  /// The host that the node advertises. Empty for the mesh port, because each node has its own endpoint for a peer.
+  /// The target's advertised host. Empty for the WireGuard port, where the prober uses its own endpoint for the target.
   package var host: String
   package var port: OwnPort
 

@@ -1,17 +1,16 @@
 /// The calls that a manager makes to a node for standbys and moves. See docs/design/copies.md.
 package protocol ReplicaOperations: Sendable {
-  /// One status for each standby plan that the node has, as primary or as standby. Does not wait for a running copy.
+  /// The status of each standby group in which this node is the primary or the standby. Never waits for a running sync.
   func listReplicas() async throws -> [ReplicaStatus]
 
-  /// Called on the primary. Sends a new copy, begun after this call, and returns once the standby's node has it on
-  /// disk.
-  /// - Throws: `unavailable` when that node does not answer, and `unimplemented` when either node lacks rsync.
+  /// Called on the primary. Starts a new sync to the standby, and returns once the standby has the data on disk.
+  /// - Throws: `unavailable` if the standby's node does not answer, and `unimplemented` if either node lacks rsync.
   func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws
 
   /// Called on the standby's node. Turns the standby copy into volume directories. The call is idempotent while the
   /// standby plan exists.
   /// - Returns: the copy that was promoted.
-  /// - Throws: `failedPrecondition` if the node has no complete copy of that epoch and that data.
+  /// - Throws: `failedPrecondition` if the node has no complete copy of the requested volumes from the requested epoch.
   func promoteReplica(_ promotion: ReplicaPromotion) async throws -> Replica
 }
 
@@ -21,7 +20,7 @@ extension VolumeOperations {
 
 package struct ReplicaSync: Hashable, Sendable {
   package var group: String
-  /// The minimum generation of the standby plan. The nodes wait a few seconds for such a plan to arrive.
+  /// The lowest version of the standby plan that both nodes must have. They wait a few seconds for it to arrive.
   package var generation: UInt64
   /// Whether this is the final sync, which waits until no container writes to the data and so makes an exact copy.
   /// Earlier syncs only reduce the work of the final one, and their copies may not be safe to promote.
@@ -38,9 +37,9 @@ package struct ReplicaSync: Hashable, Sendable {
 
 package struct ReplicaPromotion: Hashable, Sendable {
   package var group: String
-  /// The epoch that the promotion ends.
+  /// The standby group's epoch before this promotion.
   package var epoch: UInt64
-  /// The record of each new directory, which has a new data id. The keys are the data ids on the primary.
+  /// Maps the id of each data directory on the primary to the directory to create on the standby, which has a new id.
   package var volumes: [String: VolumeCopy]
 
   package init(group: String, epoch: UInt64, volumes: [String: VolumeCopy]) {

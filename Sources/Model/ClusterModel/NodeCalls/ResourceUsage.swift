@@ -26,8 +26,8 @@ package struct ResourceUsage: Sendable, Equatable {
   package var diskWrittenBytes: Int64 = 0
   package var processes = 0
 
-  // The part of `memoryBytes` that is cache which the kernel can drop. This field and the next two are used only for
-  // the node's own usage history, and are not sent to managers.
+  // `cacheBytes` is the reclaimable cache included in `memoryBytes`. This field and the next two are used only for the
+  // node's own usage history, and are not sent to managers.
   package var cacheBytes: Int64 = 0
   package var throttledSeconds = 0.0
   /// The number of processes that the kernel has killed for lack of memory.

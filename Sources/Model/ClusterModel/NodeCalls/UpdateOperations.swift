@@ -16,8 +16,8 @@ package protocol UpdateOperations: Sendable {
   /// `FeatureLevel.operability`.
   func listeningPorts(of task: TaskID) async throws -> Set<UInt16>
 
-  /// Waits until only the reserved space is left on the node's disk, and then suspends the containers of a drill or a
-  /// rehearsal. Needs `FeatureLevel.operability`.
+  /// Keeps a restore drill or a trial update from filling the disk: waits until the free space falls to the node's
+  /// reserve, and then suspends the test stack's containers. Needs `FeatureLevel.operability`.
   /// - Parameter stack: see `Drill.stack(of:)`.
   func guardReserve(from stack: String) async throws
 }
@@ -28,8 +28,8 @@ package struct TagQuery: Hashable, Sendable {
 
   package var reference: String
   package var runningDigests: [String] = []
-  /// A digest that the caller has already compared with the running images, so that the node can skip the comparison.
-  /// Comparing needs a GET request, which Docker Hub counts as a pull.
+  /// A digest of the tag that an earlier query compared with the running images. If the tag still has this digest, the
+  /// node skips the comparison, which needs a GET request that Docker Hub counts as a pull.
   package var comparedDigest = ""
   /// Whether to ask only for the digest, because listing the tags may take minutes.
   package var skipsTags = false
@@ -37,12 +37,12 @@ package struct TagQuery: Hashable, Sendable {
   package var includesLoaded = false
   /// The running image's known digests. If any are given, the node checks whether the image came from the registry.
   package var originDigests: [String] = []
-  /// The tags whose images are already known to be at least as new as the running image.
+  /// Tags that an earlier check confirmed as newer than the running image. The node does not recheck their build dates.
   package var comparedTags: [String] = []
 
   package init(reference: String) { self.reference = reference }
 
-  /// Makes the query ask whether the loaded image with this digest came from the registry.
+  /// Extends the query to ask whether the registry has this image, which was loaded from an archive.
   package mutating func askOrigin(of record: ImageRecord, digest: String) {
     runningDigests = [digest]
     comparedDigest = ""
@@ -54,8 +54,8 @@ package struct TagQuery: Hashable, Sendable {
 package struct TagAnswer: Hashable, Sendable {
   /// The tag's digest in the registry; empty if the node did not ask, because it loaded the image from an archive.
   package var digest = ""
-  /// The running images' digests that differ from the tag's image on this platform. Empty if `digest` equals the
-  /// query's `comparedDigest`.
+  /// The query's `runningDigests` that are not the image to which the tag now points on this platform. Empty if the
+  /// node skipped the comparison (see `TagQuery.comparedDigest`).
   package var outdatedDigests: [String] = []
   package var newerTag = ""
   package var newerMajorTag = ""
@@ -70,11 +70,11 @@ package struct TagAnswer: Hashable, Sendable {
 package struct DataClone: Hashable, Sendable {
   package var source: ClusterVolume
   package var target: VolumeCopy
-  /// The name of the copy inside the target. If it is empty, a directory becomes the target's top directory, and a
-  /// single file keeps its name.
+  /// The name under which the source is copied into the target volume. If empty, a source directory becomes the
+  /// volume's root, and a source file keeps its name.
   package var fileName: String
-  /// Whether a directory is mounted through an overlay, which receives all writes, instead of being copied. A node
-  /// below `FeatureLevel.operability` copies the directory anyway.
+  /// Whether to clone a directory by mounting an overlay file system over it, instead of copying it. A node below
+  /// `FeatureLevel.operability` copies the directory anyway.
   package var isOverlay = false
 
   package init(of source: ClusterVolume, as target: VolumeCopy, fileName: String) {

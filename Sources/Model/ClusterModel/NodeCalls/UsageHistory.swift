@@ -12,7 +12,7 @@ package struct UsagePeriod: Hashable, Sendable {
 
   package var from: Timestamp
   package var to: Timestamp
-  /// The measured time. It is shorter than the period if the service or machine did not run throughout.
+  /// The number of seconds that were measured. Less than `to - from` if the service or machine was down for a while.
   package var seconds: Double
   /// The mean CPU usage, where 100 is one core.
   package var cpuPercent = 0.0
@@ -26,7 +26,7 @@ package struct UsagePeriod: Hashable, Sendable {
   package var networkSentBytes: Int64 = 0
   package var diskReadBytes: Int64 = 0
   package var diskWrittenBytes: Int64 = 0
-  /// The least free space on any of a machine's disks; nil for a service.
+  /// For a machine, the free space on the disk that has the least. Nil for a service.
   package var diskFreeBytes: Int64?
 
   package init(from: Timestamp, to: Timestamp, seconds: Double) {
@@ -73,7 +73,7 @@ package struct UsagePeriod: Hashable, Sendable {
 package struct UsageSeries: Hashable, Sendable {
   /// The service's name; empty for a machine.
   package var service: String
-  /// The periods, oldest first, with at most one for each step of the query.
+  /// The periods, oldest first. There is at most one period per `UsageQuery.step`.
   package var periods: [UsagePeriod]
 
   package init(service: String, periods: [UsagePeriod]) {
@@ -96,7 +96,7 @@ package struct UsageQuery: Hashable, Sendable {
   package static let mostPoints = 300
 
   package var since: Timestamp
-  /// The length of a step. The recorded periods within each step are added up.
+  /// The time resolution of the result. Recorded periods that fall into the same interval of this length are merged.
   package var step: Duration
   /// The services to report; empty for all services and the machine.
   package var services: Set<String>
@@ -107,7 +107,7 @@ package struct UsageQuery: Hashable, Sendable {
     self.services = services
   }
 
-  /// The number of the step that contains the period. Steps count from 1970, so that all nodes agree on them.
+  /// The index of the `step`-long interval that contains the period, counted from 1970 so that all nodes agree.
   package func step(of period: UsagePeriod) -> Int64 {
     period.from.seconds / max(step, Self.resolution).components.seconds
   }

@@ -33,22 +33,22 @@ package protocol VolumeOperations: RestoreOperations {
   func restoreVolume(_ data: String) async throws
   func listTrash(withSizes: Bool) async throws -> [VolumeCopy]
   func surveyData(paths: [String]) async throws -> NodeData
-  /// Compares a client's files with the volume's files and the base, and applies the changes that the rules allow.
+  /// Does a three-way merge of the client's files, the volume's files and the last upload, as `sync.rules` allows.
   func syncFiles(_ sync: FileSync, contents: @escaping ArchiveSource) async throws -> FileSyncReport
-  /// The base of a sync: the client's files as they were last sent. Nil if that is not known.
+  /// The list of files that the client last uploaded, which is the base of the next three-way merge. Nil if unknown.
   func syncBase(of data: String) async throws -> FileTree?
   func setSyncBase(_ base: FileTree, of data: String) async throws
 }
 
 package typealias ArchiveWriter = @Sendable ([UInt8]) async throws -> Void
-/// Writes a whole archive, or throws.
+/// A function that produces a whole archive by passing its chunks to the given writer.
 package typealias ArchiveSource = @Sendable (ArchiveWriter) async throws -> Void
 
 /// The parameters for creating a volume directory from an archive.
 package struct VolumeImport: Hashable, Sendable {
   package var volume: VolumeCopy
   package var stripComponents = 0
-  /// The data id of a directory whose owner and mode the new root directory inherits, unless the archive sets them.
+  /// The id of the directory being replaced. The new root gets its owner and mode, unless the archive sets them.
   package var replaces: String?
 
   package init(_ volume: VolumeCopy) { self.volume = volume }

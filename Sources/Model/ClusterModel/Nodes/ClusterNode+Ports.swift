@@ -1,5 +1,5 @@
 extension ClusterNode {
-  /// Warren's own ports that the node would yield to a task that publishes them.
+  /// The ports on which Warren listens on this node, and which it would free for a task that publishes them.
   /// - Parameter isMixed: whether some node is too old to use fallback ports (`hasNodeWithoutSecondPorts`).
   package func yieldablePorts(isMixed: Bool) -> [OwnPort] {
     guard isWorker else { return [] }
@@ -17,10 +17,10 @@ extension ClusterNode {
 
 extension Sequence<ClusterNode> {
   /// Whether some node is too old to dial fallback ports (`OwnPort.secondPort`). Such a node would lose contact with a
-  /// peer that yields a port.
+  /// peer that moves a listener to its fallback port.
   package var hasNodeWithoutSecondPorts: Bool { contains { $0.description.featureLevel < .compose } }
 
-  /// The first worker on which Warren itself holds this port and would not yield it.
+  /// The first worker on which Warren itself listens on this port and cannot move to another port.
   package func keeper(of port: PublishedPort) -> ClusterNode? {
     let isMixed = hasNodeWithoutSecondPorts
     return first { $0.keeps(port, isMixed: isMixed) }

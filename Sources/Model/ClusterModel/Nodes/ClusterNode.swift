@@ -35,18 +35,17 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   package var diskPressure = ""
   /// In the store, nil means no faults. In a worker's report, nil means that the worker has not checked yet.
   package var faults: NodeFaults?
-  /// The fingerprints of the public keys that identify this node: the key of its newest certificate, and the key with
-  /// which it requested that renewal.
+  /// The fingerprints of the public keys that identify this node: the key of its newest certificate, and the previous
+  /// key, which authenticated the renewal request.
   package var keys: [String] = []
-  /// Limits an exception that applies after a restore. A worker's certificate that was issued between the backup and
-  /// the restore has a key that the store lacks. It is accepted anyway if it is newer than this time, or if this is
-  /// nil.
-  /// Each write of `keys` sets this to the time of the latest restore, which ends the exception for the node. If the
-  /// cluster is then restored again, `Refounding` changes it to the time of that restore's backup.
+  /// The cutoff for accepting a worker's key that is not in `keys`. A restored store lacks the keys issued between the
+  /// backup and the restore. A certificate from that period is accepted if it is newer than `keysSince`, or if
+  /// `keysSince` is nil. Each write of `keys` sets the cutoff to the time of the latest restore, so no more unknown
+  /// keys are accepted. At the next restore, `Refounding` sets the cutoff to the time of that backup.
   package var keysSince: Timestamp?
   /// A manager's Raft member id, which is never reused. 0 for other nodes.
   package var memberID: UInt64 = 0
-  /// The pin of the newest certificate authority that signed a certificate which this node presented. Empty if unknown.
+  /// The fingerprint of the newest CA root under which this node has presented a certificate. Empty if unknown.
   package var authority = ""
   /// Whether the node is to be removed as soon as it is no longer a Raft member.
   package var leaving = false
@@ -54,10 +53,10 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   package var forced = false
   /// The address blocks from which the node and its tasks get their addresses. Empty outside the cluster network.
   package var blocks: [IPv4Subnet] = []
-  /// The node's lane (see `ClusterRange`), if it relays traffic between nodes that cannot reach each other directly.
+  /// The number of the node's relay subnet (see `ClusterRange`). Nil unless the node relays traffic for other nodes.
   package var relayLane: Int?
-  /// Whether each image, by name, exists for the node's platform. The leader fills it in while the workers have
-  /// different architectures. An image without an entry is assumed to work.
+  /// Maps image names to whether the image exists for the node's platform. The leader checks images only in a cluster
+  /// with mixed architectures. An image without an entry is assumed to work.
   package var imageSupport: [String: Bool] = [:]
   package var unknown = UnknownFields()
 
@@ -91,9 +90,9 @@ package struct NodeDescription: Hashable, Sendable {
   package var kernel: String
   package var featureLevel = FeatureLevel.current
   package var underlay: Underlay?
-  /// Warren's own ports on this node, which it can give up to tasks that publish them.
+  /// The ports on which Warren itself listens on this node, and which it can free for tasks that publish them.
   package var ownPorts: [OwnPort] = []
-  /// Nil unless the node has been sent an `AddressPlan` for the floating address.
+  /// The node's VRRP state for the floating address. Nil unless the node has been sent an `AddressPlan`.
   package var floatingAddress: AddressStatus?
   /// The node's data directory. Empty if the node runs no tasks, or has an older version that does not report it.
   package var dataDirectory = ""

@@ -8,7 +8,7 @@ package struct DiskItem: Hashable, Sendable {
     case log
     case volume
     case path
-    /// A standby, a point-in-time copy, a dump, or the cache of backups.
+    /// A standby copy of a volume, a point-in-time copy, a database dump, or the backup cache.
     case copy
     case trash
     /// Everything else on the disk.
@@ -17,7 +17,7 @@ package struct DiskItem: Hashable, Sendable {
 
   package var kind: Kind
   package var name: String
-  /// For a container or a log, the id of its task. For a volume, a path or a trash entry, its data id.
+  /// The task id if the item is a container or a log. The `dataID` if it is a volume, a bind mount or a trash entry.
   package var id = ""
   /// The `NodeDisk.directory` of the disk that holds the item.
   package var disk = ""
@@ -44,7 +44,7 @@ extension [DiskItem] {
 
 /// A file system that holds a node's data directory, volumes or images.
 package struct NodeDisk: Hashable, Sendable {
-  /// The first of Warren's directories that is on this file system.
+  /// A directory of Warren's on this file system. It identifies the disk in reports.
   package var directory: String
   package var totalBytes: Int64 = 0
   package var freeBytes: Int64 = 0

@@ -1,5 +1,5 @@
-/// Computes an object's feature level as the maximum of its parts' levels. The body may list the parts in any order,
-/// because the part that needs the highest level always decides.
+/// A result builder that returns the highest `FeatureLevel` listed in its body. It computes the level that an object
+/// needs from the levels of its fields.
 @resultBuilder
 package enum HighestLevel {
   package static func buildExpression(_ level: FeatureLevel) -> FeatureLevel { level }

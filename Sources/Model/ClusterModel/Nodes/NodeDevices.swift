@@ -20,8 +20,8 @@ package struct NodeDevices: Hashable, Sendable {
     path.hasPrefix("/dev/") && !unlistedPrefixes.contains(where: path.hasPrefix)
   }
 
-  /// Whether the node has the device. A path that nodes never list counts as present, and is checked only when the
-  /// container starts.
+  /// Whether the node has the device. Nodes do not report some paths, such as `/dev/loop0`. Those count as present
+  /// here, and are checked only when the container starts.
   fileprivate func has(_ source: String) -> Bool {
     guard source.hasPrefix("/") else { return cdiNames.contains(source) }
     return !Self.isListed(source)
@@ -45,7 +45,7 @@ extension ClusterNode {
     description.featureLevel >= .operability && container.isOptional(device: device)
   }
 
-  /// The devices that the node lacks. A node older than 0.5.0 reports no devices, and is assumed to have every path.
+  /// Returns the devices that the node lacks. Nodes before 0.5.0 report none, so all device paths count as present.
   private func lacking(_ devices: [String]) -> [String] {
     let sources = devices.map { $0.hasPrefix("/") ? String($0.prefix { $0 != ":" }).normalisedPath : $0 }
     return sources.filter { !(description.devices?.has($0) ?? $0.hasPrefix("/")) }
@@ -53,8 +53,8 @@ extension ClusterNode {
 }
 
 extension ContainerSpec {
-  /// Whether the container can start without the device. A privileged container gets all of the node's devices anyway.
-  /// So, as in Docker, it requires only the entries that map a device to another path or name a CDI device.
+  /// Whether the container can start without the device. As in Docker, devices are optional only for a privileged
+  /// container, which gets all host devices anyway. Remapped paths and CDI devices are always required.
   package func isOptional(device: String) -> Bool {
     options.isPrivileged && Set(device.split(separator: ":").filter { $0.hasPrefix("/") }).count == 1
   }

@@ -1,5 +1,5 @@
-/// The faults that only the node itself can detect. A healthy node includes no measurements, so its report never
-/// changes and causes no writes to the store.
+/// The faults that only the node itself can detect. Figures such as disk usage appear only with a fault, so a healthy
+/// node's report never changes and causes no writes to the store.
 package struct NodeFaults: Hashable, Sendable {
   package static let mostPeers = 32
   package static let mostDockerCopies = 32
@@ -20,9 +20,9 @@ package struct NodeFaults: Hashable, Sendable {
   package var unreachablePeers: [NodeID] = []
   /// Whether the node's own WireGuard device has stopped working.
   package var isMeshDown = false
-  /// Whether containers' packets are dropped by a firewall that Warren cannot open.
+  /// Whether a host firewall drops containers' packets, and Warren cannot add a rule that allows them.
   package var isFirewallClosed = false
-  /// The names of the node's services that Docker also runs on the same machine.
+  /// The names of this node's services that also have a container running under Docker on the same machine.
   package var dockerCopies: [String] = []
   /// Why this manager does not serve the dashboard. Empty if it does, or if the dashboard is off.
   package var dashboardProblem = ""

@@ -1,8 +1,8 @@
-/// A planned absence of a node's daemon. It is stored, because the restarting node may be the leader itself.
+/// A planned restart of a node's daemon or machine. It is kept in the store, because the node may be the leader itself.
 ///
-/// If the cluster ordered the restart, the containers keep running, and the leader waits up to `limit` before it counts
-/// missed heartbeats. In a reboot the containers stop and the node goes down as usual, but tasks with data wait for the
-/// node to return.
+/// If only the daemon restarts, the containers keep running, and the leader ignores missed heartbeats for up to
+/// `limit`. If the machine reboots, the containers stop and the node is marked down as usual, but tasks with local data
+/// wait for the node to return.
 package struct OrderedRestart: Hashable, Sendable {
   package enum Reason: Sendable {
     /// The daemon restarts to change its role. The restart ends when the daemon opens a session in the new role.
@@ -40,8 +40,8 @@ extension ClusterNode {
   /// Whether the node is a worker that is ready or rebooting, so that tasks with local data stay on it.
   package var isReadyOrRebooting: Bool { isWorker && (state == .ready || isRebooting) }
 
-  /// How much longer the leader waits for the node; zero without an ordered restart. The result never exceeds
-  /// `OrderedRestart.limit`, even if the deadline came from a clock that was ahead.
+  /// How much longer the leader waits for the node's daemon to restart. Zero if no such restart is planned. The result
+  /// never exceeds `OrderedRestart.limit`, even if the deadline was set by a clock that ran ahead.
   package func restartTimeLeft(at now: Timestamp) -> Duration {
     guard let orderedRestart, !isRebooting else { return .zero }
     return min(max(orderedRestart.deadline - now, .zero), OrderedRestart.limit)

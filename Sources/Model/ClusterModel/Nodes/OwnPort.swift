@@ -1,5 +1,5 @@
-/// One of Warren's own default ports. A node yields it to a task that publishes the same port, and listens on a
-/// fallback, the second port, for as long as the task needs the default one.
+/// A default port on which Warren itself listens. If a task publishes the same port, Warren frees it, and listens on
+/// `secondPort` for as long as the task needs the default port.
 package struct OwnPort: Hashable, Sendable, Codable {
   package enum Use: UInt8, Sendable, CaseIterable, Codable {
     case api = 1
@@ -25,8 +25,8 @@ package struct OwnPort: Hashable, Sendable, Codable {
     self.secondPort = secondPort
   }
 
-  /// The mesh port and its fallback. Each additional daemon on a host takes the next mesh port and the next fallback
-  /// port. Returns nil for a port outside the range from which mesh ports are chosen automatically.
+  /// Pairs a WireGuard port with its fallback port, which has the same offset from its default. Several daemons on one
+  /// host use consecutive ports. Returns nil if the port is outside the range that daemons choose from automatically.
   package init?(meshPort: UInt16) {
     guard (Self.mesh.port..<Self.mesh.port + 100).contains(meshPort) else { return nil }
     self.init(.mesh, port: meshPort, secondPort: Self.mesh.secondPort + (meshPort - Self.mesh.port))

@@ -12,9 +12,9 @@ extension ClusterOperation {
     case pruneStack(services: [ServiceID], resources: [ObjectName], StackStage = .waiting)
     case restoreBackup(RestoreRequest, RestoredPaths = RestoredPaths(), Step = .waiting)
     case failOver(FailoverRequest, FailoverStage = .waiting)
-    /// Only the client's call has the archive and its options, so a new leader can undo an import but not finish it.
+    /// A new leader can undo an import but not finish it, because the archive and options came with the client's RPC.
     case importVolume(Step = .waiting)
-    /// The transaction that starts the operation has already removed the record, so only the cleanup remains.
+    /// The volume's record is removed when the operation starts, so only its directory remains to be deleted.
     case deleteVolume
     case undeleteVolume(UndeleteRequest, UndeleteStage = .waiting)
     case drill(Drill, Step = .waiting)
@@ -28,7 +28,7 @@ extension ClusterOperation {
     case importVolume, deleteVolume, undeleteVolume, drill, updateStack
   }
 
-  /// The stages of work that stops tasks and copies data. Every other stage type maps to these.
+  /// The generic stages of an operation. `StackStage`, `UndeleteStage` and `FailoverStage` convert to and from these.
   package enum Step: UInt8, Sendable {
     case waiting = 1
     case stopping
@@ -48,8 +48,8 @@ extension ClusterOperation {
     case cleaningUp = 4
   }
 
-  /// A switchover (a planned failover) has the same stages as a move. A promotion (a failover without the primary)
-  /// waits for the primary's lease to end, and then promotes the standby.
+  /// The stages of a failover. A planned failover has the same stages as a volume move. If the primary is unreachable,
+  /// the failover waits for the primary's lease to expire, and then promotes the standby.
   package enum FailoverStage: UInt8, Sendable {
     case waiting = 1
     case stopping, copying, cleaningUp
@@ -91,7 +91,7 @@ extension ClusterOperation {
     }
   }
 
-  /// The current stage, for any kind of work. Setting a stage that this kind does not have changes nothing.
+  /// The current stage as a generic `Step`. The setter ignores a step that the operation's kind does not have.
   package var step: Step {
     get {
       switch work {
@@ -130,13 +130,13 @@ extension ClusterOperation {
   package var failoverStage: FailoverStage? { if case .failOver(_, let stage) = work { stage } else { nil } }
   package var drill: Drill? { if case .drill(let drill, _) = work { drill } else { nil } }
 
-  /// The stack update, if the work is one. For other kinds of work, setting it has no effect.
+  /// The parameters of an `updateStack` operation. For other kinds of operation it is nil, and setting it does nothing.
   package var update: StackUpdate? {
     get { if case .updateStack(let update, _) = work { update } else { nil } }
     set { if let newValue, kind == .updateStack { work = .updateStack(newValue, step) } }
   }
-  /// Whether this is a failover without the primary. Its copies of the data cannot be made again, so they are kept when
-  /// the operation is retried.
+  /// Whether this is a failover from an unreachable primary. A retry of such a failover keeps the directories in
+  /// `copies`, because the data cannot be copied from the primary again.
   package var isPromotion: Bool { failover?.isSwitchover == false }
 
   /// Whether the RPC that starts the operation waits for its end, and returns its result.

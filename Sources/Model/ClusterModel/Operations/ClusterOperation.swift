@@ -31,13 +31,13 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
   package var findings: [Finding] = []
   package var failure: Failure?
 
-  /// The target node of the current or last copy.
+  /// The destination node of the data transfer that is running, or that ran last.
   package var targetNode: NodeID?
-  /// The names of the volumes of the current or last copy.
+  /// The names of the volumes in the data transfer that is running, or that ran last.
   package var volumes: [String] = []
-  /// How many times the current or last copy has been started.
+  /// The number of attempts at the data transfer that is running, or that ran last.
   package var attempts = 0
-  /// The directories being written. An uncommitted transaction may still switch a volume to one of them.
+  /// The destination directories being written. An in-flight transaction may still point a volume at one of them.
   package var copies: [DataLocation] = []
   /// The directories that the committed state no longer refers to, and that still have to be deleted.
   package var garbage: [DataLocation] = []

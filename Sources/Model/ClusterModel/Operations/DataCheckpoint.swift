@@ -1,9 +1,9 @@
-/// Local copies of the data that a stack writes, which `stack rollback --with-data` restores. All copies on one node
-/// are from the same moment. They are kept in that node's trash, so they may have been deleted since.
+/// Local copies of a stack's writable data, which `stack rollback --with-data` restores. The copies on each node are
+/// taken at a single point in time. They are kept in the node's trash, so they may already have been deleted.
 package struct DataCheckpoint: Hashable, Sendable {
   package var takenAt: Timestamp
   package var copies: [DataLocation]
-  /// The names of the volumes and paths that the stack writes, but that have no copy.
+  /// The names of the stack's writable volumes and bind mounts that this checkpoint does not include.
   package var uncovered: [String]
 
   package init(at takenAt: Timestamp, copies: [DataLocation], uncovered: [String]) {

@@ -4,7 +4,7 @@ package struct DataLocation: Hashable, Sendable {
   package var dataID: String
   /// The volume's name, for messages.
   package var volume: String
-  /// The part of the volume's record that the node keeps with the directory. Set if the directory goes to the trash.
+  /// The volume metadata that the node stores with the directory in its trash. Nil unless the directory is trashed.
   package var trashed: VolumeCopy?
 
   package init(node: NodeID, dataID: String, volume: String) {

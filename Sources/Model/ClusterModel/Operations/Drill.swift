@@ -15,13 +15,13 @@ package struct Drill: Hashable, Sendable {
   /// The stack name of the test copy that this operation creates.
   package static func stack(of operation: OperationID) -> String { stackPrefix + operation.rawValue.prefix(6) }
 
-  /// The name of the drill's stack that an object with these labels belongs to. Nil for objects outside a drill.
+  /// Returns the name of the test stack if these labels belong to an object of a drill, and nil otherwise.
   package static func stack(labelled labels: [String: String]) -> String? {
     labels[label].flatMap { $0 == labels[ServiceSpec.stackLabel] ? $0 : nil }
   }
 }
 
 extension ClusterOperation {
-  /// Whether this drill left some of the stack's backups untested, because no service that has a check used that data.
+  /// Whether this drill skipped some volume's backup, because none of the services that use the volume has a check.
   package var hasUntestedData: Bool { findings.contains { $0.kind == .drillSkipped && $0.object.kind == .volume } }
 }

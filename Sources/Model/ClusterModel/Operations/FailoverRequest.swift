@@ -2,13 +2,13 @@
 package struct FailoverRequest: Hashable, Sendable {
   /// The id of the standby group.
   package var group: String
-  /// The epoch that the failover ends.
+  /// The standby group's epoch before this failover.
   package var epoch: UInt64
-  /// The promoted copy must have all writes up to this time. Nil for a switchover, which may lose none.
+  /// The standby must contain all writes up to this time. Nil for a planned failover, which must not lose any writes.
   package var dataTime: Timestamp?
   /// Whether the leader started the failover by itself, and not on a user's command.
   package var isAutomatic = false
-  /// The names of the group's volumes that have not been copied yet, and therefore start empty.
+  /// The names of the volumes that have never been copied to the standby, and so will be empty after the failover.
   package var emptyVolumes: [String] = []
 
   package init(group: String, epoch: UInt64, dataTime: Timestamp? = nil) {

@@ -3,11 +3,11 @@ package struct RestoreRequest: Hashable, Sendable {
   package enum Scope: UInt8, Sendable, CaseIterable {
     case volume = 1
     case stack
-    /// Every volume and path whose `hold` is `lost`.
+    /// Every volume and bind mount whose data is marked as lost (`ClusterVolume.hold`).
     case lost
   }
 
-  /// A restore from a deploy's checkpoint, which also returns the stack to that deploy in the same transaction.
+  /// The parameters of `stack rollback --with-data`. One transaction restores the data and redeploys version `to`.
   package struct Rollback: Hashable, Sendable {
     package var to: UInt64
     /// The number of the deploy that is being rolled back. It must still be the stack's current deploy.
@@ -26,14 +26,14 @@ package struct RestoreRequest: Hashable, Sendable {
   package var scope: Scope
   /// The name of the volume or the stack.
   package var name: String
-  /// The name of a destination; empty for all.
+  /// The name of the backup destination to restore from. If empty, all destinations are searched.
   package var destination = ""
   /// Snapshots after this time are ignored.
   package var at: Timestamp?
   /// If set, the restore creates a new volume with this name, and replaces nothing.
   package var newName = ""
   package var node: NodeID?
-  /// Whether to restore only this volume, without the other data that its services write to.
+  /// Whether to restore only this volume. By default, all data that the volume's services write is restored with it.
   package var isAlone = false
   /// Whether a snapshot that restic has rewritten may be restored; see `BackupSnapshot.isRewritten`.
   package var acceptsRewritten = false
@@ -65,8 +65,8 @@ package struct RestoreRequest: Hashable, Sendable {
 }
 
 extension BackupSnapshot {
-  /// Whether the snapshot is complete, and not later than `limit`. A limit without a fraction includes the rest of that
-  /// second: lists show times in whole seconds, and passing a listed time to `--at` must find that snapshot.
+  /// Whether the snapshot is complete, and not later than `limit`. A limit in whole seconds includes that entire
+  /// second, because listings omit fractions, and passing a listed time to `--at` must find that snapshot.
   package func isUsable(at limit: Timestamp?) -> Bool {
     guard let limit else { return !isIncomplete }
     let isWholeSecond = limit.nanosecondsSinceEpoch.isMultiple(of: 1_000_000_000)

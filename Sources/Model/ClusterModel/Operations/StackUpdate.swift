@@ -1,15 +1,15 @@
-/// A change of a stack that is backed up and rehearsed first, and rolled back if it fails.
+/// A guarded update of a stack: Warren backs up the data, tries the update on a test copy, and rolls back on failure.
 package struct StackUpdate: Hashable, Sendable {
   package enum Source: UInt8, Sendable {
     /// Updates to the images that the services' tags point to now.
     case tags = 1
-    /// Updates to a client's Compose file. One operation rehearses the change. The client's deploy then starts a second
-    /// operation, which begins at the stage `deploying`.
+    /// Applies a changed Compose file from the client. This takes two operations. The first tries the change on a test
+    /// copy. The client's deploy then starts the second, which begins at the stage `deploying`.
     case file
   }
 
   package enum Stage: UInt8, Sendable {
-    /// The pull, the backup and the rehearsal. The stack is unchanged.
+    /// Pulling images, backing up data and trying the update on a test copy. The live stack is unchanged.
     case preparing = 1
     case deploying
     case rollingBack
@@ -23,7 +23,7 @@ package struct StackUpdate: Hashable, Sendable {
     package var newDigest: String
     /// The revision that the deploy gave the service.
     package var revision: UInt64 = 0
-    /// The fixed TCP ports that the service listened on before the deploy.
+    /// The non-ephemeral TCP ports that the service listened on before the deploy.
     package var ports: [UInt16] = []
 
     package init(service: String, image: String, from oldDigest: String, to newDigest: String) {
@@ -49,10 +49,10 @@ package struct StackUpdate: Hashable, Sendable {
   package var startTime: Duration?
   package var backupDestination = ""
   package var backupTime: Timestamp?
-  /// The deploy that a rollback returns to. 0 if the stack was not deployed.
+  /// The number of the stack's deploy before this update, which a rollback returns to. 0 if there was none.
   package var previousDeploy: UInt64 = 0
-  /// How a new container failed; empty if the images are not at fault. This text is sent in alerts, so it never quotes
-  /// a container's output.
+  /// How a new container failed. Empty if the update did not fail because of the new images. This text is sent in
+  /// alerts, so it never quotes a container's output.
   package var fault = ""
   /// The last output of the failed container, or of its health check.
   package var lastLines: [String] = []
@@ -61,6 +61,6 @@ package struct StackUpdate: Hashable, Sendable {
 }
 
 extension ClusterOperation {
-  /// The stack update, if it has run new containers on the live data without succeeding. Its backup may then be needed.
+  /// The stack update, if it has changed the live stack and has not succeeded. The backup taken before it must be kept.
   package var unprovenUpdate: StackUpdate? { state == .succeeded || update?.stage == .preparing ? nil : update }
 }

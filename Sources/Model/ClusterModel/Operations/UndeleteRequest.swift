@@ -5,7 +5,7 @@ package struct UndeleteRequest: Hashable, Sendable {
   /// The new name of the volume. If nil, the volume gets the name that it had before.
   package var newName: String?
   package var replaces: Bool
-  /// Whether the existing volume of this name is empty, in which case it is replaced without an error or a note.
+  /// Whether an empty volume with this name exists. An empty volume is replaced silently, even without `replaces`.
   package var replacesEmpty = false
 
   package init(_ copy: VolumeCopy, on node: NodeID, newName: String, replaces: Bool) {

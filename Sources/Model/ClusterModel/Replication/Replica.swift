@@ -2,13 +2,13 @@
 package struct Replica: Hashable, Sendable {
   package var epoch: UInt64
   package var generation: UInt64
-  /// Whether the primary was fenced when this copy was made or last confirmed. A fenced primary can write only while it
-  /// holds a lease.
+  /// Whether the primary could write only while holding a lease, at the time this copy was made or last confirmed. The
+  /// primary's fence enforces that restriction.
   package var isFenced = false
   /// The data ids that the copied volumes have on the primary.
   package var dataIDs: Set<String> = []
-  /// The data ids whose data is a single file. A promotion turns each into a directory that holds the file under its
-  /// base name.
+  /// The ids of the copied bind mounts that are single files. On failover, each becomes a directory that contains the
+  /// file under its base name.
   package var fileDataIDs: Set<String> = []
   package var sizeBytes: Int64 = 0
   /// The last time at which the copy is known to have matched the primary's data, by the clock of the standby's node.
@@ -23,7 +23,7 @@ package struct Replica: Hashable, Sendable {
     self.generation = generation
   }
 
-  /// The copy's age. If the node could only estimate it, the result is at least the age by the caller's clock: a node
-  /// whose clock has no battery boots with an old date, and would underestimate the age.
+  /// The copy's age. If the node only estimated it, the age by the caller's clock is a lower bound, because a machine
+  /// without a clock battery boots with an old date and would underestimate the age.
   package func age(now: Timestamp) -> Duration { isAgeEstimated ? max(age, now - confirmedAt) : age }
 }

@@ -17,13 +17,13 @@ package struct ReplicaStatus: Hashable, Sendable {
   package var problem = ""
   /// Reported by the primary while it is sending.
   package var progress: Progress?
-  /// Reported by the primary: how long the last copy froze the writers.
+  /// Reported by the primary: how long the last sync paused the containers that write to the data.
   package var frozenFor = Duration.zero
   /// Reported by the primary: whether `problem` is a lack of disk space on either node.
   package var isOutOfRoom = false
   /// Reported by the primary.
   package var verification = ReplicaVerification()
-  /// Reported by either node: the ids of the data whose file system is read-only or has shut down.
+  /// Reported by either node: the ids of the data directories on a file system that is read-only or has shut down.
   package var unwritableDataIDs: Set<String> = []
 
   package init(group: String) { self.group = group }

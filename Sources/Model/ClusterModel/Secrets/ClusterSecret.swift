@@ -28,15 +28,15 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
   package var labels: [String: String] = [:]
   /// The current version, counted from 1.
   package var version: UInt64 = 1
-  /// The highest version that the secret has had, if a stack rollback has returned to a lower version. Otherwise 0.
+  /// After a stack rollback has lowered `version`, the highest version number used so far. Otherwise 0.
   package var highestVersion: UInt64 = 0
   package var versionCreatedAt = Timestamp.epoch
   /// Whether workers must never write the value to disk (`--no-offline`).
   package var isMemoryOnly = false
   /// The user name of a registry login.
   package var username = ""
-  /// Incremented whenever a service starts to use the secret. A concurrent update or deletion of the secret then
-  /// conflicts and is retried, instead of overlooking that service.
+  /// Incremented when a service starts to use the secret. A transaction that updates or deletes the secret at the same
+  /// time then conflicts and is retried, so it cannot miss that service.
   package var bindings: UInt64 = 0
   package var unknown = UnknownFields()
 

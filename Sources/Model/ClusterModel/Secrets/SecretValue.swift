@@ -5,7 +5,7 @@ package struct SecretValue: Hashable, Sendable, Identifiable {
   package let secret: SecretID
   package let version: UInt64
   package var sealedData: [UInt8]
-  /// Whether the value is valid for an environment variable. It is stored so that validation need not unseal the value.
+  /// Whether the value can be passed in an environment variable. Stored so that validation need not decrypt the value.
   package var fitsEnvironment = false
   package var unknown = UnknownFields()
 

@@ -1,8 +1,8 @@
-/// A dependency of one service revision on one job revision, such as a database migration. The service revision starts
-/// no task until that job revision has completed.
+/// Makes a revision of a service wait for a specific revision of a job, such as a database migration. The service
+/// starts no task of `revision` until `jobRevision` has completed.
 ///
-/// Checking the job's current revision would not be enough: after a rollback of the job, its current revision is the
-/// earlier migration.
+/// The job's revision is recorded because the job may be rolled back. Its current revision would then be an old,
+/// completed migration, and the service would start too early.
 package struct AwaitedJob: Hashable, Sendable {
   package var revision: UInt64
   /// The job's name. If the job has been deleted, it counts as not having run.

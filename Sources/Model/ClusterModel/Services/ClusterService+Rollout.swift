@@ -18,10 +18,10 @@ extension ClusterService {
     number == revision ? spec.task : revisions.first { $0.number == number }?.task
   }
 
-  /// Starts a rollout to another template. The new rollout replaces any rollout that is under way.
+  /// Starts a rollout to a new task template, replacing any rollout that is under way.
   ///
-  /// A template that the service had before gets its old revision number back, so that tasks of that revision can stay.
-  /// The image's tag is resolved again if the image changes; otherwise the new revision keeps the digest.
+  /// If an earlier revision had this template, its number is reused, so its remaining tasks need not be replaced. The
+  /// pinned image digest is kept unless the image changes, in which case the tag is resolved again.
   /// - Parameter force: replaces the tasks, and resolves the tag again, even if the template is the same.
   package mutating func update(to template: TaskSpec, force: Bool = false, at time: Timestamp) {
     // A service that has never started has no tasks to replace, so it needs no rollout.
@@ -31,7 +31,7 @@ extension ClusterService {
       if force { pulledDigest = "" }
       let digest = force || template.container.image != spec.task.container.image ? nil : imageDigests[revision]
       let known = force ? nil : revisions.first { $0.task == template && imageDigests[$0.number] == digest }?.number
-      // A new revision waits for the same jobs (migrations) as the revision that it is derived from.
+      // A new revision inherits the awaited jobs, such as migrations, of the revision that it is derived from.
       let origin = template == spec.task ? revision : revisions.last { $0.task == template }?.number ?? revision
       let inherited = known == nil ? awaitedJobs.filter { $0.revision == origin } : []
       change(to: known ?? nextRevision, template, .update, at: time)
@@ -49,12 +49,12 @@ extension ClusterService {
     if digest.isEmpty || digest == imageDigests[revision] { return }
     // An existing revision must keep its digest for rollbacks, so the pulled image gets a new revision.
     if old.template(of: revision) != nil { update(to: spec.task, force: true, at: time) }
-    // Workers older than 0.6.0 find a loaded image only by name, so pin the digest only if the old revision was pinned.
+    // Pin the digest only if the old revision had one: workers before 0.6.0 cannot find a loaded image by digest.
     if old.imageDigests[old.revision] != nil { imageDigests[revision] = digest }
   }
 
-  /// Returns to an earlier template, with the number and the image digest of the last revision that had it. If that
-  /// revision is no longer kept, the template gets a new number.
+  /// Rolls out an earlier task template. Reuses the number and image digest of the last revision with that template, or
+  /// assigns a new number if that revision is no longer kept.
   /// - Parameter digest: the image to run. Only a revision with this digest is reused.
   package mutating func restore(_ template: TaskSpec, digest: String? = nil, as kind: Rollout.Kind, at time: Timestamp)
   {
@@ -139,8 +139,8 @@ extension ClusterService {
   private var nextRevision: UInt64 { (revisions.map(\.number) + [revision]).max().map { $0 + 1 } ?? 1 }
 
   private mutating func change(to number: UInt64, _ template: TaskSpec, _ kind: Rollout.Kind, at time: Timestamp) {
-    // `from` is the target of a later rollback. An unfinished update never ran in all slots, so skip its revision and
-    // keep that rollout's `from`. Do not skip an unfinished rollback, whose target has run in all slots before.
+    // Choose `from`, the revision that a later rollback returns to. It must have run on all replicas. So if this change
+    // interrupts an update, keep that update's `from`. If it interrupts a rollback, use the rollback's target.
     var from = revision
     if let rollout, rollout.from != number {
       let wasWhole = rollout.isOver || rollout.state == .promoted || rollout.kind == .rollback && !awaitsJobs

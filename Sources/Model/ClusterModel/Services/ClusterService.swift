@@ -22,19 +22,19 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   package var imageDigests: [UInt64: String] = [:]
   /// The address that the service's name resolves to. It never changes. Nil until the cluster network is on.
   package var virtualIP: IPv4Address?
-  /// The node that each slot is pinned to, while the template pins slots.
+  /// The node that each replica is pinned to, by slot number. Used only if the task template asks for pinning.
   package var pins: [Int: NodeID] = [:]
   /// The jobs that the service's revisions still wait for.
   package var awaitedJobs: [AwaitedJob] = []
   package var control = ServiceControl()
-  /// The stop, start or restart request that the tasks follow. `control` is copied here once the start order says that
-  /// it is this service's turn.
+  /// The stop, start or restart request that is in effect for the tasks. A new request waits in `control`, and is
+  /// copied here when the dependency order of the services allows it.
   package var appliedControl = ServiceControl()
-  /// The digest that the image's tag got at the last pull or load, if it differs from the running digest. The next
-  /// deploy rolls that image out.
+  /// The digest of a newly pulled or loaded image for the service's tag, which the next deploy rolls out. Empty if it
+  /// is the same as the running digest.
   package var pulledDigest = ""
   package var scheduleState = ScheduleState()
-  /// The preferred node for the first replica, because clients reach the service at an address of that machine.
+  /// The preferred node for the first replica. Set if the service publishes a port on a specific host address.
   package var portNode: NodeID?
   package var unknown = UnknownFields()
 

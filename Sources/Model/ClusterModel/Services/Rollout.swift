@@ -12,7 +12,7 @@ package struct Rollout: Hashable, Sendable {
 
   package var kind: Kind
   package var state = State.running
-  /// The policy's strategy at the start of the rollout. A rollback is always rolling.
+  /// The strategy that the update policy had when the rollout began. A rollback always uses `rolling`.
   package var strategy = UpdatePolicy.Strategy.rolling
   /// The revision that a rollback returns to. Usually it is the last revision that was rolled out completely, or the
   /// service's first. If this rollout interrupted a rollback, it is that rollback's target.
@@ -38,7 +38,7 @@ package struct Rollout: Hashable, Sendable {
   package var promotions = 0
   /// When a blue-green rollout was promoted.
   package var promotedAt: Timestamp?
-  /// The minimum time that a new task gets to become ready, even if its checks allow less. `stack update` sets it.
+  /// The minimum readiness timeout for a new task. It overrides a shorter health check timeout. `stack update` sets it.
   package var patience = Duration.zero
   package var unknown = UnknownFields()
 
@@ -49,16 +49,16 @@ package struct Rollout: Hashable, Sendable {
     startedAt = time
   }
 
-  /// The failed tasks that do not block the rollout, because the policy tolerates them. Tasks that failed before the
-  /// last resume are not included: their slots are tried again.
+  /// The failed tasks that count towards the policy's allowed failure ratio, and so do not block the rollout. Resuming
+  /// a rollout retries earlier failures, so tasks that failed before the last resume are not included.
   package var toleratedTasks: [TaskID] { Array(failedTasks.suffix(failures)) }
 
   package var isOver: Bool { state == .completed }
 
   package var isBlueGreen: Bool { if case .blueGreen = strategy { true } else { false } }
 
-  /// The number of slots that a canary may update before its next promotion. Nil means all slots.
-  /// - Parameter total: the number of slots of the service.
+  /// The number of replicas that a canary rollout may update before it waits to be promoted. Nil means all replicas.
+  /// - Parameter total: the number of replicas of the service.
   package func share(of total: Int) -> Int? {
     guard case .canary(let weights) = strategy, promotions < weights.count else { return nil }
     let share = max(1, (total * weights[promotions] + 99) / 100)

@@ -2,13 +2,13 @@
 package struct RolloutOutcome {
   /// Whether a rollback has replaced the awaited update.
   package let isUndone: Bool
-  /// Why waiting longer cannot help, and what to do. Nil if the rollout has succeeded or still can.
+  /// A message that explains why the rollout will not succeed, and what to do. Nil if it has succeeded or still can.
   package private(set) var failure: String?
 
   /// - Parameter wayBack: the command that undoes the whole deploy, if there is one.
   package init(of awaited: Rollout, current: Rollout, service name: String, wayBack: String? = nil) {
     isUndone = awaited.kind == .update && current.kind == .rollback && current.from == awaited.to
-    // Compare with `<=`, not `==`: the leader moves a rollout's start time back if it lies in the future.
+    // Use `<=`, not `==`, because the leader corrects a start time that lies in the future to an earlier time.
     let isSame = current.to == awaited.to && current.startedAt <= awaited.startedAt
     if !isUndone, !isSame {
       failure = "another change of \(name) took over, to revision \(current.to); see 'warren service history \(name)'"
@@ -30,6 +30,6 @@ package struct RolloutOutcome {
 }
 
 extension Rollout {
-  /// The name of the task whose log is in `lastLines`. It is the first word of a failure's `message`.
+  /// The name of the task whose log is in `lastLines`. After a failure, `message` begins with that name.
   package var failedTaskName: String { String(message.prefix { $0 != " " }) }
 }

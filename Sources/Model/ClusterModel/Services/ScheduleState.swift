@@ -1,5 +1,5 @@
-/// A job's position in its schedule. It is stored in the same transaction as each run, so that no leader runs a
-/// scheduled time twice.
+/// Tracks which times of a job's cron schedule have been run. It is updated in the transaction that starts each run, so
+/// that a new leader never repeats a run.
 package struct ScheduleState: Hashable, Sendable {
   /// Nil while the job is stopped.
   package var nextRunAt: Timestamp?
@@ -7,8 +7,8 @@ package struct ScheduleState: Hashable, Sendable {
   package var basis = ""
   /// When the schedule took effect. No run is started for an earlier time, even if the clock is wrong after a boot.
   package var since = Timestamp.epoch
-  /// Sorted, disjoint ranges that cover every scheduled time that has been run. Storing only the latest time is not
-  /// enough: if the clock had once been years ahead, the job would then wait for years.
+  /// Sorted, disjoint time ranges that contain every scheduled time already run. A single "last run" time would not be
+  /// enough: one run with a clock that was years ahead would block the job for years.
   package var used: [ClosedRange<Timestamp>] = []
 
   package init() {}

@@ -4,7 +4,7 @@ package struct ServiceControl: Hashable, Sendable {
   package enum Action: Sendable { case stop, start, restart, kill }
 
   package var isStopped = false
-  /// Incremented by each stop and restart. A container that was created under another generation has to stop.
+  /// Incremented by each stop and restart. The worker stops any container that was created with a different value.
   package var generation: UInt64 = 0
   /// The grace period of the latest stop or restart. If nil, the service's own grace period applies.
   package var grace: Duration?
@@ -22,13 +22,13 @@ extension ClusterService {
       control.generation += 1
       control.grace = grace
     }
-    // Apply the request at once for a kill, which ignores the start order, and for a service that has never started.
+    // Other requests wait for their turn in dependency order. A kill does not, nor does a service that never started.
     if waitsToStart || action == .kill { appliedControl = control }
   }
 }
 
 extension TaskStatus {
-  /// Whether the task's node has carried out `control`.
+  /// Whether this status shows that the worker has carried out the stop, start or restart request in `control`.
   package func follows(_ control: ServiceControl) -> Bool {
     state.isTerminal || (control.isStopped ? isStopped : !isStopped && controlGeneration == control.generation)
   }

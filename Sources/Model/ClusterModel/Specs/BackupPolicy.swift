@@ -16,8 +16,8 @@ package struct BackupPolicy: Hashable, Sendable {
   package var command: [String]
   /// The user's command that checks restored data during a drill. Empty if there is none.
   package var verify: [String] = []
-  /// Whether the policy sets only `verify`. If so, `method` is ignored, and the next policy in order of precedence
-  /// decides how the data is backed up.
+  /// Whether the policy sets only `verify`. If so, `method` is ignored, and the backup method comes from a less
+  /// specific policy, such as the service's default.
   package var isVerifyOnly = false
 
   package init(_ method: Method, command: [String] = []) {
@@ -29,7 +29,7 @@ package struct BackupPolicy: Hashable, Sendable {
     self.init(.command, command: shellCommand.allSatisfy(\.isWhitespace) ? [] : ["/bin/sh", "-c", shellCommand])
   }
 
-  /// This policy, or nil if it sets only `verify` and so does not decide how the data is backed up.
+  /// Returns `self`, or nil if the policy has only a `verify` command and no backup method.
   package var ifItHasMethod: BackupPolicy? { isVerifyOnly ? nil : self }
 
   package func validate() throws(WarrenError) {

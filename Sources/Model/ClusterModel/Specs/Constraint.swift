@@ -29,8 +29,8 @@ package struct Constraint: Hashable, Sendable, CustomStringConvertible {
     description = left + op.rawValue + right
   }
 
-  /// Whether the node satisfies the constraint. A missing label is unequal to every value. A role counts as equal if it
-  /// is any one of the node's roles.
+  /// Whether the node satisfies the constraint. If the node lacks the label, `==` is false and `!=` is true. A node can
+  /// have several roles, and `node.role==` matches any of them.
   package func matches(_ node: ClusterNode) -> Bool {
     let isEqual =
       switch key {

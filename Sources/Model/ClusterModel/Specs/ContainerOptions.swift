@@ -48,7 +48,7 @@ package struct ContainerOptions: Hashable, Sendable {
   /// Ports that the container exposes in addition to those of its image, such as `80/tcp`. They are not published; they
   /// only tell clients of the Docker API where the container listens.
   package var exposedPorts: [String] = []
-  /// Whether the writable layer is kept until the task is replaced. If not, each attempt starts from the image.
+  /// Whether a restarted container keeps its writable layer. If false, each restart begins with the image's files.
   package var keepsFiles = false
   /// The names of the environment variables to remove from those that the image sets.
   package var unsetEnv: [String] = []
@@ -73,7 +73,7 @@ package struct ContainerOptions: Hashable, Sendable {
       + livePaths.map { [$0.nodeID.rawValue, $0.source, $0.target] + $0.copyTargets }
   }
 
-  /// Whether the container needs a terminal. With a log driver, containerd can keep stdin open only through a terminal.
+  /// Whether the container needs a TTY. When output goes to a log driver, containerd can keep stdin open only on a TTY.
   package var needsTerminal: Bool { hasTTY || keepsStdinOpen }
 
   package func isUnconfined(by mechanism: String) -> Bool {

@@ -1,7 +1,7 @@
 /// The settings from which a task's container is created. An empty field keeps the image's value.
 package struct ContainerSpec: Hashable, Sendable {
   package var image: String
-  /// Replaces the image's entrypoint (and drops its command) when given; an empty list clears it.
+  /// If set, replaces the image's entrypoint, and the image's command is ignored. An empty list means no entrypoint.
   package var entrypoint: [String]?
   /// Replaces the image's command when not empty.
   package var args: [String] = []
@@ -11,7 +11,7 @@ package struct ContainerSpec: Hashable, Sendable {
   package var user = ""
   package var workingDirectory = ""
   /// The container's host name. If empty, `ClusterTask.hostname(on:)` derives one: `<service>-<slot>` for a replica,
-  /// `<service>-<node>` for a global service's task, and a name ending in `-run-<id>` for a run.
+  /// `<service>-<node>` for a global service's task, and a name ending in `-run-<id>` for a one-off or job task.
   package var hostname = ""
   package var labels: [String: String] = [:]
   package var mounts: [Mount] = []
@@ -53,12 +53,12 @@ package struct Mount: Hashable, Sendable {
   package var tmpfsSizeBytes: UInt64
   /// Whether an empty volume stays empty, instead of being filled with the image's files at the target.
   package var noCopy = false
-  /// Creates a bind mount's source directory if it is missing. A writable mount of this kind pins the slot to its node.
+  /// Whether a missing bind source is created as a directory. Such a mount, if writable, pins the replica to its node.
   package var createsSource = false
   /// A bind mount's propagation mode, as in mount_namespaces(7). Empty means `rprivate`.
   package var propagation = ""
-  /// How a read-only bind mount treats the mounts below it. `writable` leaves them writable, and `readonly` fails the
-  /// task if they cannot be made read-only. Empty makes them read-only where the node supports that.
+  /// Whether submounts of a read-only bind mount are read-only too. `writable`: no. `readonly`: yes, and the task fails
+  /// if the node cannot enforce it. Empty: yes, if the node supports it.
   package var recursive = ""
   /// The part of the volume to mount. Empty means the whole volume.
   package var subpath = ""

@@ -6,7 +6,7 @@ package struct CronExpression: Equatable, Sendable {
   private let months: Set<Int>
   /// Sunday is 0.
   private let weekdays: Set<Int>
-  /// Whether a date has to match only one of the two day fields. As in cron, that is so if neither begins with `*`.
+  /// Whether day of month and day of week are combined with OR. As in cron, true if neither field begins with `*`.
   private let takesEitherDay: Bool
 
   private static let shorthands = [

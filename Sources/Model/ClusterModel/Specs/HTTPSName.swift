@@ -34,8 +34,8 @@ package struct HTTPSName: Hashable, Sendable, CustomStringConvertible {
     return "HostRegexp(`^[^.]+\(host.dropFirst().replacing(".", with: "[.]"))$`)"
   }
 
-  /// The router's priority. It is lower than that of routers defined by labels, so that such a router can take over a
-  /// URL path of the host. A wildcard has the lowest priority.
+  /// The Traefik router's priority. It is negative, so that a router defined by a user's labels wins, for example for
+  /// one URL path of the same host. Wildcard names rank below exact names.
   package var priority: Int { HostName.isWildcard(host) ? -2 : -1 }
 }
 

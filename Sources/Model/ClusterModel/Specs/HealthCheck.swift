@@ -7,9 +7,8 @@ package struct HealthCheck: Hashable, Sendable {
     case http(port: UInt16, path: String)
     /// Succeeds if a TCP connection is accepted.
     case tcp(port: UInt16)
-    /// Calls `grpc.health.v1.Health/Check` for a service, or for the whole server if `service` is empty. Succeeds if
-    /// the answer is `SERVING`
-    /// (https://github.com/grpc/grpc/blob/master/doc/health-checking.md).
+    /// Calls `grpc.health.v1.Health/Check` for `service`, or for the whole server if that is empty. Succeeds on
+    /// `SERVING`. See https://github.com/grpc/grpc/blob/master/doc/health-checking.md.
     case grpc(port: UInt16, service: String)
   }
 
@@ -22,11 +21,11 @@ package struct HealthCheck: Hashable, Sendable {
   package var retries = 3
   /// The time after the container's start in which failures do not count, unless the check has already succeeded.
   package var startPeriod: Duration = .zero
-  /// The interval that is used until the first success. It can safely be short, because during that time at most one
+  /// The probe interval until the first success. A short value does not use up `retries` sooner, because at most one
   /// failure is counted per `interval`.
   package var startInterval: Duration = .seconds(1)
-  /// Whether a liveness check restarts the container only after the check has passed once. This protects a first start
-  /// that is slow because it imports data.
+  /// Whether liveness failures are ignored until the check has passed once. This keeps a slow first start, such as one
+  /// that imports data, from being cut short by a restart.
   package var waitsForFirstSuccess = false
   package var unknown = UnknownFields()
 

@@ -2,7 +2,7 @@
 package struct ImageUpdatePolicy: Hashable, Sendable {
   /// When to update. Without a schedule, new images are only reported.
   package var schedule: JobSchedule?
-  /// How old a tag's new image must be before a scheduled update uses it, so that bad releases can be withdrawn first.
+  /// The minimum age of a new image for scheduled updates. The delay gives publishers time to withdraw a bad release.
   package var minAge = Duration.seconds(86_400)
   package var rehearses = true
 

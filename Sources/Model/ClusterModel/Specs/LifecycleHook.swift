@@ -1,5 +1,5 @@
-/// A command that runs in a container after its start or before its stop signal. An empty field keeps the container's
-/// value.
+/// A command that runs in a container after the container starts, or before it gets its stop signal. Empty fields, such
+/// as `user`, default to the container's settings.
 package struct LifecycleHook: Hashable, Sendable {
   package var command: [String]
   package var user = ""

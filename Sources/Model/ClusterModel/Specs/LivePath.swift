@@ -1,13 +1,13 @@
-/// A read-only host path whose contents are copied to other nodes as configs. The node that has the original path
-/// mounts it instead of the copy, so tasks on that node see later edits. A live path does not affect placement.
+/// A read-only bind mount that works on every node. The node that has the host path mounts it directly, so tasks there
+/// see later edits. Other nodes mount a copy that is distributed as configs. It does not affect placement.
 package struct LivePath: Hashable, Sendable {
   package var nodeID: NodeID
   package var source: String
   package var target: String
-  /// The targets of the configs and tmpfs mounts that make up the copy.
+  /// The container paths of the configs and tmpfs mounts that replace the bind mount on other nodes.
   package var copyTargets: [String]
-  /// The inode of `source`, if that is a directory. A bind mount keeps showing the old directory after it is replaced.
-  /// Recording the inode makes a replacement change the spec, so that the tasks are recreated.
+  /// The inode of `source`, if that is a directory. If the user replaces the directory, the bind mount still shows the
+  /// old one. The new inode then changes the spec, so the tasks are recreated.
   package var inode: UInt64 = 0
 
   package init(nodeID: NodeID, source: String, target: String, copyTargets: [String]) {
@@ -22,8 +22,8 @@ package struct LivePath: Hashable, Sendable {
     return mounts.filter { !copyTargets.contains($0.target) } + [original]
   }
 
-  /// The paths that must exist on the node: the source, and a mount point for each mount directly inside it, because
-  /// mount points cannot be created in a read-only mount.
+  /// The host paths that must exist before mounting: `source`, and the mount point of each mount nested directly in it.
+  /// The runtime cannot create mount points inside a read-only mount.
   /// - Parameter targets: the targets of all of the container's mounts.
   package func requiredPaths(among targets: [String]) -> [String] {
     let inner = targets.filter { $0.hasPrefix(target + "/") && !copyTargets.contains($0) }
@@ -33,8 +33,8 @@ package struct LivePath: Hashable, Sendable {
 }
 
 extension ContainerSpec {
-  /// The live paths whose original is on this node. A path is left out if `service update` has removed or replaced part
-  /// of its copy.
+  /// The read-only paths that this node mounts directly from its own disk. A path is omitted if `service update` has
+  /// removed or replaced any of the mounts in its `copyTargets`.
   package func livePaths(on node: NodeID?) -> [LivePath] {
     let copies = Set(configs.map(\.target) + mounts.filter { $0.kind == .tmpfs && $0.readOnly }.map(\.target))
     return options.livePaths.filter { $0.nodeID == node && copies.isSuperset(of: $0.copyTargets) }

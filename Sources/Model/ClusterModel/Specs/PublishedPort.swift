@@ -29,8 +29,8 @@ package struct PublishedPort: Hashable, Sendable {
       && (hostIP == other.hostIP || hostIP.isWildcard || other.hostIP.isWildcard || isIPv6Only && other.isIPv6Only)
   }
 
-  /// Whether the port is published on one specific IPv6 address. The node's rules forward all such ports from a single
-  /// IPv4 address, so two of them conflict even if their IPv6 addresses differ.
+  /// Whether the port is published on one specific IPv6 address. Two such ports with the same number conflict even on
+  /// different addresses, because the node relays both to the same internal IPv4 address.
   package var isIPv6Only: Bool { hostIP.contains(":") && hostIP != "::" }
 }
 

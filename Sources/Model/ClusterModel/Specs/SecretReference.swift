@@ -17,7 +17,7 @@ package struct SecretReference: Hashable, Sendable {
   /// Whether the container's user owns the file, instead of `uid`. This is a flag because only the node can resolve a
   /// user name to a uid.
   package var isOwnedByUser = false
-  /// The secret's id. The manager pins it together with `version`, so that a rollback restores the old secret values.
+  /// The secret's id. A manager records it with `version`, so that rolling back a service restores the old value.
   package var secretID = SecretID("")
   /// The secret's version; 0 until a manager pins the reference.
   package var version: UInt64 = 0

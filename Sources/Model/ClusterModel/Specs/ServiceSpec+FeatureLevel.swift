@@ -22,7 +22,7 @@ extension TaskSpec {
     if isRoundRobin || !networkOf.isEmpty || !placement.spread.isEmpty { .stacks }
     if ports.contains(where: \.isAssigned) { .stacks }
     if imageCheckTimings != nil || networks.contains(where: { $0.address != nil }) { .compose }
-    // An older node would take minutes to write the firewall rules for this many ports.
+    // Nodes below the level `compose` would take minutes to write the firewall rules for this many ports.
     if ports.count > 256 { .compose }
     if hasProxySettings { .availability }
     if network != .host, ports.contains(where: \.isIPv6Only) { .verification }
@@ -33,8 +33,8 @@ extension ContainerSpec {
   @HighestLevel fileprivate var requiredFeatureLevel: FeatureLevel {
     for mount in mounts { mount.requiredFeatureLevel }
     if usesSecrets { .secrets }
-    // Some options, such as `keepsFiles`, are now set even for a Compose file written for 0.2.0. They must not require
-    // a newer level, because that file has to stay deployable during an upgrade.
+    // Newer options such as `keepsFiles` need only `.stacks`, the level of 0.2.0. They are set implicitly for existing
+    // Compose files, and those files must stay deployable while the cluster is being upgraded.
     if options != ContainerOptions() || hostname.contains("{") { .stacks }
     if !options.postStart.isEmpty || !options.preStop.isEmpty { .compose }
     if options.logDriver == .journald || options.readsDockerLogs { .verification }

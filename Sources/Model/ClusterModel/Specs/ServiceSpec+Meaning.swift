@@ -3,7 +3,7 @@ extension ServiceSpec {
   package static let stackLabel = "com.docker.stack.namespace"
   /// The label with the `name` of the Compose file from which `warren apply` created a service.
   package static let projectLabel = "com.docker.compose.project"
-  /// The label with a service's `container_name`, or with the `--name` of a run's container.
+  /// The label that stores a service's `container_name`, or the `--name` given to a one-off container.
   package static let containerNameLabel = "io.warren.container-name"
   /// The service labels that Warren itself sets.
   package static let ownLabels: Set = [stackLabel, projectLabel, containerNameLabel, autoRemoveLabel]
@@ -13,8 +13,8 @@ extension ServiceSpec {
   /// The stack that the service belongs to, if any.
   package var stack: String? { labels[Self.stackLabel].flatMap { $0.isEmpty ? nil : $0 } }
 
-  /// Fills in `{{index .Service.Labels "KEY"}}`. Tasks do not carry their service's labels, so this is done before the
-  /// spec is stored.
+  /// Replaces each `{{index .Service.Labels "KEY"}}` placeholder with the label's value. This happens before the spec
+  /// is stored, because workers receive only tasks, which do not include the service's labels.
   package mutating func expandLabelTemplates() {
     func expand(_ text: String) -> String {
       guard text.utf8.contains(UInt8(ascii: "{")) else { return text }

@@ -1,8 +1,8 @@
 package struct ServiceSpec: Hashable, Sendable {
   package enum Mode: Hashable, Sendable {
-    /// Slots 1…replicas, placed anywhere that fits.
+    /// A fixed number of tasks, numbered from 1, each placed on any eligible node.
     case replicated(replicas: Int)
-    /// One task on every node that fits.
+    /// One task on every eligible node.
     case global
 
     /// Nil for a global service, whose number of tasks follows from the nodes.
@@ -24,7 +24,7 @@ package struct ServiceSpec: Hashable, Sendable {
   package var startsAfterCompletion: [String] = []
   /// The services in `startsAfter` that only have to be running, whether or not they are healthy.
   package var startsAfterStart: [String] = []
-  /// Makes the service a scheduled job, which has a task only during a run.
+  /// If set, the service is a scheduled job: it has a task only while a scheduled run is in progress.
   package var schedule: JobSchedule?
   /// The host names under which the ingress publishes the service. Changing them restarts no task.
   package var https: [HTTPSName] = []
@@ -32,8 +32,8 @@ package struct ServiceSpec: Hashable, Sendable {
   package var http: [HTTPSName] = []
   /// Whether the ingress speaks HTTP/2 without TLS (h2c) to the service's containers.
   package var usesGRPC = false
-  /// The backup policies of the data that the service writes, by mount target or `BackupPolicy.everyTarget`. Changing
-  /// them restarts no task.
+  /// Backup policies for the service's writable mounts. The key is the mount's path in the container, or
+  /// `BackupPolicy.everyTarget` for the default. Changing the policies restarts no task.
   package var backups: [String: BackupPolicy] = [:]
   /// The standby policies of the service's data, by mount target. Changing them restarts no task.
   package var standbys: [String: StandbyPolicy] = [:]

@@ -9,7 +9,7 @@ package struct StandbyPolicy: Hashable, Sendable {
   package var node: NodeID?
   package var interval = Duration.seconds(60)
   package var failover = Failover.manual
-  /// The maximum age of a standby copy that is promoted automatically.
+  /// Limits data loss: an automatic failover happens only if the standby copy is no older than this.
   package var maxLoss = Duration.seconds(15 * 60)
   package var maxFreeze = Duration.seconds(5)
   /// The bandwidth limit in bytes per second; nil for no limit.

@@ -25,8 +25,8 @@ package struct TaskSpec: Hashable, Sendable {
   package var readiness: HealthCheck?
   /// When this check fails, the container is restarted according to the restart policy.
   package var liveness: HealthCheck?
-  /// Whether to ignore the image's own health check. That check otherwise serves as both the readiness and the liveness
-  /// check if the spec sets neither.
+  /// Whether to ignore the image's `HEALTHCHECK`. By default, a spec with neither a readiness nor a liveness check uses
+  /// the image's check for both.
   package var ignoresImageHealth = false
   package var imageCheckTimings: HealthTimings?
   /// Whether each slot stays on the node where it first ran.
@@ -50,8 +50,8 @@ package struct Placement: Hashable, Sendable {
   package var constraints: [String] = []
   /// The most tasks of the service on one node; 0 means no limit.
   package var maxPerNode = 0
-  /// Node labels such as `node.labels.zone`. Tasks are spread evenly over the values of the first label, and within
-  /// each of those over the values of the next label.
+  /// Node labels such as `node.labels.zone`. Tasks are spread evenly across groups of nodes that share a value of the
+  /// first label. Within each group, they are spread by the second label, and so on.
   package var spread: [String] = []
   package var unknown = UnknownFields()
 
@@ -66,8 +66,8 @@ package struct RestartPolicy: Hashable, Sendable {
   package var delay: Duration = .seconds(1)
   /// How many restarts are tried before the task is given up; 0 means no limit.
   package var maxAttempts = 0
-  /// Restarts older than this no longer count towards `maxAttempts`. Time spent in restart delays does not add to a
-  /// restart's age. Zero means that every restart counts.
+  /// The sliding window in which restarts count towards `maxAttempts`. Time spent waiting between restarts does not
+  /// advance the window. Zero means that every restart counts.
   package var window: Duration = .zero
   package var unknown = UnknownFields()
 

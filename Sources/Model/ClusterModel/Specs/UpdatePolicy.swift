@@ -1,8 +1,8 @@
-/// How a service's tasks are replaced when their template changes. A slot counts as updated once its new task has
-/// proved itself, which means that the task is up after running for `monitor`.
+/// How a service's tasks are replaced when their template changes. A replica counts as updated once its new task has
+/// run for the duration `monitor` and is ready.
 package struct UpdatePolicy: Hashable, Sendable {
   package enum Order: UInt8, Sendable {
-    /// The old task stops once the new one has proved itself, so both run for a while.
+    /// The old task stops only after the new task has run for `monitor` and is ready, so the two tasks overlap.
     case startFirst = 1
     /// The new task is created once the old one has stopped.
     case stopFirst
@@ -24,8 +24,8 @@ package struct UpdatePolicy: Hashable, Sendable {
     /// Starts all new tasks beside the old ones, and gives them the traffic when the rollout is promoted. The old tasks
     /// then stay idle for `keep`.
     case blueGreen(keep: Duration)
-    /// Replaces tasks slot by slot up to the first weight, a percentage of all slots. Each promotion continues to the
-    /// next weight, and the last promotion to all slots.
+    /// Updates the replicas in stages. Each weight is the percentage of replicas that is updated before the rollout
+    /// waits to be promoted. The promotion after the last weight updates all remaining replicas.
     case canary(weights: [Int])
   }
 
@@ -36,8 +36,8 @@ package struct UpdatePolicy: Hashable, Sendable {
   package var delay: Duration = .zero
   /// Nil means start-first where that is possible: see `ServiceSpec.order(of:)`.
   package var order: Order?
-  /// How long a new task has to run before it has proved itself. A task that ends before that, or cannot be started,
-  /// has failed.
+  /// How long a new task must run before its update counts as successful. A task that exits earlier, or cannot be
+  /// started, counts as a failure.
   package var monitor: Duration = .seconds(5)
   package var failureAction = FailureAction.pause
   /// The fraction of the slots that may fail before `failureAction` applies, from 0 (none) to 1 (all).
@@ -73,7 +73,7 @@ extension ServiceSpec {
     if let mount = task.container.mounts.first(where: { $0.isShared }) {
       return (.stopFirst, "two tasks of a slot would write to \(mount.target) at once")
     }
-    // Blue-green runs all new tasks beside the old ones by definition, so the remaining reasons do not apply to it.
+    // Blue-green always overlaps old and new tasks, so skip the remaining checks that could force stop-first.
     if case .blueGreen = policy.strategy { return (.startFirst, nil) }
     if let anonymousVolume { return (.stopFirst, "two tasks of a slot would write to \(anonymousVolume) at once") }
     if mode == .global, task.reservations != Resources() {

@@ -9,16 +9,16 @@ package struct ClusterStack: Hashable, Sendable, Identifiable {
   package var borrowed: [ObjectName] = []
   /// The numbers of the deploys that are kept. The current one is last.
   package var deploys: [UInt64] = []
-  /// The deploys that had failed, or were still staged, when the next deploy replaced them.
+  /// The deploys that had failed, or were still waiting to be promoted, when the next deploy replaced them.
   package var failedDeploys: [UInt64] = []
   /// Objects that the stack used to own, and that the Compose file now declares as external. The stack owns them again
   /// if the file later defines them.
   package var disowned: [ObjectName] = []
   /// Whether an operation is deleting the stack, in which case the stack cannot be deployed.
   package var deleting = false
-  /// The digest that each pruned service ran, by image name. A rollback needs it to create the service again.
+  /// The image digests of pruned services, by image name. A rollback needs them to recreate those services.
   package var prunedImages: [String: String] = [:]
-  /// The sealed source files of one deploy. They are never sent to a client.
+  /// The encrypted source files of the deploy `filesDeploy`. This field is cleared before a stack is sent to a client.
   package var sealedFiles: [UInt8] = []
   /// The number of the deploy that `sealedFiles` belong to.
   package var filesDeploy: UInt64 = 0

@@ -9,7 +9,7 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
   package var previous: UInt64?
   /// If this deploy is a rollback, the number of the deploy that it restored.
   package var restores: UInt64?
-  /// Whether the record was derived from the labels of existing objects, and not created by a deploy.
+  /// Whether Warren created this record for a stack that had no history, from the objects that carry the stack's label.
   package var isAdopted = false
   /// The caller that deployed, in the format of `AuditRecord.caller`. Empty if unknown.
   package var caller = ""
@@ -19,24 +19,24 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
   package var changes: [ObjectName] = []
   /// The image of each service, by service name.
   package var images: [String: String] = [:]
-  /// The digest of each service's image. A service has no entry if this deploy introduced its tag, because the tag had
-  /// not been resolved yet.
+  /// The digest of each service's image. A service whose image tag is new in this deploy has no entry, because tags are
+  /// resolved only after the deploy is stored.
   package var digests: [String: String] = [:]
-  /// The digests that the previous deploy was running when it was replaced. They supply the entries that are missing
-  /// from that deploy's `digests`.
+  /// The image digests that were running just before this deploy. They fill the gaps in the previous deploy's
+  /// `digests`, whose new tags were still unresolved when it was stored.
   package var previousDigests: [String: String] = [:]
-  /// The services' specs, without secret versions. The stack's own secrets are recorded in `secrets`, and external
-  /// secrets are never rolled back. Empty if the specs exceed `mostSpecBytes`.
+  /// The services' specs, or none if they exceed `mostSpecBytes`. Secret versions are omitted: `secrets` records those
+  /// of the stack's own secrets, and external secrets are never rolled back.
   package var services: [ServiceSpec] = []
   /// `networks`, `secrets` and `volumes` list the objects that the stack owns and its services use.
   package var networks: [ClusterNetwork] = []
   package var secrets: [ClusterSecret] = []
   package var volumes: [String] = []
-  /// A copy of the stack's data, taken when an update or a rollback with data replaced this deploy.
+  /// A copy of the stack's data, taken when `stack update` or `stack rollback --with-data` replaced this deploy.
   package var checkpoint: DataCheckpoint?
   package var unknown = UnknownFields()
 
-  /// The size limit of `services`. The same log entry also has to hold the services themselves, and their secrets.
+  /// The size limit of `services`. The deploy shares one Raft entry with the service objects and their secrets.
   package static let mostSpecBytes = 384 << 10
 
   package init(stack: String, number: UInt64) {
@@ -47,7 +47,7 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
 
   package static func id(of stack: String, number: UInt64) -> ID { ID("\(stack)/\(number)") }
 
-  /// The number of the deploy that first had this content.
+  /// The number of the deploy that this one restores. If it restores none, this deploy's own number.
   package var origin: UInt64 { restores ?? number }
 
   /// The services, secrets and configs that differ between the two deploys, or that only one of them has. Sorted.

@@ -1,6 +1,6 @@
-/// Volumes and paths that are copied to one standby node as of the same moment, and that fail over together.
+/// A set of volumes and paths that fail over together. One standby node holds a point-in-time copy of the whole set.
 package struct StandbyGroup: Hashable, Sendable, Identifiable {
-  /// The committed intent to promote the standby. No lease is granted while it is set.
+  /// A stored decision to make the standby node the primary. While it exists, no node gets the group's lease.
   package struct Promotion: Hashable, Sendable {
     package var operation: ClusterOperation.ID
 
@@ -11,7 +11,7 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
     package var at: Timestamp
     package var from: NodeID
     package var to: NodeID
-    /// Writes after this time were lost. Nil for a switchover, which loses none.
+    /// The time of the promoted copy; later writes were lost. Nil for a planned switchover, which loses no writes.
     package var dataTime: Timestamp?
 
     package init(at: Timestamp, from: NodeID, to: NodeID, dataTime: Timestamp?) {
@@ -26,8 +26,8 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var meta = Meta()
   /// The data id of each volume on the primary.
   package var members: [VolumeID: String] = [:]
-  /// The effective policy, which is the strictest of the volumes' policies. Its failover mode is `manual` while any
-  /// writer cannot be fenced.
+  /// The strictest standby policy among the group's volumes. The failover mode is forced to `manual` while any
+  /// container that writes to the group cannot be cut off from the network (fenced).
   package var policy = StandbyPolicy()
   package var primary: NodeID
   /// Nil while no node can hold the standby.
@@ -40,17 +40,17 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var sealedKey: [UInt8] = []
   package var promotion: Promotion?
   package var lastFailover: Failover?
-  /// The move operation that this group serves, if the group is temporary and exists only to transfer data for a move.
+  /// The move operation that created this group as a temporary way to transfer data. Nil for a permanent group.
   package var move: ClusterOperation.ID?
   /// The node that held the standby before. It keeps its copy until `standbyNode` has a complete copy.
   package var formerStandby: NodeID?
   /// The volumes' data ids from before the primary changed. A node that still has those directories uses them as the
   /// starting point of its standby copy.
   package var formerMembers: [VolumeID: String] = [:]
-  /// The first generation that began after the writers were healthy; nil until then. A copy from an earlier generation
-  /// may hold a half-initialized database, which would never start.
+  /// The first generation that began after the containers that write the data became healthy; nil until then. A copy
+  /// from an earlier generation may hold a half-initialized database, which would never start.
   package var readyGeneration: UInt64? = 0
-  /// Whether the group became ready while its writers were not running. They may then still have to create their data.
+  /// Whether `readyGeneration` was set while no writer was running, so that the data may not be initialized yet.
   package var isReadyAtRest = false
   package var fault: PrimaryFault?
   package var unknown = UnknownFields()

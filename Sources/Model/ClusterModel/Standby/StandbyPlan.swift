@@ -18,6 +18,6 @@ package struct StandbyPlan: Hashable, Sendable, Identifiable {
   package var epoch: UInt64 { group.epoch }
   package var generation: UInt64 { group.generation }
   package var isPromoting: Bool { group.promotion != nil }
-  /// Whether the plan belongs to a move. Such a plan has no lease, and copies only on request.
+  /// Whether the plan only serves to move data to another node. Such a plan has no lease, and copies only on request.
   package var isTemporary: Bool { group.move != nil }
 }

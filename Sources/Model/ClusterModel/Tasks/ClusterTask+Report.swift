@@ -23,8 +23,8 @@ extension ClusterTask {
 }
 
 extension TaskStatus {
-  /// The status with all of its texts and lists cut to a readable size. Otherwise a registry's whole error page could
-  /// push the transaction, with all other reports in it, over the size limit of a Raft entry.
+  /// The status with its strings and lists truncated. Reports are stored in batches, so one long message, such as a
+  /// registry's error page, could otherwise push the whole batch over the size limit of a Raft entry.
   package var bounded: TaskStatus {
     var status = self
     status.message = message.clipped(toBytes: Self.longestText)

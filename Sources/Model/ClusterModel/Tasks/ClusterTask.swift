@@ -23,9 +23,9 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var spec: TaskSpec
   package var desiredState = DesiredState.running
   package var status = TaskStatus()
-  /// When the task proved itself: it was up after running for its rollout's `monitor` time.
+  /// When the task passed its rollout's check: it was still up after the `monitor` period, or had completed.
   package var provenAt: Timestamp?
-  /// When the managers learned that the current attempt is running. It uses their clock, because the node's may differ.
+  /// When the managers learned that the current attempt is running, by their own clock. A node clock may differ.
   package var runningSince: Timestamp?
   package var crashes: CrashStreak?
   /// Whether the task is idle in a blue-green rollout: it runs beside the serving tasks, and gets no traffic. This is
@@ -35,7 +35,7 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var retiredAt: Timestamp?
   /// The target revision of the rollout that stopped this task. 0 if no rollout stopped it.
   package var supersededBy: UInt64 = 0
-  /// The digest that the task's revision was pinned to when the task was created. Empty if it was not pinned yet.
+  /// The image digest that the task's revision had resolved to when the task was created. Empty if none was known yet.
   package var imageDigest = ""
   /// The image that a rollback of the service would need. The task's node keeps that image.
   package var rollbackImage = ""
@@ -48,12 +48,12 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var volumes: [VolumeBinding] = []
   /// The bindings of the task's bind mounts to their path records. The scheduler sets them when it places the task.
   package var paths: [VolumeBinding] = []
-  /// Whether the task comes from a restored store, so that its data bindings may be outdated. The node does not start
-  /// such a task yet, but keeps it running if it already is.
+  /// Whether the task was restored with the cluster's state, so that its volume and path bindings may be outdated.
+  /// While this is set, the node does not start the task, but leaves an already running container alone.
   package var awaitsVerification = false
   /// A note that tells the user where the slot's earlier data is, if this task started without that data.
   package var volumeNote = ""
-  /// Findings about data: what the task is waiting for while it is pending, or what was left behind when it was placed.
+  /// Notes for the user: which data a pending task waits for, or which data a placed task left behind on another node.
   package var dataFindings: [Finding] = []
   /// The spec's host name with its placeholders filled in at placement. Empty if it has no placeholders.
   package var expandedHostname = ""
@@ -86,7 +86,7 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
     return status.imageCheck.map { spec.imageCheckTimings?.applied(to: $0) ?? $0 }
   }
 
-  /// Whether the container is still on the node's bridge, because it started before the task had a cluster address.
+  /// Whether the container started before the task had a cluster address, and so still uses the local bridge.
   package var isOnBridge: Bool { address != nil && !status.address.isEmpty && IPv4Address(status.address) != address }
 
   /// The host name from the spec, or else one derived from the task's name that fits `HOST_NAME_MAX` (64 bytes).
@@ -126,12 +126,12 @@ package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
   case complete
   /// The task has failed, and the restart policy allows no further attempt.
   case failed
-  /// The image has no variant for the node's platform, so a retry cannot help. A node of another platform may be able
-  /// to run it.
+  /// The image has no variant for the node's platform, so a retry on this node cannot help. A node of another platform
+  /// may be able to run the image.
   case rejected
   /// Stopped because the desired state asked for it.
   case shutdown
-  /// The managers have given the task up without its worker's confirmation, because its node is lost or removed.
+  /// The task's node is lost or removed, so the managers treat the task as ended without a report from the worker.
   case orphaned
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
@@ -142,11 +142,11 @@ package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
 /// A worker's report on a task.
 package struct TaskStatus: Hashable, Sendable {
   package static let mostWarnings = 8
-  /// Do not change this text: managers and clients recognise the warning by it, and 0.4.0 workers send it too.
+  /// Do not change this text. Workers of version 0.4.0 send it too, and managers and clients match the exact string.
   package static let noJournalWarning =
     "its node had no journald when it started; without one, its output is only in its log files"
 
-  /// How often the worker has restarted the task's container.
+  /// The number of times that the worker has restarted the task's container.
   package var attempt = 0
   package var state = TaskState.pending
   /// Why the task is in this state, for display: the scheduler's reason, a registry's error or the restart delay.
@@ -168,7 +168,7 @@ package struct TaskStatus: Hashable, Sendable {
   package var imageDigest = ""
   /// Whether the node loaded the image from an archive, in which case its digest may be unknown to every registry.
   package var isImageLoaded = false
-  /// Whether the worker has stopped sending published-port traffic to the task, as `ClusterTask.isStandby` requests.
+  /// Whether the worker keeps published-port traffic away from the task, as it must for an idle blue-green task.
   package var isStandby = false
   /// Whether the task's volumes and paths exist on its node.
   package var hasMountedVolumes = false
@@ -176,7 +176,7 @@ package struct TaskStatus: Hashable, Sendable {
   package var anonymousVolumes: [String] = []
   /// The ports that the image exposes, such as `80/tcp`.
   package var exposedPorts: [String] = []
-  /// The result of the pull that `ClusterTask.nextImage` asked for.
+  /// The result of pulling the image for the task's replacement (`ClusterTask.nextImage`).
   package var nextImage: ImageFetch?
   /// Whether the container's `postStart` hooks have succeeded.
   package var isPostStartDone = false
@@ -185,7 +185,7 @@ package struct TaskStatus: Hashable, Sendable {
   package var warnings: [String] = []
   /// Whether the service has been stopped on request, so that the task is waiting to be started again.
   package var isStopped = false
-  /// The `ServiceControl.generation` under which the container was created.
+  /// The generation of the service's stop, start and restart requests at the time when the container was created.
   package var controlGeneration: UInt64 = 0
   package var unknown = UnknownFields()
 

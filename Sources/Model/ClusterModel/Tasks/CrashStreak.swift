@@ -9,7 +9,7 @@ package struct CrashStreak: Hashable, Sendable {
   package var lastAt: Timestamp
   /// How long the container ran between the last two crashes.
   package var lastRun = Duration.zero
-  /// When the earlier streaks of the past day had their last crash. At most two are kept, oldest first.
+  /// The end times of up to two earlier crash streaks in the past day, oldest first.
   package var earlier: [Timestamp] = []
 
   package init(since: Timestamp) {
@@ -22,8 +22,8 @@ extension ClusterTask {
   func crashes(after report: TaskStatus, at now: Timestamp) -> CrashStreak? {
     guard report.attempt > status.attempt, let exit = report.lastExit else { return crashes }
     let ran = runningSince.map { max(.zero, now - $0) } ?? .zero
-    // Some programs do their work, exit with 0 and rely on being restarted; that is not a crash. The exit code alone is
-    // not enough to recognise them, because a container stopped by its liveness check may exit with 0 too.
+    // A program that runs for a while, exits with 0 and relies on being restarted has not crashed. `isClean` checks the
+    // cause as well as the exit code, because a container stopped by its liveness check may also exit with 0.
     let hasFinished = exit.isClean && ran >= .seconds(10)
     guard exit.isOwnFault, !hasFinished else { return nil }
     var streak = CrashStreak(since: now)

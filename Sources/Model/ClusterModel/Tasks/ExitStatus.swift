@@ -12,7 +12,7 @@ package struct ExitStatus: Hashable, Sendable {
   package static let mostLastLines = 10
   package static let longestLastLine = 240
 
-  /// 128 + n after a death by signal n; -1 when the process never started.
+  /// The exit code: 128 + n if signal n killed the process, and -1 if the process never started.
   package var code: Int32
   package var cause: Cause
   /// The reason, for display. Managers and clients before 0.4.0 still parse it, so the wording that
@@ -32,7 +32,7 @@ package struct ExitStatus: Hashable, Sendable {
     self.at = at
   }
 
-  /// Whether the container or its configuration caused the exit, and not its machine, a lost lease or a stop request.
+  /// Whether the container or its configuration caused the exit. False for a machine crash, lost lease or stop request.
   package var isOwnFault: Bool { ![.lostWithMachine, .stoppedOnRequest, .lostLease].contains(cause) }
 
   package var isCrash: Bool { isOwnFault && !isClean }
@@ -42,7 +42,7 @@ package struct ExitStatus: Hashable, Sendable {
 }
 
 extension ExitStatus.Cause {
-  /// Derives the cause for reports and stored data of releases before 0.4.0, which have only the reason's text.
+  /// Derives the cause from the reason's text. Reports and stored data from before 0.4.0 have no cause field.
   package init(legacyReason reason: String) {
     self =
       switch reason {

@@ -24,8 +24,8 @@ package struct RestartDecider: Hashable, Sendable, Codable {
 
   /// The exponent of the backoff: the number of consecutive restarts without a healthy attempt between them.
   private var step = 0
-  /// The times of recent restarts in nanoseconds since the epoch, oldest first. Every restart delay is added to all of
-  /// them, so that delays do not count towards the window. Kept only if the policy counts restarts within a window.
+  /// The times of recent restarts in nanoseconds since the epoch, oldest first. Kept only if the policy has a window.
+  /// Each restart shifts these times forward by its delay, so that time spent waiting does not use up the window.
   private var recent: [Int64] = []
   /// The total number of restarts granted.
   private var granted = 0
@@ -54,7 +54,7 @@ package struct RestartDecider: Hashable, Sendable, Codable {
     step = min(step + 1, 64)
     granted += 1
     if policy.maxAttempts > 0, policy.window > .zero {
-      // Delays do not count towards the window: they double, and would soon push every restart out of any window.
+      // Shift the recorded times by the delay. Otherwise the doubling delays would age every restart out of the window.
       recent = (recent + [now.nanosecondsSinceEpoch]).map {
         (Timestamp(nanosecondsSinceEpoch: $0) + delay).nanosecondsSinceEpoch
       }
@@ -62,7 +62,7 @@ package struct RestartDecider: Hashable, Sendable, Codable {
     return .restart(after: delay)
   }
 
-  /// The number of restarts that count towards `maxAttempts`, after forgetting those older than the window. Setting the
+  /// Discards the restarts that are older than `window`, and returns how many count towards `maxAttempts`. Setting the
   /// clock back never makes a restart expire.
   private mutating func restartsCounted(_ window: Duration, now: Timestamp) -> Int {
     guard window > .zero else { return granted }

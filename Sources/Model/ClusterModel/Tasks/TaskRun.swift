@@ -1,5 +1,5 @@
-/// Marks a task as a run: it starts at most once, fills no slot, and gets none of its service's traffic. Its `slot`
-/// says only which slot's data it mounts.
+/// The settings of a run: a task for a one-off command or a scheduled job. A run starts at most once, is not a replica,
+/// and gets none of the service's traffic. The task's `slot` only selects the replica whose data the run mounts.
 package struct TaskRun: Hashable, Sendable {
   /// Whether this is a run of a scheduled job. Otherwise it is a one-off command.
   package var isJob = false
@@ -19,14 +19,14 @@ package struct TaskRun: Hashable, Sendable {
 extension ClusterTask {
   package var isOneOff: Bool { run?.isJob == false }
 
-  /// The level that a node needs to store or to run this task.
+  /// The minimum feature level that a node must support to store or run this task.
   @HighestLevel package var requiredFeatureLevel: FeatureLevel {
     spec.requiredFeatureLevel
     if run != nil { .commands }
   }
 
   /// The owner name recorded in the task's anonymous volumes. As in Compose, a one-off command gets its own volumes, so
-  /// that a second database server never opens the files of the service's server.
+  /// that a command that starts a database never opens the files of the service's running database.
   package var volumeOwnerName: String { isOneOff ? displayName : serviceName }
 
   /// Creates a pending run from the service's template.

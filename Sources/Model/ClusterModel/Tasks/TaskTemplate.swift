@@ -12,7 +12,7 @@ package struct TaskTemplate {
 
   package init(_ task: ClusterTask, on node: ClusterNode) {
     self.init(service: task.serviceID, name: task.serviceName, slot: task.slot)
-    // As in Swarm, a global service's slot is its node.
+    // As in Swarm, `.Task.Slot` expands to the node id for a global service.
     let slot = task.slot > 0 ? "\(task.slot)" : node.id.rawValue
     let more = [
       ".Task.Slot": slot, ".Task.ID": task.id.rawValue, ".Task.Name": "\(task.serviceName).\(slot).\(task.id)",
@@ -33,7 +33,7 @@ package struct TaskTemplate {
 
   package func expand(_ text: String) -> String {
     guard text.utf8.contains(UInt8(ascii: "{")) else { return text }
-    // Scan by hand, because a regular expression would be compiled again for each mount of each slot that is placed.
+    // Avoid a regular expression, which would be recompiled for every mount of every task that the scheduler places.
     var expanded = ""
     var rest = text[...]
     while let close = rest.firstRange(of: "}}") {

@@ -78,7 +78,7 @@ extension Unicode.Scalar {
 }
 
 extension WarrenError {
-  /// An `invalidArgument` error in the form `what; why; what to do`, which every message about bad input has.
+  /// An `invalidArgument` error with the message `what; why; remedy`. All errors about bad input use this form.
   package static func invalid(_ what: String, _ why: String, _ remedy: String) -> WarrenError {
     WarrenError(.invalidArgument, "\(what); \(why); \(remedy)")
   }

@@ -4,7 +4,7 @@ enum SharedTicks {
   static let start = ContinuousClock.now
   static let spacing = Duration.milliseconds(500)
 
-  /// The last shared tick within `interval` from `now`. Both times are durations since `start`.
+  /// The latest tick that is at most `interval` after `now`. `now` and the result are measured from `start`.
   static func deadline(within interval: Duration, from now: Duration) -> Duration {
     let isWholeTicks = interval > .zero && interval.attoseconds.isMultiple(of: spacing.attoseconds)
     guard isWholeTicks else { return now + interval }
@@ -13,8 +13,8 @@ enum SharedTicks {
 }
 
 extension Clock where Duration == Swift.Duration {
-  /// Sleeps between two runs of a periodic check. The average period is `interval`, but a single sleep can be up to 0.5
-  /// s shorter, so do not use this for a timeout. A test clock sleeps for exactly `interval`.
+  /// Sleeps between two runs of a periodic check. The average period is `interval`, but a single sleep can be up to
+  /// half a second shorter, so do not use this for a timeout. A test clock sleeps for exactly `interval`.
   package func tick(every interval: Duration) async throws {
     guard Self.self == ContinuousClock.self else { return try await sleep(for: interval) }
     let start = SharedTicks.start

@@ -17,7 +17,7 @@ package func withDeadline<Value: Sendable>(
 }
 
 /// Runs `work`, and cancels it as soon as `reason` returns. The work must return promptly once it is cancelled.
-/// - Parameter reason: waits for a reason to cancel, and returns it as an error. It is cancelled when the work ends.
+/// - Parameter reason: a closure that suspends until the work should be cancelled, and returns the error to throw.
 /// - Throws: the error that `reason` returned, or the work's own error.
 package func withCancellation<Value: Sendable>(
   when reason: @escaping @Sendable () async throws -> any Error, _ work: @escaping @Sendable () async throws -> Value

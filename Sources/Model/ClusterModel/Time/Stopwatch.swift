@@ -1,5 +1,5 @@
-/// Measures the time since its creation on a given clock. It exists because the instants of `any Clock` cannot be
-/// stored.
+/// Measures the time elapsed since the stopwatch was created. It works with `any Clock`, whose instants cannot be
+/// stored directly.
 package struct Stopwatch: Sendable {
   private let read: @Sendable () -> Duration
 

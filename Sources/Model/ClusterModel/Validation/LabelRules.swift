@@ -3,7 +3,7 @@ package enum LabelRules {
   package static let longestKey = 128
   /// The size limit of a key and its value together. containerd refuses longer labels.
   package static let longestPair = 4096
-  /// Warren's own labels on containers begin with this.
+  /// The prefix of the labels that Warren itself sets on containers.
   package static let reservedPrefix = "warren."
 
   /// - Parameter owner: the kind of labelled object, for the message: `service`, `container`, `node`.
@@ -41,8 +41,8 @@ package enum LabelRules {
     }
   }
 
-  /// The rules for labels that are not on nodes or containers. They are looser, because such labels are only stored and
-  /// shown, and Compose files have keys such as `tls.domains[0].main`.
+  /// Validates a label of an object other than a node or a container. The rules are looser, because Warren only stores
+  /// and displays these labels, and Compose files use keys such as `tls.domains[0].main`.
   private static func validateFreeText(_ key: String, _ value: String, _ what: String) throws(WarrenError) {
     guard (1...512).contains(key.utf8.count),
       key.utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7f && $0 != UInt8(ascii: "=") })

@@ -2,8 +2,8 @@ extension ServiceSpec {
   /// The prefix of Warren's own labels.
   package static let ownLabelPrefix = "io.warren."
 
-  /// Refuses container labels that nodes would take to be set by Warren, such as another stack's label or a drill's
-  /// label.
+  /// Rejects container labels that are reserved for Warren. A node would trust such a label, and could mistake the
+  /// container for part of another stack or of a restore drill.
   /// - Parameter previous: the container's existing labels, which are allowed to stay.
   package func refuseOwnContainerLabels(besides previous: [String: String] = [:]) throws(WarrenError) {
     for (key, value) in task.container.labels.sorted(by: <) where previous[key] != value {

@@ -1,6 +1,6 @@
 extension ServiceSpec {
   package static let mostReplicas = 10_000
-  /// The size limit of all strings in a spec. It keeps a transaction with many tasks, and a worker's assignment, small.
+  /// The limit on the total size of a spec's strings. Every task copies the spec, so this keeps messages small.
   package static let mostBytes = 256 * 1024
 
   /// Checks everything that can be wrong with a spec before it is stored.
@@ -90,7 +90,7 @@ extension ServiceSpec {
 }
 
 extension PublishedPort {
-  /// The host's side of the port, for display: `8080/tcp` or `127.0.0.1:8080/tcp`.
+  /// The host address and port, for display: `8080/tcp` or `127.0.0.1:8080/tcp`.
   package var displayText: String {
     let address = hostIP.isEmpty ? "" : hostIP.contains(":") ? "[\(hostIP)]:" : "\(hostIP):"
     return "\(address)\(hostPort)/\(transport)"

@@ -1,6 +1,6 @@
 extension TaskSpec {
   package static let leastMemoryBytes: Int64 = 4 << 20
-  /// The smallest CPU limit, a hundredth of a core. It is the kernel's shortest quota: 1 ms in 100 ms.
+  /// The smallest CPU limit, 0.01 cores. This is the kernel's minimum quota of 1 ms per 100 ms period.
   package static let leastNanoCPUs: Int64 = 10_000_000
   private static let mostNanoCPUs: Int64 = 4096 * 1_000_000_000
   private static let mostMemoryBytes: Int64 = 1 << 50

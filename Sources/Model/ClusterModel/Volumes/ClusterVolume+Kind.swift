@@ -6,9 +6,9 @@ extension ClusterVolume {
     /// A volume whose driver options name a device, share or directory to mount.
     case mount
     case absolutePath
-    /// A Compose file's relative path that is the user's own directory on a node.
+    /// A relative path in a Compose file, mounted in place from the user's own directory on a node.
     case relativePath
-    /// A Compose file's relative path whose files have been copied into a volume.
+    /// A relative path in a Compose file, whose files have been copied into a volume.
     case relativeCopy
     /// The data that a failover left behind on the former primary.
     case superseded
@@ -39,11 +39,11 @@ extension ClusterVolume {
 }
 
 extension ClusterVolume {
-  /// Checks whether a mount of another Compose project shares data with this record. That is possible only if the
-  /// mount's path leaves its project (`..` or `~`). The mount is first compared with the record's host directory, if
-  /// that is on `node`. It is then compared with `../PROJECT/PATH`, which is how a sibling project would refer to the
-  /// record.
-  /// - Returns: both paths in comparable form if one contains the other, and nil otherwise.
+  /// Checks whether another Compose project's mount overlaps this record's directory. Only a mount that points outside
+  /// its own project (`..` or `~`) can overlap. If the record is a host directory on `node`, the host paths are
+  /// compared. Failing that, the mount is compared with `../PROJECT/PATH`, the path by which a sibling project would
+  /// refer to the record's directory.
+  /// - Returns: the two overlapping paths, both absolute or both relative, or nil if neither contains the other.
   package func overlap(with use: Origin, source: String, on node: NodeID?) -> (record: String, mount: String)? {
     guard let origin, origin.project != use.project, use.path.hasPrefix("..") || use.path.hasPrefix("~") else {
       return nil

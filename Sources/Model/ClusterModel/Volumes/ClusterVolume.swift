@@ -7,7 +7,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     package var serviceName: String
     package var slot: Int
     package var target: String
-    /// Whether the slot has since run on another node, with another volume at this target.
+    /// Whether the slot has since moved to another node, where a new volume replaced this one.
     package var isSuperseded = false
     /// Whether a user has asked for a fresh anonymous volume, so that this volume is not mounted again.
     package var isRenewed = false
@@ -19,7 +19,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     package var isCurrent: Bool { !isSuperseded && !isRenewed }
   }
 
-  /// A lock: no task that uses the volume is placed while its data is copied.
+  /// A lock held while the volume's data is being copied. Until its release, no task using the volume is scheduled.
   package struct Transfer: Hashable, Sendable {
     /// The reason for the lock, for display, such as `moved to n2`.
     package var action: String
@@ -61,7 +61,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     }
   }
 
-  /// Marks the data that a failover left on the former primary. It still contains the writes that the standby lacked.
+  /// Marks the stale data that a failover left on the former primary, including writes that never reached the standby.
   package struct Superseded: Hashable, Sendable {
     /// The name of the volume that the data belonged to.
     package var volume: String
@@ -99,41 +99,41 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   package var options = VolumeOptions()
   /// The node that has the data. Nil until the first use, and always for a network volume.
   package var nodeID: NodeID?
-  /// The name of the volume's directory on its node. Each copy gets a new data id, so changing `dataID` and `nodeID`
-  /// switches the volume to the copy.
+  /// The name of the volume's directory on its node. A copy of the data always gets a new directory name, so a move
+  /// takes effect by updating `dataID` and `nodeID`.
   package var dataID: String
-  /// Whether the directory has been created. If so, a node that finds it missing does not create an empty one instead.
+  /// Whether the directory has been created. Once this is true, a node never recreates a missing directory as empty.
   package var hasData = false
   package var owner: Owner?
   package var transfer: Transfer?
   package var hold: Hold?
-  /// Incremented whenever a task is placed with the volume, so that a concurrent move or deletion conflicts.
+  /// Incremented whenever a task using the volume is scheduled. The write makes a concurrent move or deletion conflict.
   package var bindings: UInt64 = 0
   /// The services that mount the data or were the last to mount it, oldest first.
   package var lastUsers: [User] = []
-  /// The absolute-path keys bound to this directory, with their counters (see `KeyNote.counter`). Only `DataBindings`
-  /// changes this field. Nil for a volume, and for a record written by 0.4.0 or earlier, whose keys are derived from
-  /// `lastUsers`.
+  /// The absolute-path keys that resolve to this directory, each with the time of its binding (`KeyNote.counter`). Only
+  /// `DataBindings` changes this field. Nil for a volume. Also nil in records from 0.4.0 or earlier, where the keys are
+  /// derived from `lastUsers`.
   package var keys: [DataKey: Timestamp]?
-  /// When a task that mounts the data was last placed, or when the record last switched to another directory. This time
-  /// also serves as the counter of the record's `ownKey` (see `KeyNote.counter`).
+  /// When a task that mounts the data was last scheduled, or when the data last moved to another directory. This is
+  /// also the time at which the record's `ownKey` was bound to the directory (see `KeyNote.counter`).
   package var usedAt: Timestamp?
   /// The user's own directory or file on the node, which Warren never deletes. Empty for a volume.
   package var path = ""
   package var origin: Origin?
   /// The policy that was set on the volume itself. It overrides `inheritedBackup`.
   package var backup: BackupPolicy?
-  /// The policy of the service that last wrote to the volume. It is copied here so that it applies while the stack is
-  /// down.
+  /// The backup policy of the service that last wrote to the volume. The volume keeps a copy of the policy, so that
+  /// backups continue while the stack is down.
   package var inheritedBackup: BackupPolicy?
   package var standby: StandbyPolicy?
   /// The standby policy that the volume's services last declared. Each new declaration also overwrites `standby`.
   package var declaredStandby: StandbyPolicy?
   package var superseded: Superseded?
-  /// When the data was last taken over from an unreachable node. That node may have continued to make backups of its
-  /// stale copy.
+  /// When the data last moved away from an unreachable node. That node may still be backing up its stale copy, so this
+  /// time is used to recognise those backups.
   package var epochStart: Timestamp?
-  /// How the volume is disposed of once no task uses it. Nil keeps the volume.
+  /// What to do with the volume once no task uses it. Nil keeps the volume.
   package var disposal: Disposal?
   package var unknown = UnknownFields()
 

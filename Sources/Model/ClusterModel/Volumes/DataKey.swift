@@ -1,5 +1,5 @@
-/// Identifies data as the user named it: a volume name or a path, plus the scope (cluster, project, stack or slot)
-/// within which that name refers to one directory. See docs/design/data.md.
+/// The name by which a user refers to stored data: a volume name or a path, plus a scope (cluster, project, stack or
+/// slot). Within its scope, a name refers to one directory. See docs/design/data.md.
 package struct DataKey: Hashable, Sendable, Comparable {
   package enum Kind: UInt8, Sendable {
     case volume = 1
@@ -12,7 +12,7 @@ package struct DataKey: Hashable, Sendable, Comparable {
   }
 
   package let kind: Kind
-  /// A project, a stack or a service. Empty for the whole cluster.
+  /// The name of the project, stack or service that the key is local to. Empty if the key is cluster-wide.
   package let scope: String
   package let slot: Int
   /// A volume's name, a path, or the target of an anonymous volume.
@@ -55,11 +55,11 @@ package struct DataKey: Hashable, Sendable, Comparable {
   }
 }
 
-/// A node's note that a slot has mounted a directory under a key.
+/// A note, kept on a node's disk, that a replica has mounted a directory for the volume name or path in `key`.
 package struct KeyNote: Hashable, Sendable {
   package var key: DataKey
-  /// A timestamp that orders the directories to which the key has been bound. It is the leader's time, but never less
-  /// than the key's previous counter, so no value repeats after a restore or after the clock is set back.
+  /// When the key was bound to this directory; the latest binding wins. The value is the leader's time, but never less
+  /// than the key's previous counter, so that it does not repeat after a restore or after the clock is set back.
   package var counter: Timestamp
   /// The service and slot that mounted the directory. Slot 0 stands for a global service.
   package var user: ClusterVolume.User

@@ -1,6 +1,6 @@
-/// The progress of comparing a restored store with the nodes' own notes about their data. See docs/design/data.md.
+/// Tracks which nodes have reported their data since the cluster's state was restored. See docs/design/data.md.
 package struct DataRecovery: Hashable, Sendable {
-  /// The time of the restored state. Everything that the nodes noted before this time is already in the store.
+  /// When the restored state was saved. The store already knows of all data that the nodes recorded before then.
   package var since: Timestamp
   /// The workers that may have newer data, and have not answered yet. The restore is over when none is left.
   package var awaited: Set<NodeID> = []
@@ -11,6 +11,6 @@ package struct DataRecovery: Hashable, Sendable {
 
   package init(since: Timestamp) { self.since = since }
 
-  /// Whether the key's directory may still change, because a node has not answered since the restore.
+  /// Whether a node that has not reported since the restore could still turn out to have newer data for `key`.
   package func isOpen(_ key: DataKey) -> Bool { !awaited.isEmpty && !chosen.contains(key) }
 }

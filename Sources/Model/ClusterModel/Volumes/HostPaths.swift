@@ -47,8 +47,8 @@ extension ClusterVolume {
 }
 
 extension ClusterVolume.Origin {
-  /// The name of the path's record or config, such as `shop_nginx.conf-1a2b3c4d`. It is the same in every checkout. The
-  /// suffix is an FNV-1a hash of the path.
+  /// The name of the volume record or config for this relative path, such as `shop_nginx.conf-1a2b3c4d`. The name does
+  /// not depend on where the project is checked out. The suffix is an FNV-1a hash of the path.
   package var name: String {
     let last = path.split(separator: "/").last.map(String.init) ?? ""
     let base = last.drop { $0 == "." }.filter { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }

@@ -6,7 +6,7 @@ extension VolumeBinding {
 }
 
 extension Identifier<SecretValue> {
-  /// If this id is a volume's `credentialsID`, the id of that volume. Nil for the value of a stored secret.
+  /// The volume whose credentials this secret id refers to (see `credentialsID`). Nil for an ordinary secret.
   package var volumeID: VolumeID? {
     rawValue.hasPrefix(volumePrefix) ? VolumeID(String(rawValue.dropFirst(volumePrefix.count))) : nil
   }
@@ -24,9 +24,9 @@ extension ClusterTask {
     }
   }
 
-  /// Copies the volume options from the managers' version of this task, whose bindings may have been sealed since the
-  /// task was assigned.
-  /// - Returns: whether that changed anything.
+  /// Copies the volume options from `assigned`, the managers' current version of this task. The managers may have
+  /// encrypted the credentials in those options since they first assigned the task.
+  /// - Returns: whether any option changed.
   package mutating func takeVolumeOptions(from assigned: ClusterTask) -> Bool {
     let old = volumes
     for index in volumes.indices {

@@ -15,9 +15,9 @@ package struct VolumeBinding: Hashable, Sendable {
   /// When the task was placed, by the leader's clock. The node stores this time beside the data, so that the newest
   /// copy can be identified after a restore.
   package var boundAt: Timestamp?
-  /// The key note that the node stores beside the data. Nil for a read-only path and for a new anonymous volume.
+  /// What the node records beside the data about this mount. Nil for a read-only path and a new anonymous volume.
   package var note: KeyNote?
-  /// Whether the node creates a missing subpath, just as it would create the directory of a relative path.
+  /// Whether the node creates a missing subpath. True for data that comes from a relative path in a Compose file.
   package var createsSubpath: Bool
   /// Whether the credentials in `options` are masked. If so, the node receives them in the secret `credentialsID`.
   package var isSealed: Bool
@@ -29,7 +29,7 @@ package struct VolumeBinding: Hashable, Sendable {
     boundAt = volume.usedAt
     createsSubpath = volume.origin != nil
     isSealed = !volume.options.sealed.isEmpty
-    // A task in the history outlives its volume, and must not keep the credentials.
+    // Drop the encrypted credentials, because a finished task stays in the history after its volume is deleted.
     options.sealed = []
   }
 }
@@ -49,8 +49,8 @@ extension ClusterTask {
 
   package var staysDuringDrain: Bool { isPinned || !unpinnedData.isEmpty }
 
-  /// The anonymous volume for a target that has no binding. The node and the managers derive the same record,
-  /// independently, so the node does not have to wait for a manager.
+  /// Returns a new anonymous volume for the container path `target`. The result is deterministic, so the node and the
+  /// managers compute the same record, and the node does not have to wait for a manager.
   package func newAnonymousVolume(at target: String) -> ClusterVolume {
     // FNV-1a.
     let hash = String(
@@ -64,7 +64,7 @@ extension ClusterTask {
     return volume
   }
 
-  /// Whether the task's container mounts this directory, or may do so as a new anonymous volume.
+  /// Whether the task mounts the directory named `data`, or could create it for a new anonymous volume.
   package func uses(data: String) -> Bool { volumes.contains { $0.dataID == data } || data.hasPrefix("\(id)-") }
 
   /// The bindings of all volumes to mount, including new anonymous ones.
@@ -87,8 +87,8 @@ extension TaskSpec {
 extension ContainerSpec {
   package static let mostAnonymousVolumes = 64
 
-  /// Whether a mount other than an anonymous volume is at this path or above it. An anonymous volume that is explicitly
-  /// requested below another mount is not covered, as in `.:/code` with `/code/node_modules`.
+  /// Whether `path` is at or below the target of a mount that is not an anonymous volume. False if the spec explicitly
+  /// asks for an anonymous volume at `path`, as with `/code/node_modules` below `.:/code`.
   package func covers(_ path: String) -> Bool {
     if mount(at: path)?.isAnonymousVolume == true { return false }
     return mounts.contains { !$0.isAnonymousVolume && "\(path)/".hasPrefix("\($0.target.normalisedPath)/") }

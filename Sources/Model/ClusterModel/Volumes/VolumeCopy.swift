@@ -1,5 +1,4 @@
-/// A volume's directory on a node, or a path that the node has mounted, with the part of its record that the node
-/// keeps.
+/// A node's description of data on its disk: a volume's directory, or a host path that the node has mounted.
 package struct VolumeCopy: Hashable, Sendable {
   package var dataID: String
   package var name: String
@@ -11,7 +10,7 @@ package struct VolumeCopy: Hashable, Sendable {
   package var labels: [String: String] = [:]
   package var owner: ClusterVolume.Owner?
   package var origin: ClusterVolume.Origin?
-  /// The latest `VolumeBinding.boundAt` with which the data was mounted. Nil if only Warren 0.2.0 has mounted it.
+  /// When the last task to mount the data was scheduled (`VolumeBinding.boundAt`). Nil if only Warren 0.2.0 mounted it.
   package var usedAt: Timestamp?
   /// The keys under which tasks have mounted the data. Empty if only Warren 0.4.0 or earlier has mounted it.
   package var notes: [KeyNote] = []
@@ -21,8 +20,8 @@ package struct VolumeCopy: Hashable, Sendable {
   /// How long the trash keeps a directory, unless the disk runs short.
   package static let trashPeriod = Duration.seconds(7 * 24 * 3600)
 
-  /// The suffix that makes an id refer to a directory and never to a volume. It is needed because a volume's first
-  /// directory has the same id as the volume, which may have switched to other data since.
+  /// A suffix that marks an id as a directory id and not a volume id. A volume's first directory has the same id as the
+  /// volume, so the bare id is ambiguous once the volume has moved to another directory.
   package static let idSuffix = ".data"
 
   package init(dataID: String, name: String, sizeBytes: Int64? = nil) {
@@ -45,15 +44,15 @@ package struct VolumeCopy: Hashable, Sendable {
 /// A node's inventory of the data on its disks.
 package struct NodeData: Hashable, Sendable {
   package enum PathState: UInt8, Sendable {
-    /// The path does not exist, or is an empty mount point that had a file system on it when it was last used.
+    /// The path does not exist, or it is an empty directory on which a file system used to be mounted.
     case missing = 1
     case empty
     /// A file, or a directory with entries.
     case hasContent
   }
 
-  /// A summary of a path's contents. It helps an operator to distinguish the directories on several nodes, and the
-  /// leader to distinguish a copy from its original.
+  /// A summary of a path's contents. An operator uses it to choose among directories on several nodes. The leader uses
+  /// it to check whether a copy still matches its original.
   package struct PathUsage: Hashable, Sendable {
     package var bytes: Int64 = 0
     package var modifiedAt = Timestamp.epoch
@@ -61,7 +60,7 @@ package struct NodeData: Hashable, Sendable {
     package var isPartial = false
     /// The number of regular files.
     package var files = 0
-    /// The `stableHash` of a file that is small enough to be sent as a config. Nodes older than 0.6.0 do not report it.
+    /// The `stableHash` of the contents, if the path is a file small enough for a config. Nil from nodes before 0.6.0.
     package var contentHash: UInt32?
 
     package init() {}

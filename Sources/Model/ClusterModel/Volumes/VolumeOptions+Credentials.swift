@@ -25,8 +25,8 @@ extension VolumeOptions: CustomReflectable {
   /// Keeps the credentials out of printed and dumped values.
   package var customMirror: Mirror { Mirror(self, children: ["values": withoutPasswords.values]) }
 
-  /// Masks the credentials in mount options. The pattern matches the end of a key, which covers `secret_key` but not
-  /// `secretfile`. In a CIFS password, a doubled comma stands for a literal comma (mount.cifs(8)).
+  /// Masks the credentials in mount options. An option counts as secret by the end of its name, so `secret_key` is
+  /// masked but `secretfile` is not. In a CIFS password, a doubled comma stands for a literal comma (mount.cifs(8)).
   private static func hidingCredentials(inOptions text: String) -> String {
     let option =
       #/

@@ -1,7 +1,7 @@
 /// A volume's mount options, with the keys of Docker's `local` driver: `type`, `device` and `o`.
 package struct VolumeOptions: Hashable, Sendable {
   package var values: [String: String]
-  /// All values with their credentials, sealed with the cluster's key. If set, the credentials in `values` are masked.
+  /// An encrypted copy of `values` that includes the credentials. If set, the credentials in `values` are masked.
   package var sealed: [UInt8] = []
 
   package init(_ values: [String: String] = [:]) { self.values = values }
@@ -18,7 +18,7 @@ package struct VolumeOptions: Hashable, Sendable {
   package var boundPath: String? { isBind ? device.normalisedPath : nil }
   private var isBind: Bool { mountOptions.contains { $0 == "bind" || $0 == "rbind" } }
 
-  /// - Throws: `invalidArgument`. The message quotes no value, because one may contain a password.
+  /// - Throws: `invalidArgument`. The message never quotes an option's value, which may contain a password.
   func validate(of name: String) throws(WarrenError) {
     if isEmpty { return }
     let what = "the options of volume \(name) are not valid"

@@ -26,7 +26,7 @@ package struct ImageReference: Hashable, Sendable, CustomStringConvertible {
   /// The name without tag or digest: `registry/repository`.
   package var name: String { "\(registry)/\(repository)" }
 
-  /// The name under which a login for the image's registry is stored.
+  /// The key under which the credentials for the image's registry are stored.
   package var loginName: String { Self.loginName(of: registry) }
 
   /// Normalises a registry's name: lower case, and `docker.io` for each of Docker Hub's names.
@@ -35,7 +35,7 @@ package struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     return ["index.docker.io", "registry-1.docker.io"].contains(host) ? defaultRegistry : host
   }
 
-  /// What to ask the registry for: the digest if there is one, since it is more exact, or else the tag.
+  /// The identifier to request from the registry: the digest if the reference has one, and otherwise the tag.
   package var identifier: String { digest?.description ?? tag ?? Self.defaultTag }
 
   /// The whole normalised reference: the name of the image in containerd.
@@ -43,7 +43,7 @@ package struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     name + (tag.map { ":" + $0 } ?? "") + (digest.map { "@\($0)" } ?? "")
   }
 
-  /// The names under which a node may store the image. A pinned reference also matches its plain tag.
+  /// The names under which a node may store the image: `name:tag@digest` may also be stored as `name:tag`.
   package var storedNames: Set<String> { Set([description] + (tag.map { ["\(name):\($0)"] } ?? [])) }
 
   /// The same reference, pinned to the content with this digest.

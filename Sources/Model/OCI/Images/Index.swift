@@ -1,4 +1,4 @@
-/// One image for several platforms, or the table of contents of an OCI layout.
+/// An OCI index: a list of manifests, either one for each platform of an image, or those in an OCI layout.
 /// https://github.com/opencontainers/image-spec/blob/main/image-index.md
 package struct Index: Hashable, Sendable, Codable {
   package var schemaVersion: Int
@@ -12,8 +12,8 @@ package struct Index: Hashable, Sendable, Codable {
     self.manifests = manifests
   }
 
-  /// The manifest that runs best on `host`. An entry without a platform is the fallback, and the caller must then check
-  /// the platform in the image's configuration.
+  /// The manifest that best matches `host`. If none matches, an entry without a platform is returned, and the caller
+  /// must check the platform in that image's configuration.
   /// - Throws: an `OCIError` that lists the available platforms.
   package func manifest(for host: Platform) throws(OCIError) -> Descriptor {
     let images = manifests.filter { MediaType.isManifest($0.mediaType) || MediaType.isIndex($0.mediaType) }

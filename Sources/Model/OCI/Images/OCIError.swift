@@ -1,4 +1,4 @@
-/// What is wrong with an image reference, a digest, a manifest or a platform, in words for the person who wrote it.
+/// An error that tells the user what is wrong with an image reference, a digest, a manifest or a platform.
 package struct OCIError: Error, Hashable, Sendable, CustomStringConvertible {
   package let message: String
 

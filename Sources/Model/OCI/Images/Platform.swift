@@ -48,8 +48,8 @@ package struct Platform: Hashable, Sendable, CustomStringConvertible {
     return result
   }
 
-  /// Ranks an image's platform for this host: 0 is best, and nil means that it cannot run. A newer processor variant
-  /// can run images built for older variants.
+  /// Ranks an image's platform for this host: 0 is best, and nil means that the host cannot run the image. A newer
+  /// processor variant can run images built for older variants.
   package func rank(of image: Platform) -> Int? {
     let wanted = image.normalized
     return runnable.firstIndex {

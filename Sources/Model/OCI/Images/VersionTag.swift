@@ -1,12 +1,12 @@
 /// A tag that has a version, such as `16.3`, `v1.27.2-alpine`, `version-6.4.16`, `4.0.1-ls220` or `2025-06-03`.
 package struct VersionTag: Sendable {
-  /// The form of a tag. Two tags' versions can be compared only if their shapes are equal.
+  /// A tag's pattern without its version numbers. Only tags with the same pattern can be compared.
   private struct Shape: Equatable {
     var prefix: Substring
     var numberCount: Int
     var isDate: Bool
-    /// The parts after the version, with build numbers and commit ids masked. Any other text names a variant of the
-    /// image, even if it has digits, such as `pg16`.
+    /// The parts of the tag after the version, with build numbers and commit ids masked. Other text, such as `pg16`, is
+    /// kept even if it contains digits, because it names a variant of the image.
     var suffix: [Substring] = []
   }
 
@@ -25,7 +25,7 @@ package struct VersionTag: Sendable {
     let numbers = fields.compactMap { Int($0) }
     guard numbers.count == fields.count, let first = numbers.first else { return nil }
     let isDate = numbers.count > 1 ? (2000...2099).contains(first) : Self.isDay(version)
-    // A single number after a word is more often a pull request or a commit than a version.
+    // A word followed by a single number, as in `pr-123`, is more often a pull request or a commit than a version.
     guard numbers.count > 1 || isDate || ["", "v"].contains(prefix) else { return nil }
     self.text = text
     self.numbers = numbers
@@ -45,13 +45,13 @@ package struct VersionTag: Sendable {
     }
   }
 
-  /// The major version. It is always 0 for a date, because a new year is an ordinary release.
+  /// The major version. All date tags have major version 0, so that a new year does not count as a major upgrade.
   private var major: Int { shape.isDate ? 0 : numbers[0] }
 
   package func hasMajor(of other: Self) -> Bool { major == other.major }
 
-  /// For each major version, the highest tag that is newer than this tag and has the same shape. Sorted highest first.
-  /// - Returns: nil if nothing could be compared, because all other versions have other shapes.
+  /// The possible upgrades of this tag: the newest later tag of each major version, highest first.
+  /// - Returns: nil if `tags` has other versions, but none follows this tag's pattern (prefix, numbers and suffix).
   package func successors(among tags: [String]) -> [Self]? {
     let others = tags.filter { $0 != text }.compactMap(Self.init)
     let comparable = others.filter(hasShape)
@@ -63,7 +63,7 @@ package struct VersionTag: Sendable {
   private func precedes(_ other: Self) -> Bool { numbers.lexicographicallyPrecedes(other.numbers) }
 
   private func hasShape(of other: Self) -> Bool {
-    // A much longer number is a build number or a commit id, not a later major version of a tag such as `16`.
+    // If the first number has two or more extra digits, treat it as a build number or commit id, not a major version.
     other.shape == shape && String(other.numbers[0]).count <= String(numbers[0]).count + 1
   }
 }

@@ -57,7 +57,7 @@ extension RuntimeSpec {
     package var memory: Memory?
     package var cpu: CPU?
     package var pids: Pids?
-    /// cgroup v2 files by name.
+    /// Values to write to cgroup v2 control files, keyed by file name.
     package var unified: [String: String]?
 
     package init() {}

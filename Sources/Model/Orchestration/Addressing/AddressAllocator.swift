@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// Hands out the parts of a cluster's range: blocks and lanes to nodes, addresses to tasks, virtual IPs to services.
+/// Allocates from the cluster's IP range: subnets to nodes and relays, addresses to tasks, and virtual IPs to services.
 package struct AddressAllocator {
   private let range: ClusterRange
   private var takenBlocks: Set<IPv4Subnet>
@@ -41,7 +41,7 @@ package struct AddressAllocator {
     )
   }
 
-  /// Why a node without a block cannot be given one, or nil if it can.
+  /// The reason why the node cannot get its first subnet for tasks, or nil if it can.
   package func obstacle(for node: ClusterNode) -> String? {
     if let obstacle = node.obstacle(to: range) { return obstacle }
     let taken = Array(takenBlocks) + takenLanes.map(range.lane)
@@ -53,8 +53,8 @@ package struct AddressAllocator {
     return nil
   }
 
-  /// Gives the node its first block if nothing prevents that. Also assigns or removes its relay lane, according to its
-  /// role and its `relayLabel`.
+  /// Gives the node its first subnet for tasks, if possible. Also assigns or removes the subnet (lane) that the node
+  /// uses to relay WireGuard traffic. Managers relay by default, and `relayLabel` overrides that default.
   package mutating func admit(_ node: inout ClusterNode) {
     if node.blocks.isEmpty, obstacle(for: node) == nil { addBlock(to: &node) }
     let label = node.labels[ClusterNode.relayLabel]
@@ -105,9 +105,9 @@ package struct AddressAllocator {
     return true
   }
 
-  /// Finds a free address, searching from a hash (FNV-1a) of the owner's id. So an address that was just freed, and may
-  /// still be cached, is seldom reused at once, and concurrent transactions seldom choose the same address. A counter
-  /// would need an extra write to the store.
+  /// Finds a free address, starting at an offset hashed from `id` (FNV-1a). Hashing makes two things unlikely: reusing
+  /// a just-freed address that clients may have cached, and concurrent transactions choosing the same address. A
+  /// counter would do the same, but would need an extra write to the store.
   private static func firstFree(in subnet: IPv4Subnet, from first: Int, for id: String, isTaken: (IPv4Address) -> Bool)
     -> IPv4Address?
   {

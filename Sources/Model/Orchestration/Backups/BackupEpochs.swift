@@ -1,11 +1,11 @@
 package import ClusterModel
 
 extension [BackupSnapshot] {
-  /// Sets `isSuperseded` on each snapshot that a volume's former node made after another node had taken the volume
-  /// over.
-  /// - Parameter record: looks up a volume's record, whose current epoch may have no snapshot yet.
+  /// Sets `isSuperseded` on stale snapshots: those that a volume's former node made after the volume failed over.
+  /// - Parameter record: looks up a volume. Its record has the time of the latest failover, which may not appear in any
+  ///   snapshot yet.
   package func markingSuperseded(record: (VolumeID) -> ClusterVolume?) -> Self {
-    // Compare epochs only within one generation: a restored cluster does not know the original cluster's later epochs.
+    // Treat a restored cluster's snapshots separately: later failovers in the original cluster do not make them stale.
     let key = { (snapshot: BackupSnapshot) in "\(snapshot.volumeID ?? "") \(snapshot.generation)" }
     let starts = Dictionary(grouping: self, by: key).mapValues { Set($0.compactMap(\.epochStart)) }
     return map { snapshot in

@@ -4,7 +4,7 @@ extension BackupPlan {
   /// The items that are backed up together, in a stable order.
   package var groups: [[Item]] { Dictionary(grouping: items, by: \.group).sorted { $0.key < $1.key }.map(\.value) }
 
-  /// The item's record as it is before any backup has been attempted.
+  /// An empty backup status record for an item that has had no backup attempt yet.
   package func blankRecord(of item: Item) -> BackupRecord { BackupRecord(item.volume.id.rawValue, at: destination.id) }
 
   /// The plan with only the groups that are due; nil when none is.

@@ -40,12 +40,11 @@ package struct BackupRetention {
   /// The snapshots that the policy no longer keeps. Nothing expires unless `snapshots` contains `lastGood`.
   /// - Parameters:
   ///   - snapshots: the snapshots of one volume, or of one cluster's state.
-  ///   - lastGood: the id of the last successful snapshot. It is always kept: a wrong clock may have dated it too
-  ///     early.
+  ///   - lastGood: the id of the last successful snapshot, which is kept even if a wrong clock made it look old.
   package func expired(of snapshots: [BackupSnapshot], lastGood: String, now: Timestamp) -> [BackupSnapshot] {
     guard snapshots.contains(where: { $0.id == lastGood }) else { return [] }
-    // Count empty or flawed snapshots in separate series, and ignore snapshots dated in the future, so that neither
-    // kind can make a good snapshot expire.
+    // Apply the policy separately to empty or flawed snapshots, and ignore snapshots dated in the future. Otherwise
+    // such snapshots could push a good one out of the retained set.
     let past = snapshots.filter { $0.time <= now }.sorted { ($0.time, $0.id) > ($1.time, $1.id) }
     let series = Dictionary(grouping: past) {
       Series(

@@ -2,9 +2,9 @@ package import ClusterModel
 
 /// Computes from a schedule when a backup is due, and when it is overdue.
 package struct BackupTiming {
-  /// The delays between retries of a failed backup. Their number is limited because each retry may freeze the service.
-  /// After the last retry, the backup waits for its next scheduled time. The delays add up to more than 30 minutes, so
-  /// that a lock left by a failed attempt becomes stale for restic.
+  /// The delays between retries of a failed backup. Retries are few, because each one may freeze the service; after the
+  /// last, the backup waits for its next scheduled time. The delays total more than 30 minutes, the age at which restic
+  /// treats a lock left by a failed attempt as stale.
   private static let retryDelays: [Duration] = [.seconds(120), .seconds(600), .seconds(1800), .seconds(7200)]
   private let timetable: Timetable
 
@@ -16,11 +16,11 @@ package struct BackupTiming {
     self.timetable = timetable
   }
 
-  /// Whether a backup is due. However many scheduled times were missed, only one backup is made for them.
-  /// - Parameter since: when the destination began to cover the subject.
+  /// Whether a backup is due. Several missed scheduled times result in only one backup.
+  /// - Parameter since: when backups of this data to this destination were first enabled.
   package func isDue(_ record: BackupRecord?, since: Timestamp, now: Timestamp) -> Bool {
     let last = record?.attemptedAt ?? since
-    // The clock has been set back, so the next scheduled time after the last attempt may be far away.
+    // A last attempt in the future means that the clock was set back. Back up now instead of waiting for that date.
     if last - now > .seconds(3600) { return true }
     if let record, Self.isRetryDue(record, now: now) { return true }
     return timetable.next(after: last).map { $0 <= now } ?? false
@@ -31,8 +31,8 @@ package struct BackupTiming {
     return now - last >= retryDelays[record.failures - 1]
   }
 
-  /// When the next backup after this success counts as overdue: its scheduled time plus a grace period. The grace
-  /// period is one interval of the schedule, but at least 10 minutes and at most 6 hours.
+  /// The time at which the backup that follows `success` becomes overdue: its scheduled time plus a grace period. The
+  /// grace period is one interval of the schedule, but at least 10 minutes and at most 6 hours.
   package func deadline(after success: Timestamp) -> Timestamp? {
     guard let due = timetable.next(after: success), let following = timetable.next(after: due) else { return nil }
     return due + min(max(following - due, .seconds(600)), .seconds(6 * 3600))

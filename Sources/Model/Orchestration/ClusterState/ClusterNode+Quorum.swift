@@ -1,7 +1,7 @@
 package import ClusterModel
 
 extension Sequence<ClusterNode> {
-  /// The managers that are each essential for the quorum. All Raft members are counted, including those that are down.
+  /// The managers that the quorum cannot lose: every Raft member, up or down, if there are fewer than three.
   package var vitalManagers: Set<NodeID> {
     let managers = filter(\.holdsLog).map(\.id)
     return managers.count >= 3 ? [] : Set(managers)

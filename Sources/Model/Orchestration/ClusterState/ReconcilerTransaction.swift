@@ -22,7 +22,7 @@ package protocol ReconcilerTransaction {
   func runs(ofService id: ServiceID) -> [ClusterTask]
   /// Whether the service's dependencies are up or complete, so that it may get its first tasks or be updated.
   func mayStart(_ service: ClusterService) -> Bool
-  /// Whether it is the service's turn to be stopped, started or restarted.
+  /// Whether a requested stop, start or restart may be applied to the service now, given the order of dependencies.
   func mayApplyControl(of service: ClusterService) -> Bool
 
   mutating func put(_ service: ClusterService) throws

@@ -46,7 +46,7 @@ struct RecurringZoneRule {
   private let start: Change
   private let end: Change
 
-  /// - Returns: nil for invalid text, and for the forms that count the days of the year, which no zone uses.
+  /// - Returns: nil for invalid text, and for the day-of-year forms (`Jn` and `n`), which no time zone uses.
   init?(_ text: String) {
     let parts = text.split(separator: ",")
     // Zone names are letters, or any text in angle brackets. Offsets are positive west of Greenwich.

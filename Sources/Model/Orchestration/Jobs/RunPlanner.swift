@@ -3,7 +3,7 @@ import ClusterModel
 /// Plans a service's runs (tasks that start at most once): it creates the scheduled ones, and cleans up those that have
 /// ended. A run that a node may have started is never replaced. The planner has no I/O and no clock.
 struct RunPlanner {
-  /// How long a manually started run waits for a node. It must not start hours later, when the user has forgotten it.
+  /// How long a manually started run may wait for a node, so that a forgotten command cannot start hours later.
   static let placementLimit = Duration.seconds(15)
   /// How long a finished run with `isRemovedAfterwards` is kept, so that a client can read its result.
   static let removalDelay = Duration.seconds(60)
@@ -59,8 +59,8 @@ struct RunPlanner {
     guard let node = planner.node(of: task), !planner.hasToGo(task) else { return true }
     if let deadline = node.drainDeadline, deadline > now { wake(at: deadline) }
     guard node.state == .down else { return false }
-    // The run may still be active on the unreachable node. The next run is sure not to overlap with it only after its
-    // timeout, which that node enforces.
+    // The run may still be active on the unreachable node. That node enforces the run's timeout, so the next run can
+    // start without overlap once the timeout has passed.
     let limit = run.timeout + task.spec.container.stopGrace
     return run.isAttached || run.timeout > .zero && hasPassed(limit, since: node.meta.updatedAt)
   }
@@ -76,8 +76,8 @@ struct RunPlanner {
       run.isJob = true
       run.scheduledAt = due
       if active.isEmpty { create(run) }
-      // Advance the schedule if a run was just created, or if an earlier scheduled run has not started on its node yet.
-      // That earlier run then counts for this scheduled time too.
+      // Advance the schedule if a run was just created. Also advance it if an earlier scheduled run is still waiting to
+      // start, because that run then stands in for the one that is due now.
       if active.allSatisfy({ $0.status.state <= .assigned && $0.run?.scheduledAt != nil }) {
         state.advance(by: schedule, now: now)
       }
@@ -91,8 +91,8 @@ struct RunPlanner {
     planner.tasks[task.id] = task
   }
 
-  /// Whether `duration` has passed since `start`. If not, schedules a wake-up. A start far in the future must have come
-  /// from a wrong clock, so the duration then counts as passed.
+  /// Whether `duration` has passed since `start`. If not, schedules a wake-up. Also returns true if `start` is more
+  /// than `duration` in the future, because such a time must have come from a wrong clock.
   private mutating func hasPassed(_ duration: Duration, since start: Timestamp) -> Bool {
     if start + duration <= now || start > now + duration { return true }
     wake(at: start + duration)

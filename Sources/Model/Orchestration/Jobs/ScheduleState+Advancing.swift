@@ -3,7 +3,7 @@ package import ClusterModel
 extension ScheduleState {
   private static let mostSpans = 8
 
-  /// Brings `nextRunAt` up to date with the service and the clock. A time that is due stays due.
+  /// Updates `nextRunAt` after a change of the service or the clock. A run that is already due is not skipped.
   package mutating func follow(_ service: ClusterService, now: Timestamp) {
     guard let schedule = service.spec.schedule else {
       self = ScheduleState()
@@ -22,17 +22,17 @@ extension ScheduleState {
       nextRunAt = firstUnused(of: timetable, after: now)
       return
     }
-    // The clock jumped ahead and has been corrected, so a time before the planned one may still be unused.
+    // If the clock jumped ahead and was then corrected, `nextRunAt` is too late. Use the next time that has not run.
     if now >= since, let next = timetable.next(after: now), next < planned, span(of: next) == nil { nextRunAt = next }
   }
 
-  /// Marks the due time as used, and skips any other times that were missed.
+  /// Records that the due run has happened, and sets `nextRunAt` to the next future time. Missed runs are skipped.
   mutating func advance(by schedule: JobSchedule, now: Timestamp) {
     guard let due = nextRunAt else { return }
     used.insert(due...due, at: used.firstIndex { $0.lowerBound > due } ?? used.count)
     let gaps = zip(used, used.dropFirst()).map { $1.lowerBound - $0.upperBound }
-    // To bound the list, merge the two closest spans. Keep wide gaps: a clock may have jumped over them, so the
-    // scheduled times in them may not have run yet.
+    // Limit the size of `used` by merging its two closest time ranges. A merged gap counts as already run, so wide gaps
+    // are preserved: the clock may have jumped over them, and their scheduled runs may still be to come.
     if used.count > Self.mostSpans, let index = gaps.min().flatMap(gaps.firstIndex) {
       let later = used.remove(at: index + 1)
       used[index] = used[index].lowerBound...max(used[index].upperBound, later.upperBound)

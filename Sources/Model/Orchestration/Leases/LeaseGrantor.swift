@@ -1,11 +1,11 @@
 package import ClusterModel
 
-/// Grants the lease of one standby group to its primary. See docs/design/failover.md.
+/// Grants a standby group's lease to the group's primary node. See docs/design/failover.md.
 ///
-/// There are two grantors, the leader and the standby's node, and a grant from either is enough. A grantor grants only
-/// to the current epoch's primary, and only while no promotion is committed.
+/// Two nodes each run a grantor: the Raft leader and the standby node. A grant from either is enough. A grantor grants
+/// only to the current epoch's primary, and stops granting once a promotion of the standby is committed.
 ///
-/// The state is kept in memory: on the leader for one term, and on the standby's node until its daemon restarts. All
+/// The state is kept in memory: on the leader for one term, and on the standby node until its daemon restarts. All
 /// times count from the start of that term or daemon.
 package struct LeaseGrantor: Sendable {
   package enum Role: Hashable, Sendable {
@@ -21,8 +21,8 @@ package struct LeaseGrantor: Sendable {
 
   package init(_ role: Role) { self.role = role }
 
-  /// - Parameter terms: the group's lease terms. The leader must read them after a read barrier that began after the
-  ///   request arrived.
+  /// - Parameter terms: the group's current lease settings. To rule out stale settings, the leader must read them after
+  ///   a Raft read barrier that began after this request arrived.
   package mutating func answer(_ node: NodeID, epoch: UInt64, terms: LeaseTerms, now: Duration) -> LeaseAnswer {
     if epoch < terms.epoch { return .superseded }
     guard epoch == terms.epoch, node == terms.primary else { return .refused }
@@ -33,7 +33,7 @@ package struct LeaseGrantor: Sendable {
     return .granted
   }
 
-  /// On the leader, processes a report from the standby's grantor. Call it repeatedly while the primary is down.
+  /// Lets the leader track how long the standby node has heard the primary. Call repeatedly while the primary is down.
   package mutating func observe(_ standby: GrantorStatus, connectedFor: Duration, now: Duration) -> Promotion.Standby {
     let isHeard = standby.hasHeardPrimary && standby.silence < LeaseTerms.renewalInterval * 3
     if !isHeard { missedAt = now }
@@ -41,9 +41,9 @@ package struct LeaseGrantor: Sendable {
     return Promotion.Standby(grantor: standby, connectedFor: connectedFor, hearsPrimaryFor: heardFor)
   }
 
-  /// - Parameter durable: the terms on disk, which the grantor would find after a restart.
+  /// - Parameter durable: the lease settings saved on disk, which the grantor would load after a restart.
   package func status(terms: LeaseTerms?, durable: LeaseTerms?, now: Duration) -> GrantorStatus {
-    // The previous grantor may have granted a lease just before this one started, so time zero counts as a grant.
+    // A lease may have been granted just before this restart or leader change, so assume a grant at time zero.
     let lastGrant = grantedAt ?? .zero
     let isDurable = terms?.promotion == durable?.promotion
     return GrantorStatus(

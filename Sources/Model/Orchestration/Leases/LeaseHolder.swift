@@ -3,19 +3,19 @@ package import ClusterModel
 /// Decides whether the primary of a standby group may run the tasks that use its data. See docs/design/failover.md.
 ///
 /// * With automatic failover, a task needs an unexpired lease both to start and to keep running.
-/// * With manual failover, a task starts after one grant, or if the daemon found a writer running. It then keeps
-///   running without a lease.
-/// * In both modes, the answer `superseded` stops the tasks.
+/// * With manual failover, tasks may start once any lease has been granted, or if a task that writes the data was
+///   already running when the daemon started. They keep running after the lease expires.
+/// * In both modes, the tasks stop if a lease request is answered with `superseded` (another node is now the primary).
 ///
 /// The state is kept in memory, and times are by the node's monotonic clock.
 package struct LeaseHolder: Sendable {
   package private(set) var terms: LeaseTerms
-  /// When the newest granted request was made. The fence is open for `LeaseTerms.duration` from then.
+  /// When the latest granted request was sent. Writers keep network access for `LeaseTerms.duration` from this time.
   package private(set) var leaseStart: Duration?
   private var grantedGeneration: UInt64?
   private var supersededAt: Duration?
   private var hasRunInThisBoot = false
-  /// The time from which running writers have needed a lease, as far as this holder is concerned.
+  /// When this holder began to require a lease: at its creation, or when automatic failover was turned on.
   private var enforcedSince: Duration
 
   package init(_ terms: LeaseTerms, now: Duration) {
@@ -31,13 +31,12 @@ package struct LeaseHolder: Sendable {
     terms = new
   }
 
-  /// Records that a writer from before this daemon started is still running. This proves that the machine has not
-  /// rebooted since that writer started.
+  /// Records that the daemon, on starting, found a running container that writes the data. The machine therefore has
+  /// not rebooted since that container was allowed to start.
   package mutating func adoptWriter() { hasRunInThisBoot = true }
 
-  /// Processes a grantor's answer.
-  /// - Parameter asked: the terms that applied at `askedAt`. That time must be no later than the sending of the
-  ///   request.
+  /// Processes the answer to a lease request.
+  /// - Parameter asked: the lease settings at `askedAt`, which must be no later than when the request was sent.
   package mutating func take(
     _ answer: LeaseAnswer, from role: LeaseGrantor.Role, asked: LeaseTerms, askedAt: Duration
   ) {
@@ -46,7 +45,7 @@ package struct LeaseHolder: Sendable {
     case .refused: break
     case .superseded: supersededAt = max(askedAt, supersededAt ?? askedAt)
     case .granted:
-      // A later grant from the leader cancels `superseded`: a cluster that was restored returns to an earlier epoch.
+      // A later grant from the leader overrides `superseded`, because restoring a cluster can undo a failover.
       if role == .leader, let supersededAt, supersededAt < askedAt { self.supersededAt = nil }
       leaseStart = max(askedAt, leaseStart ?? askedAt)
       if asked.generation == terms.generation { grantedGeneration = terms.generation }
@@ -59,20 +58,20 @@ package struct LeaseHolder: Sendable {
     return leaseStart.map { now < $0 + LeaseTerms.duration } ?? false
   }
 
-  /// Whether running writers must stop. A daemon that has just started does not know how much of the lease is left, so
-  /// it waits for one full lease duration. That is safe, because the kernel's fence still closes on time.
+  /// Whether running writers must stop. A restarted daemon does not know when the previous lease expires, so it allows
+  /// one full lease duration. That is safe, because the kernel still isolates the writers when the lease expires.
   package func mustStop(now: Duration) -> Bool {
     if isSuperseded { return true }
     return terms.isAutomatic && !mayStart(now: now) && now >= enforcedSince + LeaseTerms.duration
   }
 
-  /// Whether the writers are sure to be isolated by the time the current grantors' grants have expired.
+  /// Whether the kernel is sure to isolate the writers once the leases from the leader and the current standby expire.
   ///
-  /// That requires a grant under the current terms. Such a grant was requested after every grant from a former
-  /// standby's node, so it is the last to expire.
+  /// This requires a lease that was granted under the current settings. Such a lease was requested after any lease from
+  /// a former standby node, so it expires last.
   /// - Parameters:
-  ///   - durable: the terms that the node would find after a restart.
-  ///   - isArmed: whether every container that mounts the data has a fence.
+  ///   - durable: the lease settings that the node would load after a restart.
+  ///   - isArmed: whether every container that mounts the data has the kernel rule that isolates it.
   package func isFenced(durable: LeaseTerms?, isArmed: Bool) -> Bool {
     guard terms.isAutomatic, isArmed else { return false }
     guard durable?.generation == terms.generation else { return false }

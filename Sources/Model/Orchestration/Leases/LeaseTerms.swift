@@ -2,9 +2,9 @@ package import ClusterModel
 
 /// The fields of a standby group that its lease depends on.
 package struct LeaseTerms: Hashable, Sendable {
-  /// How long a grant lasts, from when the holder asked.
+  /// How long a lease lasts, measured from when the primary sent its request.
   package static let duration = Duration.seconds(12)
-  /// How long a grantor counts a grant as valid. The margin allows for clocks whose rates differ by 8 %.
+  /// How long the granting node treats a lease as valid. The extra second allows for clock rates that differ by 8 %.
   package static let grantorDuration = Duration.seconds(13)
   package static let renewalInterval = Duration.seconds(2)
 
@@ -13,7 +13,7 @@ package struct LeaseTerms: Hashable, Sendable {
   package var primary: NodeID
   package var standby: NodeID?
   package var isAutomatic: Bool
-  /// The committed intent to promote the standby.
+  /// The failover operation that is promoting the standby, if one has been committed.
   package var promotion: OperationID?
 
   package init(

@@ -2,9 +2,9 @@ package import ClusterModel
 
 /// Decides when a standby may replace its primary. It keeps no state, so any leader can take the next step.
 ///
-/// 1. `obstacle` says whether an automatic failover may begin. The leader then commits the intent to promote.
-/// 2. `step` waits until both grantors have stopped granting for that intent, and their last grants have expired.
-/// 3. A fenced primary is cut off by then, and the standby copy becomes the data. See docs/design/failover.md.
+/// 1. `obstacle` says whether an automatic failover may begin. The leader then commits the decision to promote.
+/// 2. `step` waits until the leader and the standby node have stopped granting leases, and all leases have expired.
+/// 3. The expiry cuts off a fenced primary, so the standby copy can become the live data. See docs/design/failover.md.
 package enum Promotion {
   /// The copy on the standby's node.
   package struct Replica: Hashable, Sendable {
@@ -73,8 +73,8 @@ package enum Promotion {
     return mayPrimaryReturn(leader: leader, standby: standby) ? .primaryMayReturn : nil
   }
 
-  /// Whether the primary should be given more time to return. A failover loses writes, so the leader waits unless the
-  /// standby's node stayed up while the primary alone failed.
+  /// Whether to give the primary more time to return, because a failover loses writes. The leader fails over promptly
+  /// only if the standby node stayed up and the primary alone failed.
   private static func mayPrimaryReturn(leader: GrantorStatus, standby: Standby) -> Bool {
     if leader.remaining > .zero { return true }
     let grantor = standby.grantor
@@ -82,8 +82,8 @@ package enum Promotion {
     let waited = min(standby.connectedFor, leader.silence)
     // A primary that returns may reach its standby before it reaches a manager.
     if let heard = standby.hearsPrimaryFor { return min(waited, heard) < reconnectTime }
-    // The extra lease duration allows for an election: if the primary was also the leader, the standby's node could
-    // open its session only some time after the primary fell silent.
+    // Check whether the standby node was disconnected too. Allow one lease duration for an election: if the primary was
+    // also the leader, even a healthy standby node reconnects only after a new leader is elected.
     let wasStandbyAway = grantor.silence > standby.connectedFor + LeaseTerms.duration
     return wasStandbyAway && waited < reconnectTime
   }
@@ -91,7 +91,7 @@ package enum Promotion {
   /// The next step of a promotion whose intent was committed.
   package static func step(of promotion: OperationID, leader: GrantorStatus, standby: GrantorStatus) -> Step {
     guard leader.revokedFor == promotion else { return .abandon }
-    // The operation ids must match: a node that still reports an earlier, cancelled promotion will soon grant leases.
+    // Compare the ids: if the standby node stopped granting for an older, cancelled promotion, it will soon resume.
     guard standby.revokedFor == promotion else { return .wait(.milliseconds(200)) }
     let remaining = max(leader.remaining, standby.remaining)
     return remaining > .zero ? .wait(min(remaining, .seconds(1))) : .promote

@@ -1,10 +1,9 @@
 package import ClusterModel
 
-/// The conclusions that rollouts and deploys draw from a task's failures.
 extension ClusterTask {
-  /// Whether further restarts are unlikely to help. Many programs exit a few times while their database starts, so a
-  /// container that does start gets about 15 seconds of restarts. A container that cannot be started at all gets one
-  /// more attempt.
+  /// Whether the task has failed so often that further restarts are unlikely to help. A container that starts and then
+  /// exits is allowed about 15 seconds of restarts, because many programs exit until their database is up. A container
+  /// that cannot start at all is allowed only one retry.
   package var keepsFailing: Bool {
     guard status.state == .waiting, !status.isStopped, status.lastExit?.isOwnFault == true else { return false }
     if couldNotStart { return status.attempt >= 2 }

@@ -1,8 +1,8 @@
 package import ClusterModel
 
 extension ClusterTask {
-  /// Whether the scheduler has assigned the task to a node, whose worker may therefore know of it. `nodeID` alone does
-  /// not show this, because a global service's task has a node even while it is pending.
+  /// Whether the scheduler has assigned the task to a node, so that the node's worker may know about the task. A
+  /// non-nil `nodeID` is not enough, because a global service's task has a node id even while it is pending.
   package var isPlaced: Bool { nodeID != nil && status.state != .pending }
 
   /// Whether the restart policy allows no further attempt. The task keeps its slot, and is not replaced.

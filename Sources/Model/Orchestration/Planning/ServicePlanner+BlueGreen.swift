@@ -1,15 +1,15 @@
 import ClusterModel
 
-/// Blue-green rollouts run two sets of tasks side by side. The old set serves until the rollout is promoted, and the
-/// new set from then on. A task that runs without traffic is idle (`ClusterTask.isStandby`).
+/// A blue-green rollout runs an old and a new set of tasks side by side. The old set gets the traffic until the rollout
+/// is promoted, and the new set afterwards. A task without traffic is called idle (`ClusterTask.isStandby`).
 ///
-/// Before the promotion each slot has one task of each set, and both are replaced as usual if they are lost. Afterwards
-/// the remaining old tasks stay idle for a while, so that a rollback only has to switch the ports.
+/// Before the promotion, each slot has one old and one new task, and either is replaced as usual if it is lost. After
+/// the promotion, the old tasks stay idle for a while, so that a rollback only has to switch the traffic back.
 extension ServicePlanner {
   /// The rollout that is under way, if it is blue-green.
   var blueGreen: Rollout? { service.isRolling ? service.rollout.flatMap { $0.isBlueGreen ? $0 : nil } : nil }
 
-  /// Stages the rollout once all new tasks have proved themselves, and completes it once the old tasks are gone.
+  /// Marks the rollout as ready for promotion once all new tasks are stable, and as complete once the old tasks end.
   mutating func advance(_ rollout: Rollout, of slots: [Slot]) {
     switch rollout.state {
     case .running where slots.allSatisfy({ isStaged($0, rollout) }):
@@ -29,7 +29,7 @@ extension ServicePlanner {
       setAside(
         former, rollout, hasSuccessor: current(slot).contains { $0.revision == rollout.to && $0.status.isServing })
     } else {
-      // These tasks were idle for an earlier rollout, which this one has replaced.
+      // Stop the idle tasks that an earlier blue-green rollout left behind.
       for task in former where task.isStandby { retire(task, as: .shutdown) }
       if let new = current(slot).first(where: { $0.revision == rollout.to && !$0.isStandby }) {
         fill(Slot(slot.key, of: members(of: slot).filter { $0.revision == rollout.to }), from: newTemplate)
@@ -46,22 +46,22 @@ extension ServicePlanner {
     }
   }
 
-  /// Whether a new task from this template starts idle, outside the published ports.
+  /// Whether a task created from this template starts idle, receiving no traffic from the published ports.
   func standsBy(_ template: Template, in slot: Slot) -> Bool {
     guard let rollout = blueGreen, rollout.state != .promoted, template.number == rollout.to else { return false }
     return !members(of: slot).contains { $0.revision == rollout.to && !$0.isStandby && !$0.status.state.isTerminal }
   }
 
-  /// Gives the slot's idle tasks their traffic once the rollout allows it, and retires those that no rollout needs.
+  /// Routes traffic to the slot's new task after a blue-green promotion, and cleans up leftover idle tasks.
   mutating func lead(_ slot: Slot) {
     let rollout = blueGreen
     for task in current(slot) {
       if let rollout {
-        // Change nothing before the promotion. That way, a task of the target revision that is already serving (because
-        // the rollout returns to its revision) never becomes idle.
+        // Only switch traffic on here, never off. If the rollout returns to an earlier revision, a task of that
+        // revision may already be serving before the promotion, and must keep serving.
         if task.revision == rollout.to, rollout.state == .promoted { stand(task, by: false) }
       } else if task.isStandby {
-        // Without a blue-green rollout no task stays idle: it serves if it has the current revision, or else stops.
+        // No blue-green rollout is active, so an idle task gets traffic if it is up to date, and is stopped otherwise.
         if task.revision == service.revision { stand(task, by: false) } else { retire(task, as: .shutdown) }
       }
     }
@@ -98,7 +98,7 @@ extension ServicePlanner {
   private mutating func stand(_ task: ClusterTask, by isStandby: Bool) {
     guard task.isStandby != isStandby, var task = tasks[task.id] else { return }
     task.isStandby = isStandby
-    // An old task that gets its traffic back has to prove itself again.
+    // An old task that gets traffic again must pass the rollout's monitoring period again.
     if !isStandby, task.revision != blueGreen?.to { task.provenAt = nil }
     tasks[task.id] = task
   }

@@ -1,8 +1,8 @@
 import ClusterModel
 
 extension ServicePlanner {
-  /// Plans one task on every eligible node. Each task has its node from the start, but the scheduler still checks that
-  /// it fits there.
+  /// Plans one task on every eligible node. Each task is created with its node already set, but the scheduler still
+  /// checks that the task fits on that node.
   mutating func planGlobal() {
     for task in tasks.values where task.slot != 0 { retire(task, as: .remove) }
     let byNode = Dictionary(grouping: tasks.values.filter { $0.slot == 0 }, by: \.nodeID)
@@ -13,7 +13,7 @@ extension ServicePlanner {
       }
     }
     var slots: [Slot] = []
-    // Tasks on nodes that only their old template allows. They keep serving until the rollout is over or promoted.
+    // Old tasks on nodes that the new constraints exclude. They keep serving until the rollout ends or is promoted.
     var moving: [ClusterTask] = []
     for (id, node) in nodes.nodes.sorted(by: { $0.key < $1.key }) {
       let members = byNode[id] ?? []
@@ -25,8 +25,8 @@ extension ServicePlanner {
         slots.append(Slot(0, on: id, members: members))
       }
     }
-    // The old tasks have no node to move to. The rollout pauses only if no node matches at all, because a node that
-    // matches but is drained may be back soon.
+    // Old tasks are running, but no node can take a new task. Pause the rollout only if no node matches the
+    // constraints; a matching node that is merely drained may be back soon.
     let isStranded = slots.isEmpty && moving.contains { $0.isMeantToRun }
     let noMatch = "no node matches its constraints"
     if isStranded, !nodes.nodes.values.contains(where: rules.match) { try? service.pauseRollout(because: noMatch) }

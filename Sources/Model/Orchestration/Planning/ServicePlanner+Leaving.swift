@@ -8,7 +8,7 @@ extension ServicePlanner {
     guard task.status.isUp, let node = node(of: task), rules(of: task).match(node) else { return false }
     let isDraining = node.availability == .drain
     if hasToGo(task) { return false }
-    // The task may still be running on the unreachable node. Keep it, in case the node returns before it is replaced.
+    // The task may still be running. Keep it, in case its node comes back before the replacement is up.
     if node.state == .down { return task.slot > 0 && task.revision == template.number && !service.isRolling }
     return task.revision == template.number
       ? isDraining && task.slot > 0 && !task.writesSharedVolume : isReplacedLast(by: template, others)
@@ -20,8 +20,8 @@ extension ServicePlanner {
     return node.drainDeadline.map { $0 <= now } ?? true
   }
 
-  /// Whether the task is up and can be relied on after this plan. It is false if the task's node is down, whatever the
-  /// last report said, and if a drain is about to stop the task.
+  /// Whether the task is up and will stay up. False if the task's node is down, even if the task was last reported as
+  /// running, or if a drain is about to stop the task.
   func isUp(_ task: ClusterTask) -> Bool {
     guard task.status.isUp, let node = node(of: task), node.state == .ready else { return false }
     return node.availability == .active || (task.slot > 0 && node.drainDeadline.map { $0 > now } ?? false)
@@ -31,7 +31,7 @@ extension ServicePlanner {
   /// has completed successfully, because the slot then has nothing left to serve.
   private func isSettled(_ successor: ClusterTask, after task: ClusterTask) -> Bool {
     if successor.revision != task.revision, tasks[successor.id]?.provenAt == nil { return false }
-    // After a blue-green promotion, the successor has the traffic only once its worker has confirmed that.
+    // After a blue-green promotion, wait for the worker to confirm that the successor receives traffic.
     let isThere = isUp(successor) && successor.status.isStandby == successor.isStandby
     return isThere || (successor.status.state == .complete && successor.revision != task.revision)
   }

@@ -3,7 +3,7 @@ import ClusterModel
 // Pre-pulling: a task that has to stop before its replacement starts keeps running until its node has the new image. A
 // mistyped tag or a slow registry therefore costs no downtime.
 extension ServicePlanner {
-  /// Asks for the new image where it is needed, and fails the rollout if a node cannot get it.
+  /// Asks the slots' nodes to pull the new image in advance, and fails the rollout if a pull fails.
   /// - Returns: the slots that may be replaced now.
   mutating func slotsWithImage(among slots: [Slot]) -> [Slot] {
     let request = imageRequest

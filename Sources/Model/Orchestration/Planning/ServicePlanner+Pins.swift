@@ -2,8 +2,8 @@ import ClusterModel
 
 // A slot whose data is on its node stays there, even when that node is down or draining.
 extension ServicePlanner {
-  /// The task's node as the planner treats it. For a task with data, a draining node counts as active, because the task
-  /// cannot move. For a task without data, a node that is shutting down counts as draining.
+  /// The task's node, with its availability adjusted for this task. A draining node counts as active if the task has
+  /// local data and so cannot move. A node that is about to reboot counts as draining if the task can move.
   func node(of task: ClusterTask) -> ClusterNode? {
     guard var node = task.nodeID.flatMap({ nodes[$0] }) else { return nil }
     if node.availability == .drain, hasData(task) {
@@ -16,8 +16,8 @@ extension ServicePlanner {
     return node
   }
 
-  /// Whether the task must stay on its node. That is so if a replacement elsewhere would have to wait or would lack the
-  /// task's data, or if the task waits for its node to reboot.
+  /// Whether the task must stay on its node: either the task has data there, without which a replacement would wait or
+  /// start empty, or the task is waiting for the node to reboot.
   func isHeldByData(_ task: ClusterTask) -> Bool {
     if task.isPinned { return true }
     guard let node = task.nodeID.flatMap({ nodes[$0] }) else { return false }
@@ -31,16 +31,16 @@ extension ServicePlanner {
       && hasAlternative(for: task)
   }
 
-  /// Whether the task waits for its node's reboot to end. A replacement would be unreachable for clients that use the
-  /// node's address, or would repeat the work of a container that must run only once.
+  /// Whether the task waits out a reboot of its node instead of moving. True if clients reach the task by the node's
+  /// address, or if the task must run only once.
   private func staysForReboot(_ task: ClusterTask) -> Bool {
     let isReachedAtNode = task.spec.network == .host || task.spec.ports.contains { !$0.isMesh }
     let runsOnce = service.spec.isSingleContainer && task.spec.restart.condition == .none
     return task.slot > 0 && (isReachedAtNode || runsOnce)
   }
 
-  /// Pins the existing slots to their current nodes when a service begins to pin its slots. The scheduler pins new
-  /// slots.
+  /// Ties the running replicas to their current nodes when a changed spec begins to require that. The scheduler does
+  /// the same for new replicas.
   mutating func pinSlots() {
     let placed = tasks.values.filter { $0.isMeantToRun && $0.slot > 0 && $0.isPlaced }
     guard service.spec.task.pinsSlots else {
@@ -51,9 +51,9 @@ extension ServicePlanner {
     guard service.spec.task.needsPins || !recordsPaths else { return }
     let settled = Set(placed.filter(\.needsPin).map(\.slot))
     for task in placed.sorted(by: { Self.isNewer($1, $0) }) where !settled.contains(task.slot) {
-      // If the new constraints exclude the task's node, a pin to that node keeps the replacement from starting. Pin
-      // such a slot only to protect data: if the old task has a writable bind mount, or has volumes while the spec sets
-      // `pin`. Without `pin`, any volume that the new spec still mounts already keeps the slot on its node.
+      // Pinning a slot to a node that the new constraints exclude would block the replacement task. Do so only to
+      // protect data: when the old task has a writable bind mount, or has volumes and the spec sets `pin`. Volumes need
+      // no pin otherwise, because a volume that the new spec still mounts keeps the slot on its node anyway.
       let isExcluded = task.nodeID.flatMap { nodes[$0] }.map(rules.match) == false
       if isExcluded, task.spec.writableBinds.isEmpty, task.volumes.isEmpty || !service.spec.task.pin { continue }
       service.pins[task.slot] = task.nodeID
@@ -62,8 +62,8 @@ extension ServicePlanner {
 }
 
 extension ClusterTask {
-  /// Whether the slot needs a stored pin. That includes slots whose paths have no records, which is the case while a
-  /// 0.2.0 manager is in the cluster.
+  /// Whether the service must record this replica's node in `pins`. This also applies to a replica whose bind mounts
+  /// have no data records, which are not created while the cluster has a 0.2.0 manager.
   var needsPin: Bool { slot > 0 && (spec.needsPins || spec.pinsSlots && paths.isEmpty) }
 
   /// Whether a task on another node would write to the same data.

@@ -11,7 +11,7 @@ extension ServicePlanner {
   static let longestDelay: Duration = .seconds(60)
   /// How long a task waits for its node's container runtime or a device, which may be starting, before it is moved.
   static let engineGrace: Duration = .seconds(30)
-  /// If a slot's tasks were created further apart than this, the backoff starts over.
+  /// The backoff for replacing a rejected task resets if the slot's last two tasks were created more than this apart.
   static let seriesGap: Duration = .seconds(180)
 
   /// Decides whether a task that is meant to run is kept or replaced. The worker restarts containers by itself, so a
@@ -19,8 +19,8 @@ extension ServicePlanner {
   /// it, or its node is lost or no longer allowed.
   func verdict(on task: ClusterTask, _ template: Template, history: [ClusterTask]) -> Verdict {
     if task.revision != template.number {
-      // A global service's outdated task is kept while its node is down: it cannot run elsewhere, and may still be
-      // serving. When the node returns, its worker stops the task before the replacement starts.
+      // Keep a global service's outdated task while its node is down, because the task cannot move and may still be
+      // serving. When the node returns, the worker stops the task before starting the replacement.
       let isAway = task.slot == 0 && task.isPlaced && task.nodeID.map { nodes[$0]?.state == .down } ?? false
       return isAway ? .keep : .replace(due: now)
     }
@@ -35,13 +35,13 @@ extension ServicePlanner {
     guard task.nodeID != nil, task.isPlaced else { return .keep }
     let rules = rules(of: task)
     guard let node = node(of: task), rules.allow(node) else { return .replace(due: now) }
-    // The task was placed before the leader knew for which platforms its image exists.
+    // The image does not support this node's platform, which the leader did not know when it placed the task.
     if node.lacksPlatform(of: task.spec.container), !task.hasRun, !task.isPinned { return .replace(due: now) }
     if isHeldByData(task) || service.appliedControl.isStopped { return .keep }
-    // If no other node is eligible, the task waits for its node. Its container may still be running, and a replacement
-    // would stop it for nothing.
+    // Replace a task on a down node only if another node is eligible. The container may still be running, and retiring
+    // the task would stop it with nothing to take its place.
     if node.state == .down, task.slot > 0, hasAlternative(for: task) { return .replace(due: now) }
-    // The node's record is written when its runtime's state or its devices change, so `updatedAt` dates the problem.
+    // A runtime failure or a lost device updates the node's record, so `updatedAt` is when the problem began.
     let hasLostDevice = task.status.state < .running && !node.hasHardware(for: task.spec.container)
     if isStuck(task) || hasLostDevice, task.slot > 0, hasAlternative(for: task) {
       return .replace(due: node.meta.updatedAt + Self.engineGrace)
@@ -49,8 +49,8 @@ extension ServicePlanner {
     return .keep
   }
 
-  /// Whether the task has no process and cannot get one, because its node's container runtime does not respond. The
-  /// worker cannot confirm a stop either, so nothing should wait for one.
+  /// Whether the task is not running and cannot start, because its node's container runtime does not respond. The
+  /// worker cannot confirm that such a task has stopped, so callers should not wait for that confirmation.
   func isStuck(_ task: ClusterTask) -> Bool {
     guard let node = task.nodeID.flatMap({ nodes[$0] }), node.state == .ready, !node.runtimeProblem.isEmpty else {
       return false
@@ -58,8 +58,8 @@ extension ServicePlanner {
     return task.isPlaced && task.status.state < .starting
   }
 
-  /// Whether a replacement for the task is worth creating. A task on a node that is down waits for that node if it
-  /// could run nowhere else.
+  /// Whether creating a replacement for the task makes sense. False if the task's node is down and the task cannot run
+  /// on any other node.
   func canMove(_ task: ClusterTask) -> Bool {
     guard let node = task.nodeID, !nodes.isUp(node) else { return true }
     return !isHeldByData(task) && hasAlternative(for: task)

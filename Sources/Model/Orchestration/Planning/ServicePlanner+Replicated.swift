@@ -9,8 +9,8 @@ extension ServicePlanner {
     let owned = bySlot.filter { $0.value.contains { $0.desiredState != .remove } }
     var kept = Set(owned.keys)
 
-    // A deploy places data only for slots 1 to `replicas`, but an earlier scale-down may have left higher slot numbers.
-    // When a service first gets data, replace each such slot with a lower one, once the rollout has stopped its task.
+    // A deploy assigns data only to slots 1 to `replicas`, but a scale-down may have left slots with higher numbers.
+    // When the service first mounts data, drop each such slot after its task stops, so that a lower number replaces it.
     for (slot, members) in owned where slot > replicas && service.spec.task.mountsData {
       guard !members.contains(where: { $0.isMeantToRun || $0.spec.mountsData || !$0.unpinnedData.isEmpty }) else {
         continue
@@ -22,7 +22,7 @@ extension ServicePlanner {
       // Among equally healthy slots, the one that has restarted most often is removed first.
       let order = owned.map { slot, members in (fitness: fitness(members), restarts: restarts(members), slot: slot) }
         .sorted { ($0.fitness, -$0.restarts, -$0.slot) < ($1.fitness, -$1.restarts, -$1.slot) }
-      // Data belongs to slot numbers, so a service with data always loses its highest slots.
+      // Each slot number has its own data, so a service with data always drops its highest-numbered slots.
       for slot in (mayHaveData ? kept.sorted(by: >) : order.map(\.slot)).prefix(kept.count - replicas) {
         kept.remove(slot)
         for task in bySlot[slot] ?? [] { retire(task, as: .remove) }

@@ -2,17 +2,16 @@ import ClusterModel
 
 /// Rolling and canary updates: moves a service's slots to its current revision, a few at a time.
 ///
-/// 1. A slot keeps its old revision until it gets its turn. It can lose its turn only before its new task exists: if
-///    the rollout pauses, or if the slot's node is lost.
-/// 2. A new task has proved itself if it is up after running for the policy's `monitor` time. If it fails or is not
-///    ready in time, it counts as one failure. Above `maxFailureRatio`, the policy's `failureAction` applies.
-/// 3. A slot is done when its new task has proved itself and its old task has stopped, or its failure is tolerated.
-/// 4. At most `parallelism` slots are replaced at a time, with `delay` between them. Slots that are not serving get
-///    their turn first.
-/// 5. A canary is staged when its share of the slots is done. The rollout completes when all slots are done.
+/// 1. A slot keeps its old revision until the rollout selects it (its turn). If the rollout pauses or the slot's node
+///    is lost before the new task is created, the slot has to be selected again.
+/// 2. A new task is proven if it is still up after the policy's `monitor` time. A task that fails or is not ready in
+///    time counts as one failure. If the failures exceed `maxFailureRatio`, the policy's `failureAction` applies.
+/// 3. A slot is done when its new task is proven and its old task has stopped, or when its failure is tolerated.
+/// 4. At most `parallelism` slots are replaced at a time, with `delay` between them. Slots that are down go first.
+/// 5. A canary waits for promotion once its share of the slots is done. The rollout completes when all slots are done.
 ///
-/// The planner keeps no state: a slot's progress follows from its tasks, and the rest is in the service's `Rollout`. So
-/// any leader can take the next step.
+/// The planner keeps no state, so any leader can take the next step. It derives each slot's progress from the slot's
+/// tasks and the service's `Rollout`.
 extension ServicePlanner {
   /// A slot of a replicated service, or a global service's tasks on one node.
   struct Slot {
@@ -47,8 +46,8 @@ extension ServicePlanner {
     case done
   }
 
-  /// Whether the rollout keeps the old task until the new task has proved itself. That is so under start-first. It is
-  /// also so if the new task already exists, having been created while the policy was still start-first.
+  /// Whether the old task keeps running until the new task has passed monitoring. True if the update order is
+  /// start-first, or if the new task was already created before the order changed to stop-first.
   func isReplacedLast(by template: Template, _ others: [ClusterTask]) -> Bool {
     guard service.isRolling else { return false }
     return isStartFirst(replacing: others)
@@ -66,8 +65,8 @@ extension ServicePlanner {
 
   private func isLeavingNode(_ task: ClusterTask) -> Bool { node(of: task)?.availability == .drain }
 
-  /// The template that the slot should run now. A slot keeps its old revision until its turn in the rollout. After that
-  /// it keeps the new revision, even if its task has to be replaced again.
+  /// The revision and spec that the slot should run now. A slot keeps the old revision until the rollout selects it.
+  /// From then on, all of the slot's tasks get the new revision, including later replacements.
   func template(for slot: Slot) -> Template {
     guard service.isRolling, let rollout = service.rollout, !turn.contains(slot.key) else { return newTemplate }
     // Tasks that a scale-down removed no longer belong to the slot.
@@ -79,30 +78,30 @@ extension ServicePlanner {
     if wanted.isEmpty, let last = ended.first, isTaken(last, by: rollout) { return newTemplate }
     // If an earlier rollout left two tasks in the slot, the task that is up determines the revision.
     let stays = wanted.first { isUp($0) && !isLeavingNode($0) }
-    // Under stop-first, an old task that is up keeps its revision until the rollout selects its slot. This holds even
-    // if the slot had a start-first replacement earlier, which has since gone.
+    // With stop-first order, a slot whose old task is up stays on the old revision until the rollout selects it. An
+    // ended new task, left from when the order was start-first, does not change that.
     if let stays, !isStartFirst(replacing: wanted) { return template(of: stays) }
-    // The slot has had its turn if this rollout created a task in it. Tasks from earlier rollouts do not count.
+    // If this rollout has already created a task in the slot, the slot stays on the new revision.
     if members.contains(where: { $0.revision == rollout.to && $0.meta.createdAt >= rollout.startedAt }) {
       return newTemplate
     }
     // If no task is meant to run, the most recently retired task determines the revision.
     let last = stays ?? wanted.first(where: isUp) ?? wanted.first ?? ended.first
     if let last { return template(of: last) }
-    // A new slot starts on the old revision and waits for its turn, because the new revision is unproven. The target of
-    // a rebalance or a rollback is known to work, so in those cases the slot starts on the target.
+    // A slot added during a rollout starts on the old revision, because the new revision is untested. A rebalance or a
+    // rollback moves to a revision that is known to work, so there the slot starts on the target revision.
     if rollout.isRebalance || rollout.kind == .rollback && !isHeld { return newTemplate }
     return service.template(of: rollout.from).map { Template(number: rollout.from, spec: $0) } ?? newTemplate
   }
 
-  /// The template of the task's revision. The task's own spec may still mount a relative path's former directory, so
-  /// it is used only if the service no longer keeps that revision.
+  /// The service's template for the task's revision. Falls back to the task's own spec if the service no longer has
+  /// that revision. The template is preferred, because the task's spec may mount a directory that has since moved.
   private func template(of task: ClusterTask) -> Template {
     Template(number: task.revision, spec: service.template(of: task.revision) ?? task.spec)
   }
 
-  /// Whether this rollout stopped the task because it was the slot's turn. The turn lapses if the rollout is no longer
-  /// running, or if the task's node was lost, since another slot then got the turn.
+  /// Whether this rollout stopped the task in order to update its slot, and that update should go on. False if the
+  /// rollout is no longer running, or if the task's node was lost, because the rollout then selected another slot.
   private func isTaken(_ task: ClusterTask, by rollout: Rollout) -> Bool {
     guard rollout.state == .running, task.supersededBy == rollout.to, let retiredAt = task.retiredAt else {
       return false
@@ -112,22 +111,22 @@ extension ServicePlanner {
 
   var newTemplate: Template { Template(number: service.revision, spec: service.spec.task) }
 
-  /// Takes one step of the rollout. It records which tasks have proved themselves or failed, and then pauses, rolls
-  /// back, stages or completes the rollout as needed. The slots to replace next are put into `turn`.
+  /// Takes one step of the rollout. Records which new tasks have succeeded or failed. Then pauses, rolls back or
+  /// completes the rollout, waits for a promotion, or puts the next slots to update into `turn`.
   mutating func advanceRollout(of slots: [Slot]) {
-    // Do not complete a held rollout that has no slots, or a slot added later would start on the new revision.
+    // A blocked rollout with no slots must not complete, or a slot added later would start on the new revision.
     guard service.isRolling, !(isHeld && slots.isEmpty) else { return }
     for slot in slots { prove(slot) }
     let revision = service.revision
     if service.rollout?.state == .running { countFailures(in: slots) }
     if let rollout = blueGreen { return advance(rollout, of: slots) }
-    // If a failure has just started a rollback, wait for the next plan: the rollback's template may allow other nodes.
+    // If a failure has just started a rollback, stop here: the old constraints may select different nodes than `slots`.
     guard let rollout = service.rollout, rollout.state == .running, service.revision == revision else { return }
     for slot in slots { withdraw(slot) }
     let share = rollout.share(of: slots.count)
-    // A global service does not wait for nodes that are down; they get the new revision when they return. It does wait
-    // in three cases: while a canary limits the number of slots; if the node went down during its turn, perhaps because
-    // of the new task; and if all nodes are down, so that the revision is untested.
+    // A global service's rollout skips nodes that are down, and updates them when they return. It waits for them only
+    // during a canary, if a node went down while being updated (perhaps because of the new task), or if all nodes are
+    // down, which leaves the revision untested.
     let present = share == nil ? slots.filter { !isAway($0) || isUnjudged($0, rollout) } : slots
     let counted = present.isEmpty ? slots : present
     let progress = counted.map { self.progress(of: $0, rollout) }
@@ -142,8 +141,8 @@ extension ServicePlanner {
     }
   }
 
-  /// Retires a new task that is still pending beside the old task, if the policy has since changed to stop-first.
-  /// Otherwise each task would wait for the other. The slot then waits for another turn.
+  /// Cancels a start-first replacement that is still pending after the update order has changed to stop-first.
+  /// Otherwise the old and the new task would wait for each other. The rollout selects the slot again later.
   private mutating func withdraw(_ slot: Slot) {
     let wanted = current(slot)
     let new = wanted.filter { $0.revision == service.revision }
@@ -154,7 +153,7 @@ extension ServicePlanner {
     if isServed, !isStartFirst(replacing: wanted) { for task in new { retire(task, as: .shutdown) } }
   }
 
-  /// Stages a canary once its whole share of the slots is done.
+  /// Marks a canary rollout as ready for promotion once `share` slots have been updated.
   private mutating func stage(_ rollout: Rollout, _ done: Int, of total: Int, share: Int) {
     if done < share { return }
     service.rollout?.state = .staged
@@ -162,9 +161,8 @@ extension ServicePlanner {
   }
 
   mutating func complete() {
-    // This same plan may be retiring an old task, because its slot or node is going away. Complete the rollout only
-    // after that is stored. Otherwise the slot could come back with its old task, and no rollout would replace it
-    // gracefully.
+    // If this plan retires an old task (its slot or node is being removed), complete the rollout in a later plan.
+    // Should that retirement not get stored, the old task could survive with no rollout left to replace it gracefully.
     let isLettingGo = before.values.contains {
       $0.isMeantToRun && $0.revision != service.revision && tasks[$0.id]?.desiredState != .running
     }
@@ -206,7 +204,7 @@ extension ServicePlanner {
       last = task
     }
     let policy = service.rolloutPolicy
-    // Deferred, so that the log lines end up on the rollback if `failRollout` starts one.
+    // Attach the failed task's log lines last, because `failRollout` may replace the rollout with a rollback.
     defer { if let last { service.rollout?.lastLines = last.lastLines } }
     guard let last, let rollout = service.rollout,
       Double(rollout.failures) > policy.maxFailureRatio * Double(slots.count)
@@ -233,9 +231,8 @@ extension ServicePlanner {
     service.rollout?.isPausedByFailure = true
   }
 
-  /// Whether the task should be replaced to give its slot another try, because it failed before the rollout was resumed
-  /// and is still not up. The replacement is monitored from its start. A global service's task is retried only once its
-  /// node is up.
+  /// Whether to replace a task that failed before the user resumed the rollout and is still not up. The replacement
+  /// gets a fresh monitoring period. A global service's task is replaced only while its node is up.
   func isTriedAgain(_ task: ClusterTask) -> Bool {
     guard service.isRolling, let rollout = service.rollout, rollout.state == .running, task.provenAt == nil,
       !task.status.isUp
@@ -244,8 +241,8 @@ extension ServicePlanner {
       && (task.slot > 0 || task.nodeID.map(nodes.isUp) == true)
   }
 
-  /// Whether the task was rejected for its node's platform, and an eligible node has a platform that has not rejected
-  /// the image yet.
+  /// Whether the task was rejected because its image does not support the node's platform, and an eligible node has
+  /// another platform that has not been tried yet.
   private func mayRunElsewhere(_ task: ClusterTask) -> Bool {
     guard task.status.state == .rejected, task.slot > 0, !isHeldByData(task) else { return false }
     let refusing = tasks.values.filter { $0.status.state == .rejected && $0.revision == task.revision }
@@ -262,13 +259,12 @@ extension ServicePlanner {
       return false
     }
     if service.spec.stack != nil, task.imageCheck != nil || task.spec.liveness?.waitsForFirstSuccess == true {
-      // A Compose health check has its own timings, so the task is late only once it is unhealthy. If no old task is
-      // left, do not pause: that would protect nothing, and would fail the deploy of a database that is still importing
-      // data.
+      // A Compose health check has its own timings, so the task is late only once it is unhealthy. Even then, do not
+      // pause the rollout if no old task is left to protect: the new task may be a database that is importing data.
       let hasFallback = tasks.values.contains { $0.isMeantToRun && $0.revision != task.revision }
       return task.status.health?.state == .unhealthy && (hasFallback || service.rolloutPolicy.failureAction != .pause)
     }
-    // Without a readiness check, a running task can be unready only if it has just exited, so wait for its next report.
+    // A running task with no readiness check is unready only when it has just exited. Wait for the next status report.
     guard let check = task.readinessCheck else { return false }
     let due = task.ranFrom + max(service.rolloutPolicy.monitor, check.patience)
     if due > now { wakeAt = min(wakeAt ?? due, due) }
@@ -279,21 +275,21 @@ extension ServicePlanner {
     let wanted = current(slot)
     // There can be two new tasks while one of them moves off its node.
     let new = wanted.filter { $0.revision == rollout.to }
-    // The slot is between two tasks: its turn has come, and the new task is created once the old task has stopped.
+    // The slot's update has begun, but the new task is not created until the old task has stopped.
     if wanted.isEmpty || (new.isEmpty && !isAway(slot)), template(for: slot).number == rollout.to { return .underWay }
     // An idle task of an earlier blue-green rollout gets no traffic and is about to stop, so it does not count as up.
     if new.isEmpty { return .waiting(isUp: wanted.contains { isUp($0) && !$0.isStandby && $0.status.isServing }) }
     // A tolerated failure must not block the other slots.
     if new.contains(where: { rollout.toleratedTasks.contains($0.id) }) { return .done }
-    // The slot is done only once its old task has stopped, because the next slot's new task may need those resources.
+    // Wait for the old task to stop, because the next slot's new task may need the CPU, memory or ports that it holds.
     let isAlone = members(of: slot).allSatisfy {
       $0.revision == rollout.to || $0.status.state.isTerminal || isStuck($0)
     }
     return new.contains { $0.provenAt != nil } && isAlone ? .done : .underWay
   }
 
-  /// Whether the slot's replacement is under way and its outcome is still unknown. False if its task was already
-  /// counted as failed before the rollout was resumed, so that such a slot does not block the rollout.
+  /// Whether the slot is being updated and the outcome is still unknown. False if the slot's task has already been
+  /// counted as failed, so that the slot does not block a resumed rollout.
   private func isUnjudged(_ slot: Slot, _ rollout: Rollout) -> Bool {
     progress(of: slot, rollout) == .underWay && !current(slot).contains { rollout.failedTasks.contains($0.id) }
   }
@@ -301,11 +297,10 @@ extension ServicePlanner {
   /// Whether the slot belongs to a global service, on a node that is down.
   private func isAway(_ slot: Slot) -> Bool { slot.key.node.map { !nodes.isUp($0) } ?? false }
 
-  /// Whether the slot has nowhere to run. That is so for a global service's slot on a down node, and for a slot whose
-  /// wanted tasks are all pending (tasks on down nodes are ignored). Such a slot is updated last, because its new task
-  /// would probably be pending too and hold up the rollout.
-  /// The result is false if the slot's last task was stopped for a change of revision. A rollout caused that outage, so
-  /// the slot is updated first.
+  /// Whether no node can run the slot: the slot is a global service's on a down node, or all its tasks are pending (not
+  /// counting tasks on down nodes). Such a slot is updated last, because its new task would probably stay pending too
+  /// and block the rollout.
+  /// Returns false for a pending slot whose previous task was stopped by a rollout, so that this outage is fixed first.
   private func isWithoutPlace(_ slot: Slot) -> Bool {
     if isAway(slot) { return true }
     let wanted = current(slot).filter { $0.nodeID.map(nodes.isUp) ?? true }
@@ -313,8 +308,8 @@ extension ServicePlanner {
     return !wanted.isEmpty && wanted.allSatisfy { $0.status.state == .pending } && (last?.supersededBy ?? 0) == 0
   }
 
-  /// Gives the next waiting slots their turn, within the policy's parallelism and delay.
-  /// - Parameter most: the maximum number of slots to begin. For a canary, it is what remains of its current share.
+  /// Selects the next slots to update, respecting the policy's parallelism and delay.
+  /// - Parameter most: the maximum number of slots to select. A canary passes the number that it may still update.
   private mutating func begin(_ slots: some Sequence<(Slot, Progress)>, atOnce: Int, most: Int) {
     let room = min(atOnce - slots.filter { $0.1 == .underWay }.count, most)
     if room <= 0 || isHeld { return }

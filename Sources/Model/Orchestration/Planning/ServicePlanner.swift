@@ -14,7 +14,7 @@ package struct ServicePlanner {
 
   var service: ClusterService
   let nodes: NodeDirectory
-  /// The placement rules of the template that the service had when the plan began.
+  /// The service's placement constraints as they were when planning began.
   let rules: PlacementRules
   let now: Timestamp
   let newID: () -> TaskID
@@ -23,9 +23,9 @@ package struct ServicePlanner {
   var wakeAt: Timestamp?
   /// Whether the rollout must not begin further slots, because the service is stopped or is waiting for a dependency.
   var isHeld = false
-  /// Tasks that stay on a draining or rebooting node, because a task in their network namespace has data there.
+  /// Tasks that cannot leave a draining or rebooting node, because their network namespace has a stateful task.
   var staying: [TaskID] = []
-  /// The slots that get their turn in this plan, and so move to the service's current revision.
+  /// The slots that this plan selects for updating to the service's current revision.
   var turn: Set<Slot.Key> = []
   private let serviceBefore: ClusterService
 
@@ -66,7 +66,7 @@ package struct ServicePlanner {
       }
     }
     planner.applyControl()
-    // Call this again, because this plan may have paused the rollout, and a user may resume it before the next plan.
+    // Cancel the image pulls now if this plan paused the rollout, because a user may resume it before the next plan.
     planner.withdrawImageRequests()
     return planner.result()
   }
@@ -79,9 +79,9 @@ package struct ServicePlanner {
     service.rollout?.endedAt = now
   }
 
-  /// Clamps stored times that are in the future to `now`. Such times come from another leader's fast clock, or from
-  /// this clock before it was set back, and timeouts that count from them could last for hours. An event that preceded
-  /// the rollout's start still precedes it afterwards.
+  /// Clamps stored times that are in the future to `now`, so that timeouts measured from them do not last for hours.
+  /// Such times appear if a previous leader's clock was fast, or if this clock was set back. A time that was earlier
+  /// than the rollout's start stays earlier.
   mutating func bringBackWhatIsAhead() {
     let begun = service.rollout?.startedAt ?? .epoch
     func isAhead(_ moment: Timestamp?) -> Bool { moment.map { $0 > now } ?? false }
@@ -91,8 +91,8 @@ package struct ServicePlanner {
       if let retiredAt = task.retiredAt, isAhead(retiredAt) {
         tasks[id]?.retiredAt = retiredAt < begun ? now + .nanoseconds(-1) : now
       }
-      // `createdAt` cannot be clamped, because the store sets it. Instead, delete an ended task from before the
-      // rollout, whose future creation time would make it look like a task of this rollout.
+      // Only the store can set `createdAt`. An ended task that predates the rollout but has a future `createdAt` would
+      // be mistaken for one of this rollout's tasks, so delete the task instead.
       let isMistakable =
         isAhead(task.meta.createdAt) && task.meta.createdAt < begun && task.revision == service.revision
       if isMistakable, !task.isMeantToRun, task.status.state.isTerminal { tasks[id] = nil }
@@ -129,8 +129,8 @@ package struct ServicePlanner {
     }
     let leaving = wanted.filter { mayStayForNow($0, template, beside: wanted) }
     let staying = wanted.filter { !mayStayForNow($0, template, beside: wanted) }
-    // Two tasks may be waiting for the successor: a new task that is leaving its node, and an old task that the rollout
-    // replaces. The old task must not be stopped in favour of a task that is itself leaving.
+    // Both an outdated task and a new task on a draining node may be waiting to be replaced. Only a new task that is
+    // staying counts as their successor, so that the outdated task never hands over to a task that is about to stop.
     let newest = leaving.first { $0.revision == template.number }
     let outdated = leaving.first { $0.revision != template.number }
     let successor = staying.first.flatMap { $0.revision == template.number ? $0 : nil }

@@ -9,7 +9,7 @@ package struct Agenda {
   private var placement = true
   private var wakes: [ServiceID: Timestamp] = [:]
   private var placementWake: Timestamp?
-  /// Whether a node was seen draining, rebooting or down. If so, a task that comes up may let its predecessor stop.
+  /// Whether any node has been draining, rebooting or down. If so, a task coming up may allow an older task to stop.
   private var isMoving = false
   /// The services with a rollout under way. They are planned again whenever one of their tasks makes progress.
   private var rolling: Set<ServiceID> = []
@@ -53,8 +53,8 @@ package struct Agenda {
         services.insert(new.id)
         services.formUnion(waiting)
       }
-      // A pending task may be waiting for one of this service's tasks to release data. Run the scheduler again, because
-      // the new revision may mount that data after all.
+      // Run the scheduler after a revision change. A pending task may be waiting for this service to stop using some
+      // data, and the new revision may change whether the service still mounts that data.
       if let old, old.revision != new.revision { placement = true }
       if let old, old.pins.contains(where: { new.pins[$0.key] != $0.value }) { placement = true }
       if new.mayWaitForOthers || new.deleting { waiting.insert(new.id) } else { waiting.remove(new.id) }
@@ -87,7 +87,7 @@ package struct Agenda {
     if old == nil, task.run != nil { services.insert(task.serviceID) }
     if ended { placement = true }
     if let new, old == nil, new.status.state == .pending { placement = true }
-    // The task reveals its image's `VOLUME` paths, so another slot may no longer be tied to an anonymous volume.
+    // The image's `VOLUME` paths are now known. A pending slot may turn out not to need its old anonymous volume.
     if task.status.hasMountedVolumes, old?.status.hasMountedVolumes == false, !(task.volumes + task.paths).isEmpty {
       placement = true
     }
@@ -115,8 +115,8 @@ package struct Agenda {
 }
 
 extension ClusterService {
-  /// Whether the service was stopped before its first start. An example is a service that was stored only so that a
-  /// one-off command could run.
+  /// Whether the service was stopped before its first start, such as a service that exists only to run a one-off
+  /// command.
   package var isDormant: Bool { waitsToStart && control.isStopped }
   package var mayWaitForOthers: Bool {
     waitsToStart || awaitsJobs || isUpdatingAfterJobs || isUpdatingInOrder || control != appliedControl
@@ -168,7 +168,7 @@ extension ClusterTask {
     ]
   }
 
-  /// The facts about this task that other services depend on, if they have to start after this task's service.
+  /// The parts of the task's state that dependent services wait for.
   fileprivate var standing: [Bool] {
     [isMeantToRun, hasStarted, hasRun, status.state == .complete, status.follows(control)]
   }

@@ -115,14 +115,14 @@ package struct Reconciler {
     _ budget: inout TransactionBudget
   ) throws -> Bool {
     if plan.isEmpty { return true }
-    // Write the service first, so that no task change is stored without the rollout step that caused it. Write a new
-    // run together with the service, so that a job's scheduled time is never marked as used without its run.
+    // The budget may run out, so write the service before its tasks: no task may change without the rollout step that
+    // caused the change. Write a job's new run along with the service, which records that the run was started.
     let newRun = plan.puts.first { $0.run != nil && $0.meta.version == 0 }
     guard budget.take(newRun, volumes: [], service: plan.service) else { return false }
     if let changed = plan.service { try transaction.put(changed) }
     if let newRun { try transaction.put(newRun) }
     for task in plan.removals {
-      // A run that the new run replaces is removed in the same transaction, even beyond the budget.
+      // Remove a replaced run in the same transaction that creates its replacement, even if the budget is used up.
       guard budget.takeRemoval() || newRun != nil && task.run != nil else { return false }
       try transaction.remove(task)
     }

@@ -6,15 +6,15 @@ struct NodeLoad {
     var port: PublishedPort
     /// The display name of the task that holds the port.
     var holder: String
-    /// The service whose other tasks may share the port, because the node balances connections among them. Nil with
-    /// host networking, where the container itself binds the port.
+    /// The service whose tasks may all publish this port, since the node balances connections among them. Nil with host
+    /// networking, where the container itself binds the port.
     var sharedBy: ServiceID?
   }
 
   let node: ClusterNode
   private(set) var reserved = Resources()
   private(set) var ports: [HeldPort] = []
-  /// The manager's API and Raft ports, if the node would yield them to a task.
+  /// The manager's API and Raft ports that it can give up, by moving to a fallback port, if a task publishes them.
   private var managerPorts: [OwnPort] = []
   /// The number of tasks that are meant to run, by service.
   private(set) var tasksByService: [ServiceID: Int] = [:]
@@ -67,17 +67,17 @@ struct NodeLoad {
     }
   }
 
-  /// Whether placing the task here would make the manager yield a port. Mesh ports are ignored, because they are opened
-  /// on every node wherever the task runs.
+  /// Whether the task publishes a port that this node's manager would have to give up. Routing-mesh ports are ignored,
+  /// because every node opens them regardless of where the task runs.
   func yieldsManagerPort(to task: ClusterTask) -> Bool {
     managerPorts.contains { $0.isWanted(by: task.spec.ports.filter { !$0.isMesh }) }
   }
 
   mutating func addFailure(of service: ServiceID) { failures[service, default: 0] += 1 }
 
-  /// Whether so many tasks have recently failed here that the node may be at fault. Such a node is the last choice for
-  /// this service. Each other service adds only one to the count, however many of its tasks failed, so that one broken
-  /// service cannot make the node look bad for all services.
+  /// Whether so many tasks have recently failed here that the node may be faulty, and should be the last choice for
+  /// `service`. Every failure of `service` counts, but each other service counts at most once. That way, one broken
+  /// service cannot make the node look faulty to all services.
   func isFailing(for service: ServiceID) -> Bool {
     let own = failures[service] ?? 0
     return own + failures.count - (own > 0 ? 1 : 0) >= Self.mostFailures
@@ -88,9 +88,9 @@ struct NodeLoad {
 struct ClusterLoad {
   typealias Preference = (drawbacks: Int, failing: Int, ofGroup: Int, ofService: Int, ofAll: Int, leaving: Int)
 
-  /// How long failures are remembered. For this long, a node on which many tasks failed is the last choice, and a
-  /// platform that rejected an image is not tried again. The rejection expires because an image variant for that
-  /// platform may have been pushed since.
+  /// How long failures affect scheduling. During this time, a node on which many tasks failed is the last choice, and
+  /// an image is not retried on a platform that it did not support. That ban has to expire, because the user may push
+  /// the image for the missing platform.
   static let failureMemory: Duration = .seconds(300)
 
   /// Identifies an image by the service revision that uses it.
@@ -110,7 +110,7 @@ struct ClusterLoad {
 
   private(set) var nodes: [NodeLoad]
   private var positions: [NodeID: Int] = [:]
-  /// For each slot, the position in `nodes` of its task that is meant to run.
+  /// The node (as an index into `nodes`) of each slot's current task.
   private var slots: [Slot: Int] = [:]
   /// The slots and nodes of the tasks that are meant to run, by service name.
   private var running: [String: [(slot: Int, node: NodeID)]] = [:]
@@ -157,12 +157,11 @@ struct ClusterLoad {
     running[task.serviceName, default: []].append((task.slot, nodes[position].node.id))
   }
 
-  /// Ranks the nodes at these positions for the task; lower is better. Two drawbacks weigh most: a manager on the node
-  /// would have to yield a port, or the node lacks optional devices.
+  /// Ranks the given nodes for the task; lower is better. The two most important criteria are whether the node's
+  /// manager would have to give up a port, and whether the node lacks optional devices.
   ///
-  /// The task's predecessor in its slot does not count as load, or an update would pile the tasks onto one node after
-  /// another. But the old and the new task run side by side for a while, so a tie goes to a node without the
-  /// predecessor.
+  /// The old task that this task replaces is not counted as load, or a rolling update would keep pushing tasks onto
+  /// other nodes. However, the two tasks overlap for a while, so ties go to a node that does not have the old task.
   func preferences(_ positions: [Int], for task: ClusterTask) -> [Preference] {
     let predecessor = slots[Slot(task)]
     let groups = groupLoads(for: task, leaving: predecessor)
@@ -182,8 +181,8 @@ struct ClusterLoad {
     return Array(zip(fitting, preferences(fitting, for: task)))
   }
 
-  /// For each node, the number of the service's tasks on all nodes with the same values of the `spread` labels. The
-  /// first label weighs most. Nil if the task has no spread preferences.
+  /// For each node, a score that counts the service's tasks in the node's group: the nodes that share its values of the
+  /// `spread` labels. Earlier labels take priority. Nil if the task has no spread preferences.
   private func groupLoads(for task: ClusterTask, leaving: Int?) -> [Int]? {
     if task.spec.placement.spread.isEmpty { return nil }
     var (loads, groups) = (nodes.map { _ in 0 }, nodes.map { _ in [String?]() })
@@ -199,7 +198,7 @@ struct ClusterLoad {
     return loads
   }
 
-  /// The nodes that run a task of the `networkOf` service, whose network namespace this task may join. If that service
+  /// The nodes on which the task can join the network namespace of the service named by `networkOf`. If that service
   /// has a task with the same slot number, only that task's node is returned.
   func networkOwners(for task: ClusterTask) -> Set<NodeID> {
     let all = running.first { $0.key.lowercased() == task.spec.networkOf.lowercased() }?.value ?? []

@@ -18,7 +18,7 @@ struct AvailabilityFilter: PlacementFilter {
   }
 }
 
-/// Excludes the nodes that have not reported their data since a restore, even if the backup lists them as ready.
+/// Excludes nodes that have not reported their data since the cluster was restored, even if they are stored as ready.
 struct AwaitedFilter: PlacementFilter {
   let nodes: Set<NodeID>
 
@@ -54,12 +54,12 @@ struct ResourceFilter: PlacementFilter {
   }
 }
 
-/// Requires that the node has fewer than `ClusterNode.mostTasks`.
+/// Requires that the node has fewer than `ClusterNode.mostTasks` tasks.
 struct TaskLimitFilter: PlacementFilter {
   func check(_ load: NodeLoad) -> Unfit? { load.taskCount >= ClusterNode.mostTasks ? .taskLimit : nil }
 }
 
-/// Requires that the task's host ports are free on the node, or are shared with its own service.
+/// Requires that each of the task's host ports is free on the node, or is used only by tasks of the same service.
 struct HostPortFilter: PlacementFilter {
   let ports: PortIndex
   /// Nil if the task cannot share its ports, as with host networking.
@@ -80,8 +80,8 @@ struct HostPortFilter: PlacementFilter {
   private func isShared(_ held: NodeLoad.HeldPort) -> Bool { sharedBy != nil && held.sharedBy == sharedBy }
 }
 
-/// Requires the task's feature level. An older worker would ignore the fields that it does not know, and start the
-/// container without them.
+/// Requires a node that is new enough for the features that the task uses. An older worker would ignore unknown fields,
+/// and start the container without those settings.
 struct FeatureLevelFilter: PlacementFilter {
   let level: FeatureLevel
 
@@ -90,7 +90,7 @@ struct FeatureLevelFilter: PlacementFilter {
   }
 }
 
-/// Requires a node in the cluster network. On a node's local bridge, the task would be in none of its networks.
+/// Requires a node that has joined the cluster network. Elsewhere, the task could not be attached to its networks.
 struct ClusterNetworkFilter: PlacementFilter {
   func check(_ load: NodeLoad) -> Unfit? { load.node.blocks.isEmpty ? .outsideNetwork : nil }
 }
@@ -102,7 +102,7 @@ struct NetworkOwnerFilter: PlacementFilter {
   func check(_ load: NodeLoad) -> Unfit? { nodes.contains(load.node.id) ? nil : .withoutNetworkOwner(service) }
 }
 
-/// Requires that the node has the container's devices, and that the image is not known to lack the node's platform.
+/// Requires that the node has the container's devices and, as far as is known, a platform that the image supports.
 struct HardwareFilter: PlacementFilter {
   let container: ContainerSpec
 

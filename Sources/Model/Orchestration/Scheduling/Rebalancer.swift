@@ -10,9 +10,9 @@ package enum Rebalancer {
   /// The maximum number of moves, so that a rebalance fits into one transaction. The next rebalance moves the rest.
   package static let mostMoves = 100
 
-  /// Chooses the moves, taking tasks from the fullest node first, so that no more tasks move than necessary.
-  /// - Parameter singleReplicas: also moves the only container of a Compose service, which may have data in its
-  ///   writable layer.
+  /// Chooses the tasks to move. It takes them from the most loaded node first, to minimize the number of moves.
+  /// - Parameter singleReplicas: whether to also move a Compose service's only container, which loses any data in the
+  ///   container's writable layer.
   package static func moves(
     services: [ClusterService], tasks: [ClusterTask], nodes: [ClusterNode], singleReplicas: Bool, now: Timestamp
   ) -> [Move] {
@@ -70,8 +70,8 @@ extension ClusterTask {
 }
 
 extension ClusterLoad {
-  /// The load that the task's node would have without the task. It is a list of task counts, in the order in which the
-  /// scheduler compares them.
+  /// The load on the task's node, not counting the task itself. The result is a list of task counts, most significant
+  /// first, for lexicographic comparison.
   fileprivate func crowding(at task: ClusterTask) -> [Int]? {
     task.nodeID.flatMap(position).flatMap { preferences([$0], for: task).first }.map(Self.crowding)
   }

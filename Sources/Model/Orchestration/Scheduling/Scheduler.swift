@@ -4,13 +4,13 @@ package import ClusterModel
 ///
 /// 1. A task whose data is on a node goes there, or waits (see `SlotData` and `DataGuard`).
 /// 2. Otherwise it goes to its preferred node, if it has one and that node passes every `PlacementFilter`.
-/// 3. Otherwise it goes to the best node that passes. Nodes are ranked by the number of the service's tasks in their
-///    spread group, then by the service's tasks on the node itself, then by all tasks on the node, then by id. Nodes on
-///    which tasks failed recently, or whose manager would have to yield a port, come last.
+/// 3. Otherwise it goes to the least loaded node that passes. Load is the service's task count in the node's spread
+///    group, then its task count on the node, then the node's total task count. The node id breaks ties. A node comes
+///    last if tasks failed there recently, or if its manager would have to give up a port.
 ///
 /// A task that fits nowhere stays pending, with the reason in its status message.
 package enum Scheduler {
-  /// A slot whose old task a rollout has stopped for this revision.
+  /// Identifies a slot whose old task was stopped by the rollout to `revision`.
   private struct Turn: Hashable {
     var service: ServiceID
     var slot: Int
@@ -23,8 +23,8 @@ package enum Scheduler {
   }
 
   /// Makes one scheduling pass over all tasks of the cluster.
-  /// - Returns: the tasks that were placed or have a new reason for waiting, the volume records to store with each, and
-  ///   the time at which to try again because a platform's rejection of an image expires.
+  /// - Returns: the changed tasks (placed, or pending for a new reason), the volume records to store with each task,
+  ///   and when to retry tasks whose image did not support a node's platform.
   package static func placement(
     of tasks: some Sequence<ClusterTask>, nodes: some Sequence<ClusterNode>,
     volumes: @autoclosure () -> VolumeBinder = VolumeBinder(), now: Timestamp
@@ -52,10 +52,10 @@ package enum Scheduler {
     let readers = Set(pending.lazy.filter(\.spec.onlyReadsPaths).map(\.id))
     let order = pending.sorted { left, right in
       let (isSuccessor, isOther) = (successors.contains(left.id), successors.contains(right.id))
-      // Tasks that join another task's network namespace go last, because that task has to be placed first.
+      // Place a task that joins another task's network namespace last, because the namespace's owner must come first.
       if left.spec.networkOf.isEmpty != right.spec.networkOf.isEmpty { return left.spec.networkOf.isEmpty }
       if isSuccessor != isOther { return isSuccessor }
-      // If no node fitted at the deploy, a path gets its node only when its writer is placed. Its readers then follow.
+      // Place writers of a host path before its readers: the writer may decide which node holds the path.
       if readers.contains(left.id) != readers.contains(right.id) { return readers.contains(right.id) }
       return isEarlier(left, right)
     }
@@ -85,12 +85,12 @@ package enum Scheduler {
     return load.candidates(for: task).sorted { $0.1 < $1.1 }.map { load.nodes[$0.0].node.id }
   }
 
-  /// The node on which the task's image was pulled in advance, at the request of the task's direct predecessor.
+  /// The node that pulled the task's image in advance, while it was still running the slot's previous task.
   private static func nodeWithImage(of task: ClusterTask, after retired: [ClusterTask]) -> NodeID? {
     guard let last = retired.min(by: ServicePlanner.isRetiredLater), last.nextImage?.revision == task.revision else {
       return nil
     }
-    // No preference if the image reference is unchanged, so that a forced update spreads the tasks anew.
+    // If the image is unchanged, prefer no node, so that a forced update can redistribute the tasks.
     return last.spec.container.image == task.spec.container.image ? nil : last.nodeID
   }
 
@@ -178,8 +178,8 @@ package enum Scheduler {
   ) -> Choice {
     var best: (position: Int, preference: ClusterLoad.Preference)?
     var reasons: [Unfit] = []
-    // Run the filters only on nodes that rank above the best node so far. The reasons for rejection are needed only if
-    // no node fits, and in that case every node has been checked.
+    // Skip the filters for a node that ranks no better than the best fit so far. This loses no needed rejection
+    // reasons: they are reported only if no node fits, and then no node has been skipped.
     for (position, preference) in zip(candidates, load.preferences(candidates, for: task))
     where best.map({ preference < $0.preference }) ?? true {
       let node = load.nodes[position]

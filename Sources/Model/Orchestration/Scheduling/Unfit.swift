@@ -20,8 +20,8 @@ enum Unfit: Hashable {
   case outsideNetwork
   case withoutNetworkOwner(String)
 
-  /// Nodes that fail for the same reason are reported together. For a lack of resources, the largest free amount is
-  /// shown.
+  /// The key by which reasons are merged in the message. Nodes that lack the same resource form one group, and the
+  /// message shows the largest amount that is free on any of them.
   private enum Group: Hashable {
     case memory, cpus, outdated
     case other(Unfit)
@@ -68,7 +68,7 @@ enum Unfit: Hashable {
     }
   }
 
-  /// Combines two reasons of one group into the one that is reported.
+  /// Merges two reasons from the same group into a single reason for the message.
   private func merged(with other: Unfit) -> Unfit {
     if case (.outdated(let some, let level), .outdated(let others, _)) = (self, other) {
       return .outdated(some + others, level)

@@ -3,8 +3,8 @@ package import ClusterModel
 extension ClusterVolume {
   private static let globalLabel = "io.warren.volume.global"
 
-  /// Whether a global service was the last to mount the volume. A global service's volume on its first node has no
-  /// `@NODE` suffix, so after the service is deleted, only this label shows that the volume is per-node.
+  /// Whether a global service was the last to mount the volume. The name does not always show this, because the volume
+  /// on the service's first node has no `@NODE` suffix. The label remains after the service is deleted.
   package var isOfGlobalService: Bool {
     get { labels[Self.globalLabel] != nil }
     set { labels[Self.globalLabel] = newValue ? "true" : nil }
@@ -17,7 +17,7 @@ extension ClusterService {
 
   package var slots: [DataSlot] { dataSlots.map { DataSlot(self, $0) } }
 
-  /// The named volumes of the previous template, to which an unfinished rollout may still be rolled back.
+  /// During a rollout, the named volumes of the previous revision, which a rollback would need.
   var previousVolumes: [Mount] { isRolling ? rollout.flatMap { template(of: $0.from) }?.namedVolumes ?? [] : [] }
 
   package var volumeSources: [String] { (spec.task.namedVolumes + previousVolumes).map(\.source) }

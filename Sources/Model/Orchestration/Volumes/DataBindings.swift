@@ -1,9 +1,9 @@
 package import ClusterModel
 
-/// Maps each data key to its directory. See docs/design/data.md.
+/// Maps each volume name or path that users write (a `DataKey`) to the directory that holds the data.
 ///
-/// An entry binds one key to one record. It is stored inside that record, so the two cannot disagree; this type is only
-/// an index of the entries.
+/// Each mapping is stored inside the `ClusterVolume` record of its directory, so that mappings and records cannot
+/// disagree. This type is only an index over those records. See docs/design/data.md.
 package struct DataBindings {
   package struct Entry {
     package let key: DataKey
@@ -11,8 +11,8 @@ package struct DataBindings {
   }
 
   package private(set) var paths: PathRecords
-  /// The nodes whose data the current command gives up. A service that starts to mount a path does not inherit its
-  /// stack's directory on such a node.
+  /// The nodes whose data the current command abandons. If a stack's directory for a path is on such a node, a service
+  /// that mounts the path for the first time gets a new directory instead.
   package var abandoned: Set<NodeID> = []
   private var records: [VolumeID: ClusterVolume] = [:]
   private var entries: [DataKey: VolumeID] = [:]
@@ -37,7 +37,7 @@ package struct DataBindings {
 
   package func counter(of key: DataKey) -> Timestamp? { key.isAbsolutePath ? self[key]?.keys?[key] : self[key]?.usedAt }
 
-  /// The counter to record when the key is used or rebound: `now`, but always above the key's current counter.
+  /// The timestamp to record when the key is used or rebound: `now`, raised if needed to exceed the key's last one.
   package func nextCounter(of key: DataKey, at now: Timestamp) -> Timestamp {
     counter(of: key).map { max(now, $0 + .nanoseconds(1)) } ?? now
   }
@@ -53,8 +53,8 @@ package struct DataBindings {
     return own.sorted { ($1.usedAt ?? .epoch, $0.name) < ($0.usedAt ?? .epoch, $1.name) }
   }
 
-  /// The entry that applies when the slot writes to this path. For a relative path, the entry's record may be that of a
-  /// parent directory.
+  /// The key and directory that the slot uses when it writes to `path`. For a path from a relative Compose mount, the
+  /// returned record may describe a parent directory.
   package func entry(of path: String, for slot: DataSlot) -> Entry? {
     if let root = paths.relativeRoot(of: path, in: slot.task), let key = root.ownKey {
       return Entry(key: key, record: root)
@@ -70,7 +70,7 @@ package struct DataBindings {
     return nil
   }
 
-  /// The key to bind when the slot first uses a path: the unbound key with the widest scope.
+  /// The key under which to record a path that the slot uses for the first time: the widest scope that is still free.
   package func firstKey(of path: String, for slot: DataSlot) -> DataKey {
     slot.keys(of: path).last { self[$0] == nil } ?? slot.ownKey(of: path)
   }
@@ -82,12 +82,12 @@ package struct DataBindings {
     guard let name = slot.volumeName(of: mount) else { return [] }
     let further = slot.number > 0 ? [] : nodes.nodes.keys.sorted().compactMap { record(named: "\(name)@\($0)") }
     let first = record(named: name) ?? ClusterVolume(id: "", name: name)
-    // A node that has its own `NAME@NODE` volume mounts that, even if the plain-named volume has been moved there.
+    // If a node has both `NAME` (moved there) and its own `NAME@NODE` volume, it mounts `NAME@NODE`.
     return (further.contains { $0.nodeID == first.nodeID } ? [] : [first]) + further
   }
 
-  /// The path records that tie a slot to their node, even if that node is lost. An absolute path that the mount does
-  /// not create is expected to exist on every node, so it is included only for a one-off command.
+  /// The host paths that keep the slot on their node, even if that node is lost. An absolute path that the mount does
+  /// not create is assumed to exist on every node, so such a path counts only for a one-off command.
   package func anchors(of slot: DataSlot) -> [ClusterVolume] {
     slot.task.container.mounts.compactMap { mount in
       guard let path = mount.dataPath else { return nil }
@@ -140,8 +140,8 @@ package struct DataBindings {
     }
     for key in (record.keys ?? [:]).keys { entries[key] = record.id }
     guard let key = record.ownKey else { return }
-    // A client creates the volume copy of a relative path before the deploy binds it. Until then both records have the
-    // same key, and the record of the host path takes precedence.
+    // The client copies a relative path into a volume before the deploy switches to that volume. In between, the volume
+    // and the host path have the same key, and the host path wins.
     let rank = { (record: ClusterVolume) in (record.isPath ? 0 : 1, record.name) }
     if key.kind == .relativePath, let other = self[key], rank(other) < rank(record) { return }
     entries[key] = record.id

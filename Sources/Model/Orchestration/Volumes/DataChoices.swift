@@ -1,10 +1,10 @@
 package import ClusterModel
 
-/// Builds the findings of a task that waits for data. Each finding names a command that ends the wait.
+/// Builds the messages for a task that is waiting for data. Each message names a command that would unblock the task.
 package enum DataChoices {
-  /// The choices for those of the slot's data keys that may have changed on a node which has not answered since a
-  /// restore. Anonymous volumes without a standby are left out: any image may declare such a volume, so every task
-  /// would have to wait.
+  /// The commands that would let the slot start after a cluster restore, while a node that may have newer data has not
+  /// reported yet. Anonymous volumes without a standby are ignored. Any image may declare such a volume, so counting
+  /// them would make every task wait.
   package static func open(for slot: DataSlot, in bindings: DataBindings, _ recovery: DataRecovery?) -> [Finding] {
     guard let recovery, !recovery.awaited.isEmpty, slot.number > 0 else { return [] }
     var records = bindings.anonymousVolumes(ofService: slot.service).filter {
@@ -23,7 +23,7 @@ package enum DataChoices {
     return records.map(keeping) + unplaced
   }
 
-  /// The status message of a task that waits until the nodes answer, or until the user makes one of these choices.
+  /// The status message of a task that, after a restore, waits for `nodes` to report or for the user to run a command.
   package static func message(of open: [Finding], awaiting nodes: Set<NodeID>) -> String {
     let names = nodes.sorted().prefix(8).map(\.rawValue).joined(separator: ", ")
     let commands = open.prefix(3).map(\.text).joined(separator: "; and ")
@@ -31,7 +31,7 @@ package enum DataChoices {
       + "connect or remove \(nodes.count == 1 ? "it" : "them"), or \(commands)"
   }
 
-  /// The finding that asks the user to choose a node for a path that is not bound yet, and may exist on several nodes.
+  /// A message that asks the user which node's copy of `path` to use, when the path may exist on several nodes.
   static func node(of path: String, for slot: DataSlot) -> Finding {
     let user = slot.sharesPaths ? slot.service : "\(slot.service).\(slot.number)"
     let text = "choose with: warren volume adopt NODE:\(path.shellWord) --service \(user)"
@@ -41,7 +41,7 @@ package enum DataChoices {
     return finding
   }
 
-  /// The choices for records that tie a slot to their nodes. Giving up data is offered only for unreachable data.
+  /// The commands that would unblock a slot whose data keeps it pending. Only unreachable data may be given up.
   static func holding(_ records: [ClusterVolume], _ slot: DataSlot, in bindings: DataBindings) -> [Finding] {
     records.flatMap { record -> [Finding] in
       guard record.hold != .lost, let node = record.nodeID.flatMap({ bindings.nodes[$0] }), node.state == .ready else {
@@ -53,7 +53,7 @@ package enum DataChoices {
     }
   }
 
-  /// The choices for bringing a record together with the slot's other data, which is on `node`.
+  /// The commands that would unblock a slot that needs both `record` and other data on a different node, `node`.
   private static func joining(
     _ record: ClusterVolume, to node: NodeID, _ slot: DataSlot, in bindings: DataBindings
   ) -> [Finding] {
@@ -88,7 +88,7 @@ package enum DataChoices {
     guard outer.isPath, let origin = outer.origin, record.hold == nil else {
       return record.choice(.release, "\(start): warren volume release \(record.argument)")
     }
-    // A shared volume can tie the slot to another project's path, which only a deploy of that project can replace.
+    // The path may belong to another project that shares a volume with this slot. That project must then be deployed.
     let deploy = origin.project == slot.project ? "deploy" : "deploy project \(origin.project)"
     let path = origin.path.isEmpty ? "PATH" : origin.path.shellWord
     return record.choice(.useLocal, "\(start), \(deploy) with --use-local \(path)")

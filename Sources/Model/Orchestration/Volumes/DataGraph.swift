@@ -34,7 +34,7 @@ package struct DataGraph {
     /// Data that has no record yet.
     case newVolume(String)
     case newPath(String, project: String?)
-    /// A former user of data that nothing writes to now, as after `compose down`.
+    /// A service that used to mount data which now has no writer, for example after `compose down`.
     case formerUser(String, NodeID?)
   }
 
@@ -76,15 +76,15 @@ package struct DataGraph {
     }
   }
 
-  /// The records that must be saved and restored as of the same moment as these. The search does not continue through
-  /// data that is not saved as a point-in-time copy.
+  /// The records that must be backed up and restored together with `start`, as of one point in time. The search stops
+  /// at data that is not backed up by a point-in-time copy.
   package func sameMoment(as start: [ClusterVolume]) -> Group {
     closure(of: start, users: [], along: [.writes, .contains]) {
       $0.backupMethod == .copy || outermost($0).backupMethod == .copy
     }
   }
 
-  /// The record of some data that another task in this task's network namespace uses. During a drain, that data keeps
+  /// A volume or path used by another task that shares this task's network namespace. During a drain, that data keeps
   /// both tasks on their node.
   package func dataInNetwork(of task: ClusterTask) -> ClusterVolume? {
     let own = users.indices.filter { users[$0].service.id == task.serviceID && users[$0].slot == task.slot }
@@ -138,7 +138,7 @@ package struct DataGraph {
     }
     let hasMounts = !anonymous.isEmpty || !task.container.mounts.isEmpty || !service.previousVolumes.isEmpty
     guard hasMounts || isNetworkOwner || !task.networkOf.isEmpty else { return }
-    // Slots that were scaled away are included, because they get their anonymous volumes back when they return.
+    // Include the slots that a scale-down removed, because a scale-up gives them their anonymous volumes back.
     for slot in Set(service.dataSlots).union(anonymous.compactMap(\.owner?.slot)).sorted() {
       let own = anonymous.filter { $0.owner?.slot == slot }
       var current = own.map { Use(target: $0.owner?.target ?? "", record: $0, writes: true) }
@@ -173,7 +173,7 @@ package struct DataGraph {
     users.append(User(service: service, slot: slot, uses: uses.filter { records[$0.record.id] != nil }))
   }
 
-  /// For each written path that has no node yet, links its writer to the services of the same project that mount an
+  /// Links each service that writes to a path with no node yet to the services of the same project that mount an
   /// overlapping path.
   private mutating func linkNewPaths() {
     var unplaced: [(user: Int, path: String, project: String?, kind: Edge)] = []
@@ -218,7 +218,7 @@ package struct DataGraph {
         if readers?.contains(user.service) == false {
           link(former, .writes, .record(record.id))
         } else if !names.contains(user.service), !stacks.contains(user.stack) {
-          // The stack of this former user is down. It will need all of its data on one node when it starts again.
+          // This service's stack is down, but will need all of its data on one node when it starts again.
           link(former, .reads, .record(record.id))
         }
       }

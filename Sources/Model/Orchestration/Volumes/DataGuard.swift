@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Tells the scheduler which nodes a task's data allows. That is the node that already has the slot's data
-/// (`SlotData`), or else the nodes that suit the data which the task will create. If a data key is already bound to a
-/// directory, the task either gets that directory or waits for the user to choose.
+/// Tells the scheduler where a task may run, given its volumes and paths. If the data exists, the task must run on the
+/// data's node (`SlotData`). Otherwise the task may run on any node that is suitable for the new data. A task never
+/// silently gets an empty directory in place of existing data; it waits for the user to choose.
 struct DataGuard {
   /// The requirements and preferences that a task's data puts on its node.
   struct Demand {
@@ -17,11 +17,11 @@ struct DataGuard {
     var followerContainers: [ContainerSpec] = []
     /// The nodes on which the task's new data could not get the standby that was requested.
     var avoided: Set<NodeID> = []
-    /// The nodes that have not answered since a restore.
+    /// The nodes that have not reported their data since the cluster was restored.
     var awaited: Set<NodeID> = []
-    /// Why the task has to wait, whatever the node.
+    /// A reason why the task cannot start on any node yet.
     var obstacle: String?
-    /// How the operator can end a wait.
+    /// The commands with which the operator could unblock the task.
     var choices: [Finding] = []
 
     /// Requires the task to run on the record's node, unless other data has already fixed its node.
@@ -37,15 +37,15 @@ struct DataGuard {
   /// The bindings, including the changes made for earlier tasks of this scheduling pass.
   var bindings = DataBindings([], nodes: [])
   private(set) var recovery: DataRecovery?
-  /// The pins made in this scheduling pass, which are not stored yet. They matter because a slot that is added during a
-  /// blue-green update gets two tasks at once.
+  /// The nodes to which this scheduling pass has tied slots, before that is stored. A slot added during a blue-green
+  /// update gets two tasks in one pass, and both must go to the same node.
   private var newPins: [ServiceID: [Int: NodeID]] = [:]
   /// The lower-case names of the services whose network namespace another service shares.
   private var networkOwners: Set<String> = []
   private var vitalManagers: Set<NodeID> = []
   private var nodesWithoutStandbys: Set<NodeID> = []
   private var isVerifying = false
-  /// During the verification after a restore: the images that are known to have no `VOLUME`.
+  /// The images known to declare no `VOLUME`. Their tasks need not wait for the check of data after a restore.
   private var plainImages: Set<String> = []
   private lazy var graph = makeGraph()
   private let makeGraph: () -> DataGraph
@@ -97,8 +97,8 @@ struct DataGuard {
     return demand
   }
 
-  /// The user choices that the pending successor of `writer` is waiting for. Under start-first, the writer keeps
-  /// running until that successor starts.
+  /// The commands that would unblock the pending replacement of `writer`. With start-first order, `writer` keeps
+  /// running until that replacement starts.
   mutating func choices(ofSuccessorOf writer: ClusterTask) -> [Finding] {
     let successor = tasks(writer.serviceID).first { $0.slot == writer.slot && $0.isMeantToRun && !$0.isPlaced }
     return successor.map { demand(of: $0).choices.filter { $0.remedy != nil } } ?? []
@@ -131,8 +131,8 @@ struct DataGuard {
     if demand.home == .anywhere, !task.isOneOff, sharesNetwork(task), let record = graph.dataInNetwork(of: task) {
       if bindings.holds(slot, beside: record) { demand.follow(record) }
     }
-    // A new slot starts on the old revision. Prefer the node that has the new revision's data, so that the slot's
-    // anonymous volumes are created there too.
+    // A slot added during a rollout starts on the old revision. Prefer the node that has the data for the new revision,
+    // so that the slot's anonymous volumes are created on that node too.
     if demand.home == .anywhere, let service = service(task.serviceID), service.revision != task.revision {
       demand.preferred = self.data(of: DataSlot(service, task.slot)).home.node ?? demand.preferred
     }
@@ -144,7 +144,7 @@ struct DataGuard {
     return demand
   }
 
-  /// Adds the demands of the task's host paths: any locks on them, and the nodes that have a path which the task reads.
+  /// Adds the requirements of the task's bind mounts to `demand`: which nodes have the paths, and any locks on them.
   private mutating func addPaths(of task: ClusterTask, in slot: DataSlot, to demand: inout Demand) {
     for mount in task.spec.container.mounts {
       guard let path = mount.dataPath else { continue }
@@ -172,7 +172,7 @@ struct DataGuard {
     !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased())
   }
 
-  /// Makes the task wait for the user's choice if its slot has written to the path on several nodes, as 0.4.0 allowed.
+  /// Blocks the task until the user picks a node, if the slot has data at `path` on several nodes (possible in 0.4.0).
   private func requireEvident(_ path: String, for slot: DataSlot, _ demand: inout Demand) {
     let used = bindings.paths[path].filter { $0.hasUser(slot.service, slot: slot.user.slot) }.compactMap(\.nodeID)
     guard Set(used).count > 1, slot.task.createdPaths.contains(path) else { return }
@@ -194,8 +194,8 @@ struct DataGuard {
     return readers.flatMap { tasks($0.id) }.filter { $0.isMeantToRun && $0.isPlaced }.compactMap(\.nodeID).min()
   }
 
-  /// Handles a task whose own data has no node yet: sends it to the node that has the data of the services that must
-  /// run beside it.
+  /// Directs a task whose own data has no node yet to the node that holds the data of related services, which must run
+  /// on the same node as the task.
   /// - Returns: the slots that mount one of the task's volumes.
   private mutating func followGroup(of task: ClusterTask, _ demand: inout Demand) -> [DataSlot] {
     let group = graph.sameNode(slot: (task.serviceID, task.slot))
@@ -208,8 +208,8 @@ struct DataGuard {
     let holding = tied.filter { $0.kind != .anonymous || $0.standby != nil } + anchors
     let home = VolumeHome(volumes: holding, pin: pin)
     if case .node(let node, _) = home {
-      // This node is only a preference if the task has constraints, unless the task's own template shares data with
-      // another service, or with another slot that a standby ties to the node.
+      // The node is normally required. It is only preferred if the task has its own constraints and shares no data with
+      // the other slots: those of other services, and those of its own service if a standby ties that service here.
       let isHeld = holding.contains { $0.owner?.serviceID == task.serviceID && $0.standby != nil }
       let others = group.users.filter { $0.service.id != task.serviceID || isHeld && $0.slot != task.slot }
       let isFree = !task.spec.placement.constraints.isEmpty && !others.contains { mayShareData(task, with: $0) }
@@ -225,8 +225,8 @@ struct DataGuard {
     }
   }
 
-  /// Whether the task's own template may share data with `user`. The graph alone is not enough, because it also
-  /// includes the template that a rollback would return to.
+  /// Whether the task, as specified now, may share data with `user`. `DataGraph` cannot answer this, because it also
+  /// includes the mounts of the revision that a rollback would restore.
   private func mayShareData(_ task: ClusterTask, with user: DataGraph.User) -> Bool {
     let template = TaskTemplate(service: task.serviceID, name: task.serviceName, slot: task.slot)
     let names = task.spec.namedVolumes.compactMap { template.resolve($0.source)?.lowercased() }

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// One slot of a service with one of its templates. Together they determine the data keys of the slot's mounts.
+/// One replica of a service, with the task spec of one revision. These determine which data each mount refers to.
 package struct DataSlot {
   package let serviceID: ServiceID
   package let service: String
@@ -40,12 +40,12 @@ package struct DataSlot {
     return project != nil && !spreads && task.pinsSlots
   }
 
-  /// The slot as `lastUsers` lists it.
+  /// This slot as an entry of `ClusterVolume.lastUsers`.
   package var user: ClusterVolume.User { .init(service: service, stack: stack ?? "", slot: sharesPaths ? 0 : number) }
 
   package func ownKey(of path: String) -> DataKey { .path(path, ofService: service, slot: number) }
 
-  /// The keys that an absolute path can have, narrowest scope first. The first key that is bound to a record applies.
+  /// The keys under which to look up an absolute path, from slot scope to stack scope. The first match is used.
   package func keys(of path: String) -> [DataKey] {
     guard number == 1 || number > 1 && sharesPaths else { return [ownKey(of: path)] }
     let own = Set([number, 1]).sorted(by: >).map { DataKey.path(path, ofService: service, slot: $0) }
@@ -61,7 +61,7 @@ package struct DataSlot {
 }
 
 extension ServiceSpec {
-  /// The stack, or the project name of `warren apply`, whose Compose file defines the service.
+  /// The name of the service's Compose project: its stack, or the project name that `warren apply` recorded.
   package var project: String? { stack ?? labels[Self.projectLabel] }
 }
 
@@ -82,10 +82,10 @@ extension Placement {
 }
 
 extension TaskSpec {
-  /// The writable paths that a node creates if they are missing. Their records tie a slot to their node.
+  /// The writable bind-mount sources that a node creates if they are missing. Each keeps the slot on one node.
   package var createdPaths: [String] { writableBinds.filter(\.createsSource).compactMap(\.dataPath) }
 
-  /// Whether each slot needs a pin to stay on its node. That is so if the user asked for pins, or if the slots must
-  /// stay but no path record ties them to a node.
+  /// Whether the service must record each slot's node explicitly. True if the user set `pin`, or if the slots must stay
+  /// on their nodes but no bind-mounted path already keeps them there.
   package var needsPins: Bool { pin || pinsSlots && createdPaths.isEmpty }
 }

@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// The tasks that still write to data which their service no longer uses, because the service is being deleted, or has
-/// other mounts or nodes now.
+/// The running tasks that write to data which their service no longer uses, because the service is being deleted, or
+/// its mounts or constraints have changed.
 ///
-/// A task of another service must wait for these tasks to stop before it mounts that data, because the two writers are
-/// not meant to overlap. Typically, a service was renamed, and the tasks of its old name are still running.
+/// Another service's task must wait for these tasks to stop before it mounts that data, so that the data never has two
+/// writers. The typical case is a renamed service whose tasks under the old name are still running.
 struct DepartingWriters {
   private struct Write {
     let task: ClusterTask
@@ -18,10 +18,10 @@ struct DepartingWriters {
   init(_ tasks: some Sequence<ClusterTask>, nodes: NodeDirectory, service: (ServiceID) -> ClusterService?) {
     for task in tasks where task.isPlaced && !task.status.state.isTerminal && !task.spec.container.mounts.isEmpty {
       var template = service(task.serviceID).flatMap { $0.deleting ? nil : $0.spec.task }
-      // A one-off command's mounts were requested explicitly, so they need not be in the service's template.
+      // Skip one-off commands: they may deliberately mount data that the service's spec does not list.
       if task.isOneOff, template != nil { continue }
-      // A global service's task also counts as departing if the new constraints exclude its node, although it stops
-      // only at the end of the rollout.
+      // Include a global service's task if the new constraints exclude its node, even though that task keeps running
+      // until the rollout ends.
       if task.slot == 0, let placement = template?.placement, placement != task.spec.placement,
         task.nodeID.flatMap({ nodes[$0] }).map(PlacementRules(placement).match) == false
       {

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Derives keys for path records written by 0.3.0 and 0.4.0, which stored a record's users but no keys.
+/// Upgrades host-path records from 0.3.0 and 0.4.0, by deriving their `keys` from the services that last used them.
 enum LegacyClaims {
   static func withKeys(_ records: [ClusterVolume]) -> [ClusterVolume] {
     guard records.contains(where: { $0.isPath && $0.keys == nil }) else { return records }
@@ -12,7 +12,7 @@ enum LegacyClaims {
       converted.keys = [:]
       for user in record.lastUsers {
         guard let key = key(of: user, in: record.path, beside: rivals) else { continue }
-        // An absolute and a relative record may name one directory. The first record that lists the user gets the key.
+        // Two records, one absolute and one relative, may name the same directory. Give the key only to the first.
         let isTaken = paths[record.path].contains { $0.keys?[key] != nil }
         let first = paths[record.path].first { other in
           other.nodeID == record.nodeID
@@ -24,8 +24,8 @@ enum LegacyClaims {
     }
   }
 
-  /// The key that the user's path gets. Nil if the user has the path on several nodes, as a reader or a global service
-  /// does, or a slot that waits for the operator's choice.
+  /// The key under which `user` mounts `path`. Nil if `user` has mounted the path on several nodes, which happens with
+  /// read-only mounts, global services, and slots that are waiting for the operator to choose a node.
   private static func key(of user: ClusterVolume.User, in path: String, beside rivals: [ClusterVolume]) -> DataKey? {
     let slot = max(user.slot, 1)
     if rivals.contains(where: { $0.hasUser(user.service, slot: user.slot) || $0.hasUser(user.service, slot: slot) }) {

@@ -20,7 +20,7 @@ package struct PathRecords {
     self[path].first { $0.nodeID == node && $0.kind != .superseded }
   }
 
-  /// The record of the nearest relative path at or above this host path, on the node that the template names.
+  /// The innermost relative Compose path that contains the host path `path`, on the node that `task` is constrained to.
   package func relativeRoot(of path: String, in task: TaskSpec) -> ClusterVolume? {
     guard task.placement.constraints.contains(where: { $0.hasPrefix(Placement.nodeConstraint) }) else { return nil }
     let roots = byPath.filter { path.isWithin($0.key) }.flatMap(\.value).filter {
@@ -29,8 +29,8 @@ package struct PathRecords {
     return roots.max { ($0.path.count, $1.name) < ($1.path.count, $0.name) }
   }
 
-  /// The record of the outermost relative path that contains this record; a copy of that path includes this record's
-  /// data. Returns the record itself if no relative path contains it.
+  /// The outermost relative Compose path that contains `record`, or `record` itself if there is none. Copying the
+  /// returned directory also copies the data of `record`.
   package func outermost(_ record: ClusterVolume) -> ClusterVolume {
     guard record.isPath, record.kind != .superseded else { return record }
     let outer = byPath.values.joined().filter { $0.kind == .relativePath && record.isInside($0) }
@@ -41,7 +41,7 @@ package struct PathRecords {
     byPath[record.path] = (byPath[record.path] ?? []).filter { $0.id != record.id } + [record]
   }
 
-  /// On each node, a relative path's record sorts first, because an absolute path may name the same directory.
+  /// Orders by node, with relative paths first, so that they win over an absolute path for the same directory.
   private static func isBefore(_ left: ClusterVolume, _ right: ClusterVolume) -> Bool {
     let key = { (record: ClusterVolume) in (record.nodeID ?? "", record.origin == nil ? 1 : 0, record.name) }
     return key(left) < key(right)

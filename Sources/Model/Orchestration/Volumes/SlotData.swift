@@ -1,15 +1,15 @@
 package import ClusterModel
 
-/// All data of one slot, and the node on which that data requires the slot to run. This type is shared by the
-/// scheduler, the placement of new paths, and the checks that commands make. See docs/design/data.md.
+/// All data of one slot, and the node on which the slot must run because of that data. The scheduler, the placement of
+/// new paths and the validation of commands all use this type. See docs/design/data.md.
 ///
-/// 1. Named volumes, relative paths, paths that a mount creates, data with a standby, and a pin always tie the slot to
-///    their node.
-/// 2. An anonymous volume ties the slot while its node is ready or rebooting, and the user's constraints allow it.
-/// 3. A path that is expected on every node ties the slot only if nothing else does. No command can move such a path,
-///    so it must not keep the slot's volumes from being moved.
+/// 1. These always keep the slot on their node: named volumes, relative paths, paths that a mount creates, data with a
+///    standby, and an explicit pin.
+/// 2. An anonymous volume does so while its node is ready or rebooting, and the user's constraints allow that node.
+/// 3. A path that is assumed to exist on every node does so only if the slot has no other data. No command can move
+///    such a path, so it must not prevent moving the slot's volumes.
 package struct SlotData {
-  /// The records that always tie the slot to their node (rule 1). A named volume that does not exist has an empty id.
+  /// The data that always keeps the slot on its node. A named volume that does not exist yet has an empty id.
   package private(set) var pinned: [ClusterVolume] = []
   package private(set) var anonymous: [ClusterVolume] = []
   package private(set) var expectedPaths: [ClusterVolume] = []
@@ -30,11 +30,11 @@ package struct SlotData {
     }
     let named = task.namedVolumes.flatMap { bindings.records(of: $0, for: slot) }.filter { !$0.isPath }
     pinned = named + own.filter { $0.standby != nil } + anchors
-    // A path's record takes the place of the pin, unless the user has asked for a pin.
+    // Ignore the stored pin if a host path already fixes the node, unless the user set `pin` explicitly.
     if task.pin || task.pinsSlots && anchors.isEmpty { self.pin = pin }
     if slot.isOneOff { return }
 
-    // During a rollout, the slot's template may be older than its service's.
+    // Use the slot's own task spec, which during a rollout may be older than the service's spec.
     var template = service ?? ClusterService(id: slot.serviceID, spec: ServiceSpec(name: slot.service, task: task))
     template.spec.task = task
     anonymous = own.filter { volume in
@@ -60,8 +60,8 @@ package struct SlotData {
 }
 
 extension DataBindings {
-  /// Whether this record currently keeps the slot on the record's node. It is meant for data that would be left behind
-  /// if that node were lost.
+  /// Whether `record` keeps the slot on the record's node: true while that node is available and meets the constraints.
+  /// Use this for data that the slot may abandon, such as an anonymous volume.
   func holds(_ slot: DataSlot, beside record: ClusterVolume) -> Bool {
     guard let node = record.nodeID.flatMap({ nodes[$0] }), node.isReadyOrRebooting else { return false }
     // Ignore the constraint that Warren adds for a relative path. Only a user's own constraint may move the slot away

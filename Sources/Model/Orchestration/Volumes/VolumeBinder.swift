@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Binds a task to the records of its data on the node that the scheduler has chosen. Data keys that are still unbound
-/// get an entry in `DataBindings`.
+/// Resolves a task's mounts to directories on the node that the scheduler has chosen. A volume name or path that is
+/// used for the first time is recorded in `DataBindings`.
 package struct VolumeBinder {
   private struct Bound {
     var volume: ClusterVolume
@@ -43,7 +43,7 @@ package struct VolumeBinder {
     newID = { .random() }
   }
 
-  /// Binds the task to its volumes and paths, and assigns this node to those that have none yet.
+  /// Resolves the task's volumes and paths on `node`, and assigns `node` to any of them that have no node yet.
   /// - Returns: why the task cannot be placed on the node after all, or nil on success.
   mutating func bind(_ task: inout ClusterTask, to node: ClusterNode, now: Timestamp) -> String? {
     if let lock = lockOnPaths(of: task, on: node.id) { return lock }
@@ -65,8 +65,8 @@ package struct VolumeBinder {
     }
     var placed = task
     placed.nodeID = node.id
-    // Record the nodes that have not answered since the restore. As with a lost node, the task does not wait for
-    // anonymous volumes that they may have.
+    // Note which nodes have not reported their data since the restore. Those nodes may hold the slot's anonymous
+    // volumes, but the task does not wait for them, just as it would not wait for a lost node.
     placed.dataFindings = (dataGuard.recovery?.awaited.sorted().prefix(8) ?? []).map {
       let text = "node \($0) had not answered since the restore when this task was placed"
       return Finding(.dataMissing, ObjectName(.service, task.serviceName), on: $0, text: text)
@@ -97,8 +97,8 @@ package struct VolumeBinder {
     return nil
   }
 
-  /// Records that the task uses the data, and returns its binding. This raises the key's counter, so that the node's
-  /// note of this use outranks all earlier notes.
+  /// Records that the task uses the data, and returns the task's binding. Also advances the key's timestamp, so that
+  /// after a restore this use counts as newer than every earlier use.
   private mutating func use(_ item: Bound, for task: TaskID, in slot: DataSlot, now: Timestamp) -> VolumeBinding {
     var record = item.volume.isPath ? bindings.record(item.volume.id) ?? item.volume : item.volume
     let counter = item.key.map { bindings.nextCounter(of: $0, at: now) } ?? now
@@ -112,12 +112,12 @@ package struct VolumeBinder {
     changed[task, default: []].append(record)
     var binding = VolumeBinding(record, at: item.target, pins: item.pins)
     binding.boundAt = boundAt
-    // Override the flag: a volume that was created as anonymous for another slot may be mounted here by its name.
+    // Whether a binding is anonymous depends on the mount: a task may mount another slot's anonymous volume by name.
     binding.isAnonymous = item.isAnonymous
     guard let key = item.key else { return binding }
     user.slot = slot.number
     binding.note = KeyNote(key, counter: counter, user: user)
-    // A global service uses each node's own path, so its absolute paths need no entry.
+    // A global service mounts an absolute path separately on every node, so no single directory is recorded for it.
     guard record.isPath, slot.number > 0 || !key.isAbsolutePath else { return binding }
     let root = key.isAbsolutePath ? record : bindings[key] ?? record
     binding.note?.subpath = String(record.path.dropFirst(root.path.count + 1))
@@ -125,8 +125,8 @@ package struct VolumeBinder {
     return binding
   }
 
-  /// A note for the user if this machine may have rejoined under a new node name. A global service has one volume for
-  /// each node, so the task starts with an empty volume; the note says where the old data is.
+  /// A hint for the user if this machine may have rejoined under a new node name. A global service has one volume for
+  /// each node name, so its task then starts with an empty volume. The hint says where the old data is.
   private func noteOfFormerName(of node: ClusterNode, _ new: Bound) -> String? {
     guard !new.volume.hasData, new.volume.options.isEmpty else { return nil }
     let base = new.volume.name.lowercased().prefix { $0 != "@" }
@@ -156,8 +156,8 @@ package struct VolumeBinder {
       guard let owner = volume.owner, !bound.contains(where: { $0.target == owner.target }) else { continue }
       if volume.nodeID == task.nodeID, !task.spec.container.covers(owner.target) {
         volume.owner?.serviceID = task.serviceID
-        // The image may no longer declare this VOLUME, so the entry and its counter are updated only once the task
-        // reports the mount.
+        // The image may no longer declare this VOLUME, so the volume is marked as used only once the task reports that
+        // it has mounted the volume.
         let key = DataKey.anonymous(owner, on: task.nodeID)
         bound.append(
           Bound(volume: volume, target: owner.target, pins: volume.standby != nil, key: key, isAnonymous: true))
@@ -188,7 +188,7 @@ package struct VolumeBinder {
         existing ?? bindings.paths.record(of: path, on: node) ?? ClusterVolume(id: newID(), path: path, on: node)
       var key = bindings.entry(of: path, for: slot)?.key ?? bindings.firstKey(of: path, for: slot)
       if local == nil, task.slot > 0, let old = known.first, let home = old.nodeID {
-        // Rebind only this slot's key, so that the stack's other writers keep their directory.
+        // Record the new directory for this slot only, so that the stack's other writers keep the old directory.
         key = slot.ownKey(of: path)
         task.volumeNote = "started without its earlier \(mount.target), which is kept in \(path) on node \(home)"
         task.dataFindings.append(old.finding(.dataLeftBehind, "\(old.placeText) is left behind"))
@@ -203,7 +203,7 @@ package struct VolumeBinder {
     if let volume = dataGuard.volume(named: name) { return volume }
     var volume = ClusterVolume(id: newID(), name: name)
     volume.labels[ServiceSpec.stackLabel] = dataGuard.service(task.serviceID)?.spec.labels[ServiceSpec.stackLabel]
-    // A global service's volume on each further node gets the options and the origin of its first volume.
+    // A global service's `NAME@NODE` volume copies its options and origin from the volume `NAME`.
     if task.slot == 0, let mark = name.lastIndex(of: "@"), let first = dataGuard.volume(named: String(name[..<mark])) {
       volume.options = first.options
       volume.origin = first.origin
@@ -221,7 +221,8 @@ package struct VolumeBinder {
       ? name : own
   }
 
-  /// A restore replaces a directory's whole content, so its lock also blocks mounts of paths above and below it.
+  /// Why a lock blocks one of the task's host paths, or nil. A restore replaces a whole directory tree, so its lock
+  /// also blocks the paths above and below that directory.
   private func lockOnPaths(of task: ClusterTask, on node: NodeID) -> String? {
     for path in task.spec.container.mounts.compactMap(\.dataPath) {
       let record = lockedPaths.first { $0.nodeID == node && $0.hostPath?.overlaps(path: path) == true }
