@@ -11,12 +11,12 @@ import Observability
 import ServiceLifecycle
 import Worker
 
-/// The composition root: builds a node of any role and runs it until a signal, a change of role or its removal.
+/// Builds a node of any role, and runs it until a signal arrives, its role changes or it is removed from the cluster.
 package enum Daemon {
   /// Reads the join token. Not called when the node has changed its role since it joined.
   package typealias TokenSource = () throws -> JoinSecret?
 
-  /// The command that started the daemon. Every command resumes a data directory that already holds a node.
+  /// The command that started the daemon. If the data directory already holds a node, any command restarts that node.
   package enum Command {
     case initCluster
     case joinManager(leaders: [String], token: TokenSource)
@@ -58,7 +58,7 @@ package enum Daemon {
       metricsAddress = nil
     }
     let worker = configuration.runsContainers ? try await makeWorker(role, doubts, metrics, logger: logger) : nil
-    // Close the journal, because `SupersededWriters` opens it next.
+    // If the cluster was recovered without this manager, close the journal so that `SupersededWriters` can open it.
     defer { if SupersededMark(configuration.dataDirectory).exists { worker?.journal.close() } }
     let parts = try role.parts(worker: worker, doubts: doubts)
 
@@ -105,8 +105,8 @@ package enum Daemon {
     throw withExtendedLifetime(role) { Detachment.goOn(invocation, created: isNew ? command : nil) }
   }
 
-  /// Opens the node in its role. The data directory, not the command, decides the role, because a promoted or demoted
-  /// node is still started with its original command.
+  /// Opens the node as a manager or a worker. The role comes from the data directory and not from the command, because
+  /// a promoted or demoted node is still started with its original command.
   private static func openRole(
     for command: Command, _ invocation: DaemonInvocation, logger: Logger
   ) async throws -> any NodeRole {

@@ -4,10 +4,10 @@ import FoundationEssentials
 import Glibc
 import ProgramSupport
 
-/// `--detach`: hands the node of a data directory to systemd.
+/// Implements `--detach`, which runs the node as a systemd service instead of in the foreground.
 ///
-/// The command that creates the node execs `warren start --detach`. The exec releases the command's locks and ports, so
-/// that the unit can take them.
+/// After creating the node, the command execs `warren start --detach`. The exec releases the command's locks and ports,
+/// so that the systemd unit can take them.
 package enum Detachment {
   /// The environment variable that tells `warren start --detach` which kind of node was just created. A new node that
   /// fails to start is removed again, unless it is a joining manager.
@@ -36,8 +36,7 @@ package enum Detachment {
         for: directory, logArguments: invocation.logArguments, program: try WorkerNode.ownProgram())
       if !created.isEmpty { try await awaitContact() }
     } catch let error as WarrenError where created == "manager" {
-      // The manager is kept: it may be a voter by now, and the other managers would then need its vote for their
-      // quorum.
+      // Do not remove the new manager: it may already be a Raft voter that the others need for their quorum.
       throw WarrenError(
         error.code,
         "\(error.message); the manager has joined and stays, and finishes by itself once that is fixed "
@@ -64,7 +63,7 @@ package enum Detachment {
     for line in lines + next.map({ "  \($0)" }) { invocation.console.line(line) }
   }
 
-  /// - Returns: what became of the node, and what is left to do.
+  /// - Returns: a message that says whether the node was removed, and what the user still has to do.
   private static func removeNewNode(_ directory: DataDirectory, hasJoined: Bool) async -> String {
     let silent = Console(write: { _ in }, note: { _ in })
     var outcome = ["the new node was removed again from this machine"]
@@ -73,7 +72,7 @@ package enum Detachment {
       guard try !directory.isInUse() else { throw WarrenError(.failedPrecondition, "its daemon did not stop") }
       guard let credentials = try directory.credentials() else { return outcome[0] }
       do {
-        // Images are kept: they may belong to an earlier node, on a site without a registry to pull them from.
+        // Keep the images. They may be left from an earlier node, and there may be no registry to pull them from.
         try await NodeReset(dataDir: directory.path, deletesVolumes: false, console: silent)
           .removeRunningParts(of: credentials, keepsImages: true, timeout: cleanupTimeout)
       } catch {

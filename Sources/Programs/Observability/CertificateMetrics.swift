@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The expiry of the ingress's certificates in Prometheus's text format. A removed certificate's series disappears.
+/// Renders the expiry times of ingress certificates in Prometheus's text format. Removed certificates have no series.
 enum CertificateMetrics {
   static func render(_ expiries: [String: Timestamp]) -> String {
     let series = expiries.sorted(on: \.key).map { name, expiry in

@@ -1,6 +1,7 @@
 import ClusterModel
 
-/// The conditions in Prometheus's text format. They bypass the registry, because the registry never removes a series.
+/// Renders the cluster's conditions (its current problems) in Prometheus's text format. `PrometheusRegistry` is not
+/// used, because it never removes a series and a resolved condition must disappear.
 enum ConditionMetrics {
   static func render(_ conditions: [Condition]) -> String {
     let counts = Condition.Severity.allCases.map { severity in

@@ -1,7 +1,7 @@
 package import ClusterModel
 import HTTPTypes
 
-/// Answers the requests for metrics and health, independently of the HTTP server.
+/// Builds the responses for the metrics and health endpoints. It does not depend on the HTTP server.
 package struct ObservabilityPages: Sendable {
   struct Answer: Sendable, Equatable {
     var status: HTTPResponse.Status
@@ -17,7 +17,7 @@ package struct ObservabilityPages: Sendable {
   package var usage: @Sendable () async -> [ResourceUsage] = { [] }
   /// Returns the cluster's conditions. Nil on a worker.
   package var conditions: (@Sendable () -> [Condition])?
-  /// Returns the age of each volume's standby. Empty except on the leader.
+  /// Returns the age of each volume's standby copy. The result is empty unless this node is the leader.
   package var standbyAges: @Sendable () -> [String: Duration?] = { [:] }
   package var certificateExpiries: (@Sendable () -> [String: Timestamp])?
 
@@ -66,7 +66,7 @@ package struct ObservabilityPages: Sendable {
     await withTaskGroup(of: (Int, String?).self) { group in
       for (index, check) in checks.enumerated() {
         group.addTask {
-          // Awaited before the tuple is built: https://github.com/swiftlang/swift/pull/91911
+          // Await outside the tuple to avoid a compiler bug: https://github.com/swiftlang/swift/pull/91911
           let reason = await check.reason(patience: patience)
           return (index, reason)
         }

@@ -14,9 +14,9 @@ package struct ObservabilityServer: Service {
   let host: String
   /// 0 means any free port.
   let port: Int
-  /// Whether it is an error if the address is in use. If false, the node runs without this server in that case.
+  /// Whether the node fails if the address is in use. If false, the node then runs without this server.
   let isRequired: Bool
-  /// The listeners on the first and second port, if the default address is used.
+  /// The listeners on the default port and on the second port, which no task can take. Nil for a custom address.
   let ports: YieldingListener?
   let pages: ObservabilityPages
   let logger: Logger

@@ -10,7 +10,7 @@ package final class PrometheusRegistry: MetricsFactory, Sendable {
     var series: [String: MetricSeries] = [:]
   }
 
-  /// The most series per metric, which bounds memory. Further label values share one series without labels.
+  /// The maximum number of series per metric, to bound memory. Any further label sets share one unlabelled series.
   static let seriesLimit = 1000
   private static let secondBounds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
   private static let countBounds = [1.0, 10, 100, 1_000, 10_000, 100_000]
@@ -53,7 +53,7 @@ package final class PrometheusRegistry: MetricsFactory, Sendable {
     return state.withLock { families in
       let made = make()
       var family = families[name] ?? Family(kind: made.kind)
-      // A name that is reused with another type gets an unregistered series, so that the page stays valid.
+      // Prometheus allows one type per name. If the types differ, return a series that is never exported.
       guard family.kind == made.kind else { return made }
       let key = family.series[labels] != nil || family.series.count < Self.seriesLimit ? labels : ""
       if let known = family.series[key] { return known }

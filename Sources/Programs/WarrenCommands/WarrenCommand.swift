@@ -12,9 +12,9 @@ struct WarrenCommand: AsyncParsableCommand {
     guard let noun = ParseScope.arguments?.first,
       let named = whole.subcommands.first(where: { $0._commandName == noun })
     else { return whole }
-    // Two settings speed up parsing. Omitting the name --help keeps the parser from deriving --help-hidden by
-    // reflection. Setting a super command keeps it from first parsing the arguments twice to look for a
-    // completion-script request.
+    // Two settings make ArgumentParser faster. With `helpNames: .short`, it does not derive --help-hidden by
+    // reflection. With `_superCommandName` set, it skips two extra passes over the arguments that look for a request
+    // for a completion script.
     return CommandConfiguration(
       commandName: whole.commandName, _superCommandName: "", version: version, subcommands: [named], helpNames: .short)
   }

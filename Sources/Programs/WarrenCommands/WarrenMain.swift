@@ -10,8 +10,8 @@ import NodeCommands
 package enum WarrenMain {
   package static func run(_ commandLine: [String]) async -> Never {
     let arguments = DockerCommandLine.arguments(of: commandLine)
-    // The process ends with `_exit`, because `exit` lets libraries such as swift-subprocess wait for their threads, and
-    // no output is buffered. SIGPIPE is ignored so that a closed pipe does not abort the work; see `Terminal.write`.
+    // Use `_exit`, because `exit` lets libraries such as swift-subprocess wait for their threads. No output is
+    // buffered, so none is lost. Ignore SIGPIPE so that a closed pipe does not abort the command; see `Terminal.write`.
     signal(SIGPIPE, SIG_IGN)
     if arguments == ["--version"] {
       Terminal.line(WarrenCommand.version)
@@ -50,8 +50,8 @@ package enum WarrenMain {
     return try await WarrenCommand.asyncParseAsRoot(arguments)
   }
 
-  /// Builds only the command and the options that the arguments name.
-  /// - Returns: nil for help and errors, which need the whole tree.
+  /// Parses the arguments without building the whole command tree: only the named command and options are built.
+  /// - Returns: nil for a help request or a parse error. Both need the whole tree.
   private static func parseNamedCommand(_ arguments: [String]) async -> (any AsyncParsableCommand)? {
     guard arguments.first?.hasPrefix("-") == false, !ParseScope.showsTitles else { return nil }
     if arguments.contains(where: { $0.hasPrefix("--help") }) { return nil }

@@ -18,7 +18,7 @@ enum DoctorReport {
     let shown = quiet ? checks.filter { $0.outcome != .ok } : checks
     let list = try Output.render(
       shown.map(message), rows: shown.map(Row.init), format: format, quiet: quiet, bold: bold)
-    // Fixes go below the table: in a column, one long detail would push every fix off the screen.
+    // Print the fixes below the table. In a table column, one long detail would push all fixes off the screen.
     let fixes = checks.filter { !$0.fix.isEmpty }.map { "  \(TextTable.singleLine("\($0.name): \($0.fix)"))\n" }
     return format != .table || quiet || fixes.isEmpty ? list : list + "\nTo fix:\n" + fixes.joined()
   }

@@ -2,6 +2,6 @@ import Logging
 import NodeDaemon
 
 package enum JournalPrefix {
-  /// Marks a line as an error for systemd's journal; empty when standard error goes elsewhere.
+  /// The prefix that marks a line as an error in systemd's journal. Empty if standard error does not go to the journal.
   package static var error: String { SystemdNotifier.logsToJournal ? DaemonLogHandler.priority(of: .error) : "" }
 }

@@ -17,19 +17,19 @@ extension DaemonConfiguration {
     canYield(port) && YieldRecord(dataDirectory: dataDirectory).read().contains { $0.use == port.use }
   }
 
-  /// Returns `address`, with the second port in place of the first while the first is yielded to a task.
+  /// Returns `address`, with Warren's fallback port substituted while a task is using the default port.
   func current(_ address: HostPort, of port: OwnPort) -> HostPort {
     hasYielded(port) ? HostPort(host: address.host, port: Int(port.secondPort)) : address
   }
 
-  /// Listens on both ports of a default address, or only on the second while the first is yielded.
-  /// - Returns: nil if the port cannot be yielded. The port's server then opens its own listener.
+  /// Listens on the default port and on its fallback port, or only on the fallback while a task uses the default port.
+  /// - Returns: nil if this port cannot be given up to tasks. The caller then opens an ordinary listener.
   func listen(on port: OwnPort, for purpose: TCPListener.Purpose, logger: Logger) throws -> YieldingListener? {
     guard canYield(port) else { return nil }
     let isYielded = hasYielded(port)
     let listener: YieldingListener
     do { listener = try YieldingListener(port, host: port.firstListener.hostIP, for: purpose) } catch {
-      // Metrics are optional. If their second port is taken, another daemon probably has both ports.
+      // Metrics are optional, so give up if their fallback port is taken: another daemon probably has both ports.
       if isYielded || !port.isClusterPort { throw error }
       logger.warning("port.no-second", metadata: ["port": "\(port.port)", "reason": "\(error.message)"])
       return nil
@@ -63,8 +63,8 @@ extension DaemonConfiguration {
 
   /// Checks that a running worker could listen on a manager's ports after its promotion.
   func checkManagerListeners() throws {
-    // Skip ports that are merely reserved for tasks. The reservation ends when the worker stops, and the manager then
-    // yields the port.
+    // Skip ports that this worker has only reserved for tasks. The reservation ends when the worker stops, and the
+    // manager then moves to its fallback port.
     try TCPListener.check(managerListeners.filter { address, _ in !HostPorts.isOnlyReserved(address.port) })
   }
 }

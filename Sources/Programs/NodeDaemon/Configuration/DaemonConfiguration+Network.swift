@@ -16,10 +16,10 @@ extension DaemonConfiguration {
     return underlay
   }
 
-  /// Returns this node with its routes, so that the manager can report a clash with the cluster's range.
+  /// Returns this node's record with its IP routes, so that the manager can detect an overlap with the cluster's range.
   func joiningNode() throws -> ClusterNode {
     var node = try node()
-    // The key is a placeholder, which the manager does not store. The real key is sent with the first session.
+    // Send a dummy WireGuard key, which the manager does not store. The real key is sent with the first session.
     node.description.underlay = try underlay(publicKey: [UInt8](repeating: 0, count: 32))
     return node
   }

@@ -11,7 +11,7 @@ extension DaemonConfiguration {
       throw WarrenError(.internalError, "cannot read the kernel's version (uname); \(String(cString: strerror(errno)))")
     }
     let machine = Self.text(&system.machine)
-    // The worker reports containerd's version, so the stored value is kept.
+    // Keep the stored containerd version, which the worker reports separately.
     let runtimeVersion = runsContainers ? stored?.description.runtimeVersion ?? "" : ""
     var description = NodeDescription(
       hostname: Self.hostname(), architecture: machine == "x86_64" ? "amd64" : machine == "aarch64" ? "arm64" : machine,

@@ -16,7 +16,7 @@ struct DaemonConfiguration: Sendable {
   /// The addresses to listen on. An empty host means every address of the machine.
   let raftListener: HostPort
   let apiListener: HostPort
-  /// The ports whose address was not set by an option. Only these ports can be yielded to tasks.
+  /// Warren's ports that the user did not set explicitly. Only these can be given up to a task that publishes them.
   let defaultPorts: [OwnPort]
   let socket: String
   let labels: [String: String]

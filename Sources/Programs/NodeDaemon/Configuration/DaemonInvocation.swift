@@ -7,7 +7,7 @@ package struct DaemonInvocation: Sendable {
   package var nodeID: String?
   /// The settings that apply to a node of any role.
   package var nodeSettings = DaemonSettings()
-  /// The addresses of a manager. A worker stores them in case it is promoted.
+  /// The addresses to use as a manager. A worker stores them too, in case it is promoted.
   package var addresses = DaemonSettings()
   package var managerSettings = DaemonSettings()
   /// The value of `--cluster-range`, which is not a node setting because it belongs to the cluster.

@@ -2,8 +2,8 @@ import ClusterModel
 import HostNetwork
 
 extension DaemonSettings {
-  /// Chooses the bridge subnet for a new node, unless `--cni-subnet` was given. The choice is stored as if that option
-  /// had been given, because settings without a subnet denote an older node, which keeps 10.88.0.0/16.
+  /// Chooses the bridge subnet for a new node, unless `--cni-subnet` was given. The choice is always stored, because a
+  /// missing subnet is taken to mean a node from an older release, which uses 10.88.0.0/16.
   mutating func chooseSubnet(beside range: ClusterRange? = nil) {
     let used = HostRoutes.subnets(besideBridge: bridge ?? "warren0")
     let hosts = RemoteHosts.find(nameServers: nameServers ?? []).map { IPv4Subnet(address: $0, prefixLength: 32) }

@@ -24,12 +24,12 @@ package struct DaemonSettings: Codable, Sendable, Equatable {
   package var drainsOnStop: Bool?
   package var logDriver: ContainerOptions.LogDriver?
   package var keepsUsageHistory: Bool?
-  /// The managers that a worker was given, as `host:port`.
+  /// The manager addresses that were passed to this worker, as `host:port`.
   var managers: [String]?
-  /// Whether the node was promoted or demoted. Its original command then starts it in its current role.
+  /// Whether the node was promoted or demoted. If so, its original command line starts it in the new role.
   var changedRole: Bool?
-  /// The hash of the join token that the node was last started with. That token still resumes the node after the
-  /// certificate authority pinned by the token has been replaced.
+  /// The hash of the join token that the node was last started with. It lets the node restart with the same token even
+  /// after the cluster has replaced the certificate authority that the token names.
   var joined: String?
 
   /// Returns these settings, with each missing value taken from `earlier`.

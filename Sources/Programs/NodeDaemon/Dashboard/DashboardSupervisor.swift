@@ -56,8 +56,7 @@ final class DashboardSupervisor: DashboardServing, Service {
   func check(_ address: HostPort) throws(WarrenError) {
     let current = state.withLockedValue { $0.status == .serving ? $0.configuration?.listen : nil }
     let holdsPort = current.flatMap { HostPort($0, allowsNoHost: true) }?.port == address.port
-    // If the dashboard already holds the port, bind port 0 instead, which still checks that the machine has the
-    // address.
+    // If the dashboard already listens on this port, bind port 0 instead, to check only that the address is local.
     try TCPListener.check([(HostPort(host: address.host, port: holdsPort ? 0 : address.port), .managersDashboard)])
   }
 

@@ -38,7 +38,7 @@ extension DataDirectory {
     return kept.identity.role == .worker ? .worker(kept) : .manager(kept.identity.node)
   }
 
-  /// - Throws: `failedPrecondition` if the token belongs to another cluster than this directory's node.
+  /// - Throws: `failedPrecondition` if the token is for a different cluster than the node in this directory.
   func check(_ token: JoinSecret, isOfClusterOf kept: NodeCredentials) throws {
     if try kept.trust.pins.contains(token.pin) || settings()?.joined == token.hash.rawValue { return }
     throw WarrenError(

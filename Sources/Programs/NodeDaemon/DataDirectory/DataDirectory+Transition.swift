@@ -11,9 +11,9 @@ import WarrenAPI
 extension DataDirectory {
   private var departure: PrivateFile { PrivateFile("\(path)/departed") }
 
-  /// Stores what a promoted worker needs as a manager, except the log and the certificate. The caller stores the
-  /// certificate next, which commits the promotion.
-  /// - Parameter told: another manager's answer to the certificate renewal.
+  /// Stores the settings and keys that a promoted worker needs to run as a manager. The caller then stores the manager
+  /// certificate, which commits the promotion. The Raft log is created later.
+  /// - Parameter told: the response in which another manager renewed this node's certificate.
   func prepareForManager(_ node: NodeID, as told: CertificateCalls.Renewed, keys: SealingKeyring) throws {
     let managers = told.managers
     guard managers.contains(where: { $0.node == node && $0.memberID != 0 }) else {
@@ -28,13 +28,12 @@ extension DataDirectory {
     try security.keep(keys.adopting(try security.sealingKeys()))
   }
 
-  /// Prepares a manager to rejoin as a new Raft member. This is needed if the manager was demoted and promoted again
-  /// without noticing, because its log is then useless. Does nothing if the cluster still knows the manager by its
-  /// current member ID.
-  /// - Parameter told: another manager's answer to the certificate renewal.
+  /// Prepares this manager to rejoin as a new Raft member, if the cluster has given it a new member ID. That happens if
+  /// the node was demoted and promoted again without noticing, which makes its old Raft log unusable.
+  /// - Parameter told: the response in which another manager renewed this node's certificate.
   /// - Throws: `memberReplaced` once the directory is ready for the new member.
   func prepareForSuccessor(of identity: LogIdentity, as told: CertificateCalls.Renewed) throws {
-    // Member IDs only grow, so a lower ID means that the answering manager is behind.
+    // Member IDs only increase, so a lower ID means that the responding manager has stale information.
     guard let keys = told.sealingKeys, let own = told.managers.first(where: { $0.node == identity.nodeID }),
       own.memberID > identity.memberID
     else { return }
@@ -78,8 +77,7 @@ extension DataDirectory {
     }
   }
 
-  /// Returns the credentials if they are a worker's credentials but a manager's log still exists, as is the case after
-  /// a demotion.
+  /// The node's credentials if a demotion is unfinished: the certificate is a worker's, but the Raft log still exists.
   func demotedCredentials() throws -> NodeCredentials? {
     guard LogDatabase.exists(dataDirectory: path), let keys = try security.keptSealingKeys(),
       let kept = try? security.credentials(sealedWith: keys), kept.identity.role == .worker
@@ -87,7 +85,7 @@ extension DataDirectory {
     return kept
   }
 
-  /// Turns a manager's directory into a worker's: keeps the other managers' addresses, and drops the cluster's keys.
+  /// Converts the directory for use by a worker. Keeps the other managers' addresses, and drops the cluster's keys.
   func becomeWorker(_ credentials: NodeCredentials) throws {
     let book = try? PeerBook(dataDirectory: path, logger: .silent)
     let others = book?.apiAddresses(except: credentials.identity.node) ?? []
@@ -100,7 +98,7 @@ extension DataDirectory {
     security.hasJoined()
   }
 
-  /// Matches the Raft log and damaged logs that were set aside, but not the lock file, which may be held.
+  /// Whether `name` is the Raft log or a saved damaged log. The lock file is excluded, because it may be in use.
   private static func isLog(_ name: String) -> Bool { name == "raft" || name.hasPrefix("raft.") && name != "raft.lock" }
 
   private func markRoleChange(_ change: (inout DaemonSettings) -> Void) throws {

@@ -47,8 +47,8 @@ struct DataDirectory: Sendable {
     }
   }
 
-  /// Refuses a directory with foreign files, because a new node restricts the directory's permissions and deletes
-  /// unknown files.
+  /// Throws if the directory has files that Warren did not create. A new node would restrict the directory's
+  /// permissions and delete those files.
   func checkVacant() throws {
     guard let foreign = foreignNames.first else { return }
     throw WarrenError(
@@ -78,9 +78,9 @@ struct DataDirectory: Sendable {
     if info.st_mode & 0o077 != 0, chmod(self.path, 0o700) != 0 { throw Self.failure("close", self.path) }
   }
 
-  /// Runs a join attempt, and deletes its files if the cluster refuses it and the directory was empty. A directory that
-  /// was not empty is left alone: it may hold the key from an earlier attempt whose answer was lost, and the cluster
-  /// knows the node by that key.
+  /// Runs `attempt` to join a cluster. If the cluster refuses the node, deletes the files that the attempt created, but
+  /// only if the directory was empty before. Otherwise the directory may hold the key from an earlier attempt that the
+  /// cluster accepted, but whose response was lost.
   func emptied<Result>(afterRefusalOf attempt: () async throws -> Result) async throws -> Result {
     let (wasThere, wasEmpty) = (FileManager.default.fileExists(atPath: path), names.isEmpty)
     do { return try await attempt() } catch let error as WarrenError where error.reason == .notTakenIn && wasEmpty {

@@ -4,22 +4,22 @@ import Glibc
 import NIOConcurrencyHelpers
 import RaftStorage
 
-/// A file that marks a manager whose cluster was recovered or restored without it. Such a manager must never run again,
-/// because it could elect a leader together with other superseded managers.
+/// A marker file that says that the cluster was recovered or restored without this manager. The manager must never run
+/// again, because it could form a second cluster with other managers that were left out.
 struct SupersededMark {
   private let dataDirectory: String
   private var file: PrivateFile { PrivateFile("\(dataDirectory)/\(Self.name)") }
   static let name = "superseded"
-  /// The data directories that had no room for the mark. This process still treats those directories as superseded, and
-  /// stops their tasks that have data.
+  /// The data directories in which the marker file could not be written, for example on a full disk. This process acts
+  /// as if the file existed there, and stops the tasks that have data.
   private static let unwritten = NIOLockedValueBox<Set<String>>([])
 
   init(_ dataDirectory: String) { self.dataDirectory = dataDirectory }
 
   var exists: Bool { (try? file.read()) != nil || Self.unwritten.withLockedValue { $0.contains(dataDirectory) } }
 
-  /// - Throws: `notFound` if the mark exists, the same code as for a directory without a node. The systemd unit does
-  ///   not restart after that error's exit code.
+  /// - Throws: `notFound` if the marker file exists. A directory without a node gives the same error, and systemd does
+  ///   not restart the daemon after its exit code.
   func check() throws(WarrenError) {
     guard let bytes = try file.read() else { return }
     throw WarrenError(.notFound, error(by: String(decoding: bytes, as: UTF8.self)).message)
@@ -34,8 +34,8 @@ struct SupersededMark {
     }
   }
 
-  /// Lets a superseded manager join again: sets its log aside and deletes its identity, but leaves its containers. Does
-  /// nothing without a mark, and can be repeated after an interruption.
+  /// Lets a manager that was left out of a recovery join again: moves its Raft log aside and deletes its identity, but
+  /// leaves its containers. Does nothing without the marker file, and can be repeated after an interruption.
   /// - Throws: `failedPrecondition` while a daemon uses the directory.
   func setAside() throws {
     guard try file.read() != nil else { return }

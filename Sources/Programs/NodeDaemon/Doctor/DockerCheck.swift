@@ -42,7 +42,7 @@ enum DockerCheck {
     if let port = task.spec.ports.first(where: { container.ports.contains(where: $0.conflicts) }) {
       return "port \(port.hostPort) of \(task.serviceName)"
     }
-    // A mount of all of / or /srv, which is common for file managers and backup programs, does not count as an overlap.
+    // Ignore overlaps caused by mounting `/` or a top-level directory, as file managers and backup programs often do.
     let written = container.mounts.compactMap(\.writtenPath).map(\.realPath)
     let paths = task.spec.writtenPaths + task.volumes.compactMap(\.options.boundPath)
     let path = paths.map(\.realPath).first { path in

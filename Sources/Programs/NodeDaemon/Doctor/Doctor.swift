@@ -13,7 +13,7 @@ package enum Doctor {
   }
 
   private static func probe(_ dataDir: String, _ said: DaemonSettings) throws -> DoctorProbe {
-    // A user who cannot read the directory gets the checks for the default settings, and is told that root is needed.
+    // If the user cannot read the data directory, check the default settings. A check reports that root is needed.
     let stored = try? DataDirectory(dataDir).settings()
     var settings = said.completed(by: stored ?? DaemonSettings())
     if stored == nil { settings.chooseSubnet() }

@@ -1,4 +1,4 @@
-/// One requirement that Warren has of a machine, and whether the machine meets it.
+/// The result of checking one of Warren's requirements on a machine.
 package struct DoctorCheck: Sendable, Equatable {
   package enum Outcome: String, Sendable { case ok, warning, failure }
 

@@ -1,11 +1,11 @@
 import ClusterModel
 import HostNetwork
 
-/// The facts about a machine from which `DoctorRules` decides.
+/// The facts collected about a machine, which `DoctorRules` evaluates.
 struct DoctorFacts: Sendable, Equatable {
   /// The result of trying out a feature.
   enum Trial: Sendable, Equatable {
-    /// The value is the trial's output, such as a version.
+    /// The feature works. The string is the test's output, such as a version.
     case works(String = "")
     case fails(String)
     /// The trial could not be run, for the given reason.
@@ -24,7 +24,7 @@ struct DoctorFacts: Sendable, Equatable {
     var binary: String?
     var socket: String
     var answer: Trial
-    /// Whether Warren starts this containerd itself.
+    /// Whether Warren starts and supervises containerd, instead of using the system's instance.
     var isOwn = false
   }
 
@@ -53,7 +53,7 @@ struct DoctorFacts: Sendable, Equatable {
     var survivesBoot = true
   }
 
-  /// An unprivileged container of LXC or Incus.
+  /// The facts about the unprivileged LXC or Incus container in which Warren is running.
   struct Guest: Sendable, Equatable {
     var idCount: Int
     var nesting: Trial
@@ -102,12 +102,12 @@ struct DoctorFacts: Sendable, Equatable {
   /// The routes of this machine that are not Warren's.
   var routes: [IPv4Subnet] = []
   var yieldedPorts: [OwnPort] = []
-  /// The firewall chain that blocks each second port, if one does.
+  /// For each of Warren's ports whose fallback port is blocked, the firewall chain that blocks it.
   var secondPortFilters: [OwnPort: InputFilter] = [:]
   /// The VRRP instance, if keepalived is running for the floating address.
   var vrrp: VRRPInstance?
   var vrrpFilter: VRRPFilter?
-  /// The facts about the surrounding container; nil outside a user namespace.
+  /// The facts about the LXC or Incus container that Warren runs in; nil outside a user namespace.
   var guest: Guest?
   /// The version of restic, if it is too old for backups.
   var outdatedRestic: String?

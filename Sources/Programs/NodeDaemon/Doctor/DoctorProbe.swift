@@ -6,7 +6,7 @@ import Foundation
 import HostNetwork
 import Restic
 
-/// Collects `DoctorFacts` without changing the machine: trials run in temporary namespaces.
+/// Collects `DoctorFacts` without changing the machine. Kernel features are tested in temporary namespaces.
 struct DoctorProbe: Sendable {
   var dataDirectory: String
   var containerdSocket: String
@@ -17,7 +17,7 @@ struct DoctorProbe: Sendable {
   /// The TCP ports that other nodes connect to; empty for a worker.
   var clusterPorts: [Int] = []
   var meshPort = Underlay.defaultPort
-  /// The ports whose second port other nodes must be able to reach before the first can be yielded.
+  /// The ports that Warren may give up to a task. Other nodes must be able to reach the fallback port of each.
   var secondPorts: [OwnPort] = []
   var yieldedPorts: [OwnPort] = []
   var runsContainers = true
@@ -70,7 +70,7 @@ struct DoctorProbe: Sendable {
   private func guest(_ isRoot: Bool) async -> DoctorFacts.Guest? {
     let ids = IDMap(Self.text("/proc/self/uid_map"))
     if ids.isComplete { return nil }
-    // A container runtime mounts proc and sysfs for each container.
+    // Test whether nested containers can run: a container runtime has to mount proc and sysfs for each one.
     let mounts = ["--mount-proc", "--pid", "--fork", "--net", "mount", "-t", "sysfs", "none", "/sys"]
     return DoctorFacts.Guest(
       idCount: ids.count, nesting: await trial(isRoot, "unshare", mounts),

@@ -1,6 +1,6 @@
 extension DoctorRules {
-  /// The checks as they apply to an unprivileged guest of LXC or Incus, where only the host can change the kernel and
-  /// the clock.
+  /// Adapts the checks for a node inside an unprivileged LXC or Incus container, where kernel and clock problems can be
+  /// fixed only on the host.
   static func checks(_ checks: [DoctorCheck], inGuest guest: DoctorFacts.Guest, _ facts: DoctorFacts) -> [DoctorCheck] {
     let ofHost = ["overlayfs", "namespaces", "bridge and veth", "seccomp", "cgroups", "kernel limits", "time"]
     let nesting = nesting(guest)
@@ -8,7 +8,7 @@ extension DoctorRules {
       if check.name == "WireGuard" { return wireGuard(inGuest: guest, facts) ?? check }
       var check = check
       if check.outcome != .ok, ofHost.contains(check.name) { check.fix = "on the host of this container: \(check.fix)" }
-      // Without nesting, the overlayfs trial fails even if the kernel supports overlayfs.
+      // If LXC forbids nested containers, the overlayfs test fails even though the kernel may support overlayfs.
       if check.outcome != .ok, check.name == "overlayfs", nesting.outcome == .failure { check.fix = nesting.fix }
       return check
     }

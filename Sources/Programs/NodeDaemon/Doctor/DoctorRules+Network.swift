@@ -106,8 +106,8 @@ extension DoctorRules {
         + (report.relayed.isEmpty ? "" : "; through a relay: \(report.relayed.joined(separator: ", "))"))
   }
 
-  /// The check of the second ports. It never warns, because most clusters need no second port, and other checks cover a
-  /// second port that is in use.
+  /// Reports on Warren's fallback ports, which it uses while a task publishes a default port. This check never warns:
+  /// most clusters need no fallback port, and other checks cover a fallback port that is in use.
   static func secondPorts(_ facts: DoctorFacts) -> DoctorCheck {
     let yields = facts.yieldedPorts.map { "\($0.port) is yielded to a task, \($0.secondPort) serves \($0.purpose)" }
     let hints = facts.secondPortFilters.sorted(on: \.key.secondPort).map { port, filter in
@@ -149,7 +149,8 @@ extension DoctorRules {
     }.joined(separator: "; ")
   }
 
-  /// Returns commands that accept the packets in the table that drops them. Warren's own table cannot override a drop.
+  /// Returns commands that allow the packets in the firewall table that drops them. A rule in Warren's own table could
+  /// not override that drop.
   private static func remedy(_ filter: ForwardFilter) -> String {
     // iptables and firewalld write a wildcard as a plus.
     let names = filter.interfaces.map { $0.hasSuffix("*") ? "\($0.dropLast())+" : $0 }

@@ -5,8 +5,8 @@ enum DoctorRules {
     return facts.guest.map { checks(general, inGuest: $0, facts) } ?? general
   }
 
-  /// Returns the checks for a manager that runs no containers. Such a manager uses the mesh only as a relay for
-  /// workers.
+  /// Returns the checks for a manager that runs no containers. Such a manager needs WireGuard only to relay traffic
+  /// between workers.
   static func managerOnlyChecks(_ facts: DoctorFacts) -> [DoctorCheck] {
     let relay = [wireGuard(facts)] + (facts.meshFilters.isEmpty ? [] : [mesh(facts)])
     return [clusterPorts(facts)] + relay + [backups(facts), lego(facts)] + facts.ports.map(port)

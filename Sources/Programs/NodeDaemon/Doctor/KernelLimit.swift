@@ -57,7 +57,7 @@ struct KernelLimit: Sendable, Equatable {
     fields(of: "/proc/sys/" + name.replacing(".", with: "/")).first.flatMap { Int($0) }
   }
 
-  /// The first number after the label in a table.
+  /// The first number on the line that starts with `label` in the file at `path`.
   private static func row(_ label: String, of path: String) -> Int? {
     let line = KernelFile.text(path).split(separator: "\n").first { $0.hasPrefix(label) }
     return line?.dropFirst(label.count).split(whereSeparator: \.isWhitespace).first.flatMap { Int($0) }

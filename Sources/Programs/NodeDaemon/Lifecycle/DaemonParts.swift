@@ -6,9 +6,9 @@ import ServiceLifecycle
 enum DaemonParts {
   /// Starts the parts in order, and stops them in reverse on a signal or a change of the node's role.
   ///
-  /// A part that does not stop in time is abandoned. That is safe because important state is written to disk at once,
-  /// and it keeps a stop or a role change from hanging.
-  /// - Parameter patience: how long the parts may take to stop. A removed node gets longer, to stop its containers.
+  /// The function returns even if a part does not stop in time, so that a shutdown or role change cannot hang. That is
+  /// safe, because important state is always written to disk immediately.
+  /// - Parameter patience: the timeout for stopping. A removed node gets extra time to stop its containers.
   /// - Throws: the error of the first part that failed.
   static func run(_ parts: [any Service], patience: Duration = .seconds(15), logger: Logger) async throws {
     let state = NIOLockedValueBox(State())
@@ -23,7 +23,7 @@ enum DaemonParts {
         end.yield(nil)
       }
     }
-    // Below the info level, `ServiceGroup` logs the complete values of its services.
+    // Never log below the info level here, or `ServiceGroup` would dump the full contents of each service.
     var groupLogger = logger
     groupLogger.logLevel = max(logger.logLevel, .info)
     let group = ServiceGroup(
@@ -69,7 +69,7 @@ enum DaemonParts {
     }
   }
 
-  /// Calls `then` when the shutdown begins. This service starts last, so it is the first to be told.
+  /// Calls `then` when the shutdown begins. This service starts last, so it is the first to be shut down.
   private struct WhenAsked: Service {
     let then: @Sendable () -> Void
 

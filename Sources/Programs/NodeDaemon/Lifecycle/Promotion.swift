@@ -10,16 +10,16 @@ import ProgramSupport
 import WarrenAPI
 import WarrenProto
 
-/// A worker's side of its promotion. A node that cannot start as a manager asks the cluster to demote it again, with
-/// the manager's certificate that it was issued. Otherwise the node would have neither role, and count as down.
+/// The steps that a worker takes when it is promoted to manager. If the node cannot start as a manager, it uses its new
+/// manager certificate to request its own demotion. Otherwise it would run in neither role, and count as down.
 struct Promotion {
   let configuration: DaemonConfiguration
   let logger: Logger
 
   private var directory: DataDirectory { configuration.directory }
 
-  /// Prepares the data directory while the worker still runs, or declines.
-  /// - Throws: why the node stays a worker.
+  /// Prepares the data directory for the manager role while the worker still runs. On failure, requests a demotion.
+  /// - Throws: the reason why the node stays a worker.
   func accept(_ renewed: CertificateCalls.Renewed, keys: SealingKeyring, managers: [String]) async throws {
     do {
       try checkStart()
@@ -39,8 +39,8 @@ struct Promotion {
     try DiskRoom.check(configuration.dataDirectory)
   }
 
-  /// Checks that some manager answers at its advertised address. A worker can reach managers through a NAT's public
-  /// address, but a manager cannot.
+  /// Checks that at least one manager is reachable at the address that it advertises. A worker may connect through a
+  /// NAT's public address instead, but managers must use each other's advertised addresses.
   private func checkManagers(of renewed: CertificateCalls.Renewed) async throws {
     let own = renewed.managers.filter { $0.node != configuration.nodeID }.map(\.apiAddress).filter { !$0.isEmpty }
     if own.isEmpty { return }
@@ -63,7 +63,7 @@ struct Promotion {
     var settings = try directory.settings() ?? DaemonSettings()
     guard settings.advertiseAddress == nil, settings.bindAddress == nil, settings.apiAddress == nil else { return }
     let others = managers.filter { $0.node != configuration.nodeID }.compactMap { HostPort($0.raftAddress) }
-    // Skip host names, because another node that is being promoted is listed under its host name until it has started.
+    // Look for any manager with an IP address. A node in mid-promotion is listed by host name until it has started.
     guard let first = others.first(where: { IPAddressText.isValid($0.host) }) else { return }
     settings.advertiseAddress = HostRoutes.sourceAddress(towards: first)
     try directory.keep(settings)
@@ -73,7 +73,7 @@ struct Promotion {
     logger.error("node.not-promoted", metadata: ["node": "\(configuration.nodeID)", "error": "\(cause)"])
   }
 
-  /// Asks to be demoted. The demotion cuts the connection, so only the next certificate shows the outcome.
+  /// Requests this node's demotion. Errors are ignored, because a successful demotion also closes the connection.
   private func decline(as manager: NodeCredentials, managers: [String]) async {
     let request = Warren_V1_ChangeNodeRoleRequest.with {
       $0.id = configuration.nodeID.rawValue
@@ -101,8 +101,7 @@ struct Promotion {
       if let worker = renewed?.credentials, worker.identity.role == .worker {
         return try directory.becomeWorker(worker)
       }
-      // Poll, because the leader must first remove the member from Raft, and a node without a session is not told when
-      // that is done.
+      // Poll until the leader has removed this member from Raft. The node has no session on which to be notified.
       try await Task.sleep(for: .milliseconds(500))
     }
     throw cause

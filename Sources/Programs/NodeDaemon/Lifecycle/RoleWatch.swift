@@ -43,7 +43,7 @@ struct RoleWatch: Service {
       try await firstToEnd(
         decide,
         {
-          // A routine certificate renewal may be the first to reveal a new role.
+          // A routine certificate renewal may be how the node first learns that its role has changed.
           for await renewed in credentials.replacements() where renewed.identity.role != identity.role {
             doubts.raise()
           }
@@ -61,7 +61,7 @@ struct RoleWatch: Service {
     for await _ in doubts.raised {
       let verdict = await look()
       if verdict == .asBefore {
-        // Back off: `Doubts` may signal many times a second, and each signal causes a call to a manager.
+        // Back off: role-change signals may arrive many times a second, and each causes a call to a manager.
         try await Task.sleep(for: backoff.next())
         continue
       }

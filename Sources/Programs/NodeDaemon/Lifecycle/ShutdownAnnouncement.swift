@@ -36,7 +36,7 @@ struct ShutdownAnnouncement {
       $0.rebooting = true
     }
     let (answers, sink) = AsyncThrowingStream.makeStream(of: UInt32.self)
-    // An unstructured task, because a child task would be awaited and a DNS lookup cannot be cancelled.
+    // Use an unstructured task, so that a timeout need not wait for a DNS lookup, which cannot be cancelled.
     let call = Task { [connect] in
       do {
         try await connect { client in

@@ -9,22 +9,22 @@ import WarrenAPI
 import WarrenProto
 import Worker
 
-/// Ends the daemon on SIGTERM or Ctrl-C. With `--drain`, the node is drained first while the whole daemon still runs,
-/// and the next daemon activates it again. Containers are stopped only when the machine shuts down, which is announced
-/// to the leader first.
+/// Ends the daemon on SIGTERM or Ctrl-C. With `--drain`, it first drains the node, and the next start of the daemon
+/// reactivates the node. Containers keep running unless the machine itself is shutting down, in which case the leader
+/// is told before they are stopped.
 struct StopOnSignal: Service {
   typealias Connect = @Sendable (_ body: @Sendable (WarrenClient) async throws -> Void) async throws -> Void
 
   /// How long to wait for the drain. The daemon then stops anyway, and the remaining tasks keep running.
   private static let patience = Duration.seconds(300)
 
-  /// Held until the daemon has ended, because an untrapped signal would kill the process.
+  /// Keeps SIGTERM and SIGINT trapped until the daemon has ended. Otherwise they would kill the process.
   private let signals: UnixSignalsSequence
   let node: NodeID
   let drains: Bool
   /// A marker file that exists while the node is drained because its daemon stopped. The file holds the drain's
-  /// deadline, which distinguishes this drain from a later drain by a user. It is empty if the cluster's answer was
-  /// lost.
+  /// deadline, so that the next start can tell this drain from a later drain by a user. The file is empty if the
+  /// response to the drain request was lost.
   private let mark: PrivateFile
   private let logger: Logger
   private let connect: Connect
@@ -51,7 +51,8 @@ struct StopOnSignal: Service {
     // The signal sequence supports only one reader, so signals are passed on through a stream.
     let (requests, sink) = AsyncStream.makeStream(of: Void.self)
     @Sendable func request() async { for await _ in requests { return } }
-    // This task outlives the service, so that a signal during a role change still prevents the restart in the new role.
+    // This task keeps running after `run` returns. A signal that arrives during a role change must still set `asked`,
+    // so that the daemon does not restart in the new role.
     Task {
       for await _ in signals {
         asked.withLockedValue { $0 = true }
@@ -59,7 +60,7 @@ struct StopOnSignal: Service {
       }
     }
     await cancelWhenGracefulShutdown {
-      // The activation is never awaited, because its DNS lookup goes on even after cancellation.
+      // Never wait for this task: it may be in a DNS lookup, which cannot be cancelled.
       let activation = Task { try await activate() }
       await request()
       activation.cancel()
@@ -86,7 +87,7 @@ struct StopOnSignal: Service {
             try await client.setAvailability(.active, of: node.rawValue)
           }
         }
-        // After a cancellation, the mark may belong to a new drain and must stay.
+        // If this task was cancelled, the daemon is stopping and may have written a new marker file. Keep that file.
         try Task.checkCancellation()
         mark.remove()
         logger.info("node.activated", metadata: ["node": "\(node)"])
@@ -105,7 +106,7 @@ struct StopOnSignal: Service {
   private func leave() async {
     do {
       try await connect { client in
-        // A node that a user has drained gets no mark, so the next start does not activate it.
+        // Write the marker file only for an active node, so that the next start does not undo a user's drain.
         if try await client.node(node.rawValue).availability == .active {
           try mark.write([])
           let drained = try await client.setAvailability(.drain, of: node.rawValue)
@@ -134,7 +135,7 @@ extension WarrenClient {
     var request = Warren_V1_UpdateNodeRequest()
     request.id = node
     request.availability = availability
-    // Use a grace period of one week, so that the drain stops no task whose replacement is not running yet.
+    // With a grace period this long, the drain in effect stops a task only after its replacement is running.
     if availability == .drain { request.drainGrace = Duration.seconds(7 * 86_400).wire }
     return try await call { [request] in try await $0.updateNode(request) }.node
   }

@@ -4,10 +4,10 @@ import FoundationEssentials
 import Glibc
 import ProgramSupport
 
-/// Handles the end of a daemon whose node was removed or has changed its role.
+/// Decides what the daemon does after its node was removed from the cluster or changed its role.
 enum Succession {
-  /// Cleans up after a removal, or execs the daemon in its new role, which leaves containers running.
-  /// - Parameter isStopping: whether the daemon was asked to stop. The new role then begins with the next start.
+  /// Cleans up if the node was removed. If the role changed, execs the daemon in the new role; containers keep running.
+  /// - Parameter isStopping: whether the daemon was asked to stop. If so, the new role begins at the next start.
   static func run(
     after verdict: RoleWatch.Verdict, of identity: NodeIdentity, _ options: DaemonInvocation, isStopping: Bool
   ) throws {
@@ -39,11 +39,11 @@ enum Succession {
     let directory = DataDirectory(options.dataDir)
     let arguments =
       [CommandLine.arguments.first ?? "warren", "start", "--data-dir", directory.path] + options.logArguments + more
-    // If the binary was replaced on disk, it can be reached only through this link.
+    // If the binary was replaced on disk, the running version is reachable only through this link.
     let link = "/proc/self/exe"
     let program = DaemonSocket.target(of: link).flatMap { access($0, X_OK) == 0 ? $0 : nil } ?? link
     closeFilesOnStart()
-    // Ignored and blocked signals would survive the exec.
+    // Reset the signals, because the new process would inherit ignored and blocked signals across the exec.
     for number in [SIGTERM, SIGINT, SIGHUP, SIGPIPE] { signal(number, SIG_DFL) }
     var none = sigset_t()
     sigemptyset(&none)

@@ -35,7 +35,7 @@ struct AdminDockerAPI: Service {
     try await cancelWhenGracefulShutdown { try await server.run(on: listener.descriptor) }
   }
 
-  /// Projects the catalog on demand, and caches it until the store changes.
+  /// Builds the Docker API's catalog from the store, and caches the result until the store changes.
   private func catalog() -> Catalog? {
     let view = store.view
     guard view.cluster != nil else { return nil }

@@ -31,8 +31,8 @@ extension CertificateRenewal {
       keep: { try directory.keep($0, sealedWith: try membership.sealingKeys()) },
       authority: { trust.trust.map { Authority(pin: $0.pins[0].text, isBeingReplaced: $0.isRotating) } },
       ask: { request, key in
-        // With a wrong clock, the certificate only appears to have expired, and no other manager would accept its
-        // replacement.
+        // Do not renew while this node's clock is wrong. The certificate may only appear to have expired, and the other
+        // managers would reject a certificate that was issued with the wrong time.
         try log.overview.requireCorrectClock(now: .now)
         // If the local store does not list this node as a manager, only the other managers know its current role.
         let isKnown = store.view.node(own)?.isLastingManager ?? !book.entries.contains { $0.nodeID != own }
@@ -56,11 +56,11 @@ extension CertificateRenewal {
 }
 
 extension NodeMembership {
-  /// Re-signs this manager's certificate, for the same key, if it has expired or was issued under a wrong clock. The
-  /// other managers would refuse such a certificate, and their own certificates may be invalid too, so this manager
-  /// signs with the authority's key directly.
-  /// - Parameter view: the state that holds the authority.
-  /// - Returns: nil if the certificate is currently valid.
+  /// Issues this manager a new certificate for the same key, if the current one has expired or is not yet valid. The
+  /// other managers would refuse a renewal request with an invalid certificate, and their own certificates may be
+  /// invalid too. So this manager signs with the certificate authority's key itself.
+  /// - Parameter view: the cluster state, which holds the certificate authority.
+  /// - Returns: nil if the current certificate is valid.
   func resigned(_ own: NodeCredentials, in view: @autoclosure () throws -> StoreView, logger: Logger) throws
     -> NodeCredentials?
   {
@@ -79,7 +79,7 @@ extension NodeMembership {
 }
 
 extension CertificateCalls {
-  /// Creates the calls from a manager to the other managers.
+  /// Creates a client that sends this manager's certificate requests to the other managers.
   init(_ credentials: CurrentCredentials, ofManager own: NodeID, store: ClusterStore, book: PeerBook) {
     self.init(credentials, now: { .now }) {
       let stored = store.view.managerAddresses.filter { $0.node != own }.map(\.address).sorted()

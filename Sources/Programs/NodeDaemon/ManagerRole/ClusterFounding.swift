@@ -18,8 +18,8 @@ struct ClusterFounding {
   private var cluster: ClusterID { membership.storage.identity.clusterID }
   private var directory: SecurityDirectory { configuration.security }
 
-  /// - Returns: nil if the node's keys are unusable. The node then runs without them, so that containers start before
-  ///   the keys are repaired.
+  /// - Returns: the node's credentials, or nil if its keys are unusable. The node then runs without credentials, so
+  ///   that its containers can start even though the keys need repair.
   func run() async throws -> NodeCredentials? {
     let hadAuthority = store.view.cluster?.authority != nil
     try await storeCluster(authority: hadAuthority ? nil : newAuthority())

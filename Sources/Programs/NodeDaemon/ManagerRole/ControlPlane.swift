@@ -107,7 +107,7 @@ struct ControlPlane: Sendable {
     options.advertised = configuration.raftAddress
     options.ports = ports
     options.now = { .now }
-    // Long enough for two retransmissions of a lost first packet.
+    // Three seconds cover two TCP retransmissions if the first packet to a peer is lost.
     options.electionHold = .seconds(3)
     options.moved = { book.moved($0, to: $1) }
     options.founder = { store.view.cluster?.founder ?? 0 }

@@ -28,8 +28,8 @@ struct HTTPAlertTransport: AlertTransport {
     }
   }
 
-  /// Checks that the server answers. Any HTTP status counts as an answer, because a webhook rejects methods other than
-  /// its own.
+  /// Checks that the server is reachable. Any HTTP status counts as success, because the probe sends OPTIONS and a
+  /// webhook may reject that method.
   func probe(_ url: AlertURL) async throws {
     if let mail = url.mail { return try await MailSender(server: url.target, mail: mail).probe() }
     var request = HTTPClientRequest(url: url.target)

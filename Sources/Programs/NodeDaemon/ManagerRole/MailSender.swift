@@ -24,8 +24,8 @@ struct MailSender {
     try await run(curl, input: nil)
   }
 
-  /// Whether to verify the server's certificate. False only for a loopback server without a login, where nothing can
-  /// intercept the connection. The exception exists because Debian's Postfix offers TLS with a self-signed certificate.
+  /// Whether to verify the server's certificate. Verification is skipped only for a loopback server that needs no
+  /// login, because Debian's Postfix uses a self-signed certificate and a loopback connection cannot be intercepted.
   var verifiesCertificate: Bool {
     let isLoopback = #/smtps?://(?:localhost|127\.0\.0\.1|\[::1\])(?::[0-9]+)?/#.ignoresCase()
     return mail.login != nil || server.wholeMatch(of: isLoopback) == nil

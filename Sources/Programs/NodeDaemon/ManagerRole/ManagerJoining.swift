@@ -7,10 +7,10 @@ import Raft
 import RaftStorage
 import WarrenAPI
 
-/// Joins an existing cluster as a manager. The machine gets its certificate, the cluster's sealing keys and a Raft
-/// member ID, and starts with an empty log, which the leader fills before the member may vote.
+/// Joins an existing cluster as a manager. The machine receives its certificate, the cluster's sealing keys and a Raft
+/// member ID. It starts with an empty log, and may vote only after it has caught up with the leader.
 ///
-/// After a crash, the same command continues the join.
+/// After a crash, running the same command again continues the join.
 struct ManagerJoining {
   let configuration: DaemonConfiguration
   let leaders: [String]
@@ -69,9 +69,9 @@ struct ManagerJoining {
       throw WarrenError(
         .failedPrecondition, "\(member.through) is too old to admit managers; upgrade it, then join again")
     }
-    // The credentials are stored after the peers and keys, because the next run skips the exchange if they exist.
+    // Store the credentials after the peers and keys: a retry that finds credentials skips this whole function.
     try PeerBook.write(member.managers.map(PeerBook.Entry.init), dataDirectory: configuration.dataDirectory)
-    // Keep the node's own keys for now, because they seal the joining key, which a retry after a crash would need.
+    // Do not drop the node's own sealing keys yet. A retry after a crash needs them to decrypt the joining key.
     try directory.keep(try directory.sealingKeys().adopting(keys))
     try directory.keep(member.credentials, sealedWith: keys)
     try directory.keep(keys)

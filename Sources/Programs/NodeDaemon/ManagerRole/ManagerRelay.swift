@@ -6,8 +6,8 @@ import HostNetwork
 import Logging
 import ServiceLifecycle
 
-/// Lets a manager that runs no containers relay between workers. Such a manager has no journal, so the relay follows
-/// the local store. A failure is logged and stops nothing else.
+/// Relays mesh traffic between workers on a manager that runs no containers. Such a manager has no worker journal, so
+/// the relay reads its peers from the local store. A failure is logged and does not stop the daemon.
 struct ManagerRelay: Service {
   let configuration: DaemonConfiguration
   let store: ClusterStore

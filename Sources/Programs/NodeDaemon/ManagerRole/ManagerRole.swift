@@ -64,8 +64,8 @@ struct ManagerRole: NodeRole {
     credentials = CurrentCredentials(control.credentials)
     apiPorts =
       control.credentials == nil ? nil : try membership.configuration.listen(on: .api, for: .api, logger: logger)
-    // The dashboard connects to the API's second port, because a service may take over the first port but never the
-    // second.
+    // The API listens on two ports. The dashboard connects to the second, because a user's service may take over the
+    // first (default) port.
     let api = membership.configuration.apiListener
     let host = ["", "0.0.0.0", "::"].contains(api.host) ? "127.0.0.1" : api.host
     dashboard = DashboardSupervisor(
@@ -121,7 +121,7 @@ struct ManagerRole: NodeRole {
         socket: configuration.socket, message: readyMessage, raftAddress: configuration.raftAddress, console: console,
         logger: logger
       ) { await worker?.agent.isConnected ?? true },
-      // This service stops first, so that another manager takes the lead before this manager's other services end.
+      // Services stop in reverse order, so leadership is handed over while the other services are still running.
       HandOver(log: log),
     ]
     return parts

@@ -15,7 +15,7 @@ struct NodeAnnouncement: Service {
   let logger: Logger
 
   /// Writes this node's record if it has changed.
-  /// - Parameter keys: the fingerprints of this node's certificate keys; nil leaves the stored ones.
+  /// - Parameter keys: the fingerprints of this node's certificate keys; nil keeps the stored fingerprints.
   func store(keys: [String]? = nil) async throws {
     let key = try? MeshKey(dataDirectory: configuration.dataDirectory)
     try await store.update { transaction in
@@ -27,8 +27,8 @@ struct NodeAnnouncement: Service {
       if configuration.runsContainers { (node.state, node.message) = (stored?.state ?? .down, stored?.message ?? "") }
       if !configuration.runsContainers, node.isRebooting { node.orderedRestart = nil }
       node.memberID = member
-      // A worker normally reports its own underlay, but the first node's underlay is needed earlier, to choose the
-      // cluster's range.
+      // A worker normally reports its own underlay (its mesh key and host network). On the cluster's first node, write
+      // the underlay here, because the cluster's address range is chosen from it before the worker connects.
       if let key, !configuration.runsContainers || node.description.underlay == nil && transaction.view.nodes.count <= 1
       {
         let port = configuration.meshPort ?? node.description.underlay?.port ?? Underlay.defaultPort
@@ -48,8 +48,8 @@ struct NodeAnnouncement: Service {
     }
   }
 
-  /// Stores the record when a single manager starts. A full disk does not keep containers from starting, provided that
-  /// the store already has the node's keys. `run` stores the other changes once there is room.
+  /// Stores this node's record when a single manager starts. A full disk is tolerated if the store already has the
+  /// node's keys, so that containers can still start. `run` then stores the record once there is room.
   func begin(keys: [String]?) async throws {
     do {
       try await store(keys: keys)
@@ -74,7 +74,7 @@ struct NodeAnnouncement: Service {
           throw CancellationError()
         } catch {
           logger.debug("node.not-announced", metadata: ["reason": "\(error)"])
-          // `store` itself waits for a leader. This pause keeps immediate refusals from causing a busy loop.
+          // Avoids a busy loop when the write fails at once. While there is no leader, `store` itself waits.
           try await Task.sleep(for: .seconds(1))
         }
       }

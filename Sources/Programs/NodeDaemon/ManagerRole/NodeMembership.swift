@@ -11,7 +11,7 @@ struct NodeMembership: Sendable {
   let configuration: DaemonConfiguration
   /// Nil for a node that runs no containers.
   let bridge: BridgeClaim?
-  /// The log event that says whether the node was created, joined or resumed.
+  /// The name of the event to log, which says whether the node was created, joined or resumed.
   let event: String
   /// The addresses at which a resuming manager can ask for the current list of managers.
   var hints: [String] = []
@@ -28,7 +28,7 @@ struct NodeMembership: Sendable {
     let exists = LogDatabase.exists(dataDirectory: options.dataDir)
     let directory = DataDirectory(options.dataDir)
     try directory.refuseWorker()
-    // A prepared manager has its certificate already, and gets its log now.
+    // "Prepared" means that the manager has a certificate but no Raft log yet. The log is created below.
     let isPrepared = try !exists && directory.isPreparedManager()
     try check(directory, for: purpose, exists: exists, isPrepared: isPrepared)
     let wanted = try options.nodeID.map { try DaemonConfiguration.nodeID($0) }
@@ -46,8 +46,8 @@ struct NodeMembership: Sendable {
       let bridge = try claims(configuration)
       try await configuration.takeNetwork(after: earlier.flatMap { try? configured(nodeID, $0) }, logger: logger)
       try directory.prepare()
-      // The settings are written before the log, so that a crash cannot leave a node without its options. They are
-      // written again afterwards, because only then does this process hold the directory's lock.
+      // Write the settings before creating the log, so that a crash cannot leave a node without settings. Write them
+      // again afterwards, because the first write happens before this process holds the directory's lock.
       try directory.keep(settings)
       let storage = try await makeLog(configuration, purpose, options.console, logger)
       try directory.keep(settings)
@@ -121,8 +121,8 @@ struct NodeMembership: Sendable {
       ).run()
     case .initialise:
       let identity = LogIdentity(clusterID: .random(), nodeID: configuration.nodeID)
-      // Clear the mark left by a failed join attempt. Otherwise the next start would mistake this log for a replaced
-      // member's log, and delete it.
+      // Remove the "joining" marker file that a failed join may have left. With that file, the next start would assume
+      // that this log belongs to a replaced Raft member, and delete the log.
       configuration.security.hasJoined()
       return try LogDatabase.create(dataDirectory: configuration.dataDirectory, identity: identity, logger: logger)
     }
@@ -138,8 +138,7 @@ struct NodeMembership: Sendable {
       "\(directory.sealingKeysFile) is missing on node \(configuration.nodeID); restore a copy of it")
   }
 
-  /// Checks the socket and the ports, and claims the bridge, before anything is created. Two daemons cannot share any
-  /// of these.
+  /// Checks that the socket and the ports are free, and claims the network bridge. Two daemons cannot share them.
   private static func claims(_ configuration: DaemonConfiguration) throws -> BridgeClaim? {
     try configuration.checkSocket()
     try configuration.checkListeners()

@@ -28,21 +28,21 @@ struct Readiness: Service {
     try? await gracefulShutdown()
   }
 
-  /// Repeats `call` until it is answered. A timeout is retried because the other managers may answer next time. An
-  /// authentication failure is retried because `RoleWatch` handles a node that was demoted or removed.
+  /// Repeats `call` until it succeeds, retrying timeouts and authentication failures. After a timeout, the other
+  /// managers may answer next time. If this node was demoted or removed, `RoleWatch` ends the daemon.
   static func untilAnswered(_ call: () async throws -> Void) async throws {
     while true {
       do { return try await call() } catch let error as WarrenError
         where [.deadlineExceeded, .unauthenticated].contains(error.code)
       {
-        // The call itself waits for a leader. This pause keeps immediate refusals from causing a busy loop.
+        // Avoids a busy loop when the call fails at once. While there is no leader, the call itself waits.
         try await Task.sleep(for: .milliseconds(100))
       }
     }
   }
 
-  /// Reports after ten seconds that no other manager has connected. A joining manager is not ready until another
-  /// manager connects.
+  /// Logs a warning and notifies systemd if the daemon is not ready after ten seconds. A joining manager becomes ready
+  /// only after another manager has connected to it.
   private func sayWhatIsMissing() async {
     guard (try? await Task.sleep(for: .seconds(10))) != nil else { return }
     SystemdNotifier.ready("started, but the other managers have not reached it at \(raftAddress)")

@@ -5,18 +5,18 @@ import NodeMembership
 import Raft
 import ServiceLifecycle
 
-/// Signals `Doubts` when this node may no longer be a manager: the store says so, or no leader has been heard from.
+/// Asks `RoleWatch` to check this node's role if the store no longer lists it as a manager, or if there is no leader.
 struct RecordWatch: Service {
   let node: NodeID
   let store: ClusterStore
   let log: RaftMember
   let doubts: Doubts
 
-  /// The polling interval. A leader's absence is not an event, and each check reads only local memory.
+  /// The polling interval. Polling is needed because no event reports a missing leader. A check reads only memory.
   private static let interval = Duration.milliseconds(500)
-  /// How long there must be no leader before `Doubts` is signalled. An election takes much less time.
+  /// How long the cluster must have no leader before a role check is requested. An election takes much less time.
   private static let silence = Duration.seconds(3)
-  /// The pause between signals while there is no leader, since the other managers may be unable to answer too.
+  /// The minimum time between role checks while there is no leader. The other managers may be unable to answer.
   private static let patience = Duration.seconds(30)
 
   func run() async throws {

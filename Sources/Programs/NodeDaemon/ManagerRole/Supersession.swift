@@ -3,8 +3,8 @@ import Consensus
 import Logging
 import NIOConcurrencyHelpers
 
-/// Handles the news that the cluster was recovered or restored without this manager: writes a `SupersededMark` and
-/// withdraws from Raft. `Daemon` then stops the `SupersededWriters`.
+/// Stops this manager's part in Raft when it learns that the cluster was recovered or restored without it, and records
+/// that in a `SupersededMark`. `Daemon` then stops the containers that write data (`SupersededWriters`).
 final class Supersession: Sendable {
   private struct State {
     var log: RaftMember?
@@ -31,7 +31,7 @@ final class Supersession: Sendable {
     log?.withdraw(because: mark.error(by: manager))
   }
 
-  /// Sets the Raft member to withdraw, and withdraws it at once if the news has already arrived.
+  /// Attaches the Raft member. If this manager is already known to be superseded, the member withdraws at once.
   func attach(to log: RaftMember) {
     let reason = state.withLockedValue { state in
       state.log = log

@@ -1,15 +1,15 @@
 import ClusterModel
 import Worker
 
-/// Finds out whether a node's disks are low, and what fills them.
+/// Detects whether a node's disks are low on space, and measures what uses the space.
 ///
-/// Measuring reads every file, and each new result is a write to the managers' log. So the measurement is repeated only
-/// when the result may have changed.
+/// A measurement visits every file, and each new result causes a write to the Raft log. So the measurement is repeated
+/// only when the result may have changed.
 struct DiskWatch {
-  /// What the last measurement depended on.
+  /// The state at the last measurement. The disks are measured again when this state changes.
   private struct Basis: Equatable {
     let isFull: Bool
-    /// The free space of each low disk, in hundredths of its size.
+    /// The free space of each disk that is low on space, in percent.
     let freeShares: [UInt64]
     let services: Set<String>
   }

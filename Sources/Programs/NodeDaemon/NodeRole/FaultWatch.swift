@@ -9,8 +9,8 @@ import ProgramSupport
 import ServiceLifecycle
 import Worker
 
-/// Checks for faults that only this node can see, in its disk, its certificate, its firewall, its paths in the mesh,
-/// and Docker. Also renews the node's reserves for a full disk.
+/// Checks for faults that only this node can detect: in its disks, certificate, firewall, mesh connections and Docker.
+/// Also renews the disk space that the node reserves so that it can keep working on a full disk.
 struct FaultWatch: Service {
   private static let interval = Duration.seconds(10)
 
@@ -21,7 +21,7 @@ struct FaultWatch: Service {
   private let peers: @Sendable () async -> [MeshPeerStatus]?
   private let isFirewallClosed: @Sendable (_ hasPeers: Bool) async -> Bool
   private let serviceNames: @Sendable () async -> Set<String>
-  /// Called after every check, and passes the faults on only if they have changed.
+  /// Called after every check. Reports the faults to the cluster only if they have changed.
   private let report: @Sendable (NodeFaults) async -> Void
 
   init(_ role: any NodeRole, worker: WorkerNode) {
@@ -33,7 +33,7 @@ struct FaultWatch: Service {
     report = { await worker.agent.report($0) }
   }
 
-  /// Creates the watch of a manager that runs no containers, which has no session and so writes to the store directly.
+  /// Creates the watch for a manager without containers. It has no worker session, so it writes faults to the store.
   init(_ role: any NodeRole, store: ClusterStore) {
     let id = role.configuration.nodeID
     self.role = role
@@ -51,8 +51,8 @@ struct FaultWatch: Service {
   func run() async {
     try? await cancelWhenGracefulShutdown {
       var disks = DiskWatch(dataDirectory: role.configuration.dataDirectory, worker: worker)
-      // The peers that were unreachable in the previous check. Nil at first, so that a restart does not clear the
-      // report of a path that is still broken.
+      // The peers that were unreachable in the previous check. While this is nil, one failed check is enough to report
+      // a peer. Otherwise a daemon restart would briefly clear the fault for a peer that is still unreachable.
       var suspects: Set<NodeID>?
       while true {
         // A failed renewal is retried in the next round.
@@ -65,7 +65,7 @@ struct FaultWatch: Service {
         faults.certificateExpiresAt = role.credentials.value.flatMap {
           CertificateConditions.nearExpiry(of: $0.certificate, now: .now)
         }
-        // A path that is still being opened also looks unreachable, so a peer must fail two checks in a row.
+        // A peer also looks unreachable while its connection is being set up, so require two failed checks in a row.
         let statuses = await peers()
         let unreachable = Set((statuses ?? []).filter { $0.path == .unreachable }.map(\.peer))
         let confirmed = unreachable.intersection(suspects ?? unreachable)

@@ -14,11 +14,10 @@ protocol NodeRole: Sendable {
   var bridge: BridgeClaim? { get }
   /// The node's Raft member number; 0 for a worker.
   var member: UInt64 { get }
-  /// `host:port` of managers to try besides those in the journal.
+  /// The `host:port` addresses of managers to try, in addition to the addresses in the worker's journal.
   var managerSeeds: [String] { get }
-  /// The listeners whose ports can be yielded to tasks.
+  /// The daemon's listeners that give up their default port when a task needs it.
   var yieldingListeners: [YieldingListener] { get }
-  /// See `NodeFaults.dashboardProblem`.
   var dashboardProblem: String { get }
 
   /// Reserves disk space for the writes that the role must still make when the disk is full.

@@ -1,7 +1,7 @@
 import ClusterModel
 import RaftStorage
 
-/// `cluster recover`: continues with this manager alone, or with the intact part of a damaged log.
+/// Implements `cluster recover`, which makes this the only manager, or salvages the intact part of a damaged log.
 package struct ClusterRecovery: Sendable {
   let dataDir: String
   let bindAddr: String?

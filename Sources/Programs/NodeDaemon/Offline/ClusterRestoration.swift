@@ -64,15 +64,15 @@ package struct ClusterRestoration: Sendable {
       term: max(backup.header.term, 1))
     let givenUp = refounding.givenUp(in: before)
     try configuration.checkListeners()
-    // Also check the former manager that had this node's name, because it may be a different machine, which the restore
-    // would fence. If it was this machine, its port is free and the check passes.
+    // Also check the old manager that had this node's name. It may be a different machine that is still running, and
+    // the restore would lock it out. If it was this machine, nothing listens on its port and the check passes.
     if !force { try await LastManager.refuseReachable(givenUp + [before.node(nodeID)].compactMap { $0 }) }
     try directory.prepare()
     try directory.keep(settings)
-    // A worker keeps its own keys too, because its journal is sealed with them.
+    // A worker that becomes the manager also keeps its old sealing keys, because they encrypt its journal.
     try directory.security.keep(worker == nil ? keys : keys.adopting(try directory.security.sealingKeys()))
-    // Clear the mark left by a failed join attempt. Otherwise the next start would mistake this log for a replaced
-    // member's log, and delete it.
+    // Remove the "joining" marker file that a failed join may have left. With that file, the next start would assume
+    // that this log belongs to a replaced Raft member, and delete the log.
     directory.security.hasJoined()
     // This step commits the restore. Until then the directory holds no manager, and the command can be repeated.
     try LogDatabase.found(beginning, dataDirectory: directory.path)
@@ -82,8 +82,8 @@ package struct ClusterRestoration: Sendable {
     options.console.write(text(backup, configuration, givenUp: givenUp.map(\.id), remarks: remarks, steps: steps))
   }
 
-  /// Returns the directory's node if it is a worker of this cluster. That worker becomes the manager, and keeps its
-  /// tasks and data.
+  /// Returns the ID of the node in `directory`, if that node is a worker of the cluster being restored. The restore
+  /// makes that worker the manager, and the node keeps its tasks and data.
   private func worker(in directory: DataDirectory, of view: StoreView) throws -> NodeID? {
     try directory.finishTransition()
     guard case .worker(let credentials) = try directory.occupant(), credentials.identity.cluster == view.cluster?.id
@@ -132,7 +132,7 @@ package struct ClusterRestoration: Sendable {
     }
   }
 
-  /// The entries that an interrupted restore may leave behind.
+  /// The files and directories that an interrupted restore may leave in the data directory.
   private static let leftovers = [
     "settings.json", "settings.json.new", "security", "raft.lock", "raft.unfinished", "lost+found",
   ]

@@ -66,7 +66,7 @@ struct LastManager {
       """
   }
 
-  /// Refuses if one of these managers answers, because it may still form a quorum, with or without this manager.
+  /// Throws if any manager in `others` is reachable, because those managers may still have a quorum.
   static func refuseReachable(_ others: [ClusterNode]) async throws {
     let reachable = await withTaskGroup(of: ClusterNode?.self) { group in
       for other in others { group.addTask { await answers(other) ? other : nil } }
@@ -86,7 +86,7 @@ struct LastManager {
     guard let place = HostPort(node.raftAddress) else { return false }
     if let own = node.description.ownPorts.first(where: { $0.use == .raft }) {
       if await HostPort(host: place.host, port: Int(own.secondPort)).acceptsConnections() { return true }
-      // While the first port is yielded, an answer there comes from a task, not from Raft.
+      // If the node gave its default Raft port to a task, a connection to that port says nothing about Raft.
       if own.isYielded { return false }
     }
     return await place.acceptsConnections()

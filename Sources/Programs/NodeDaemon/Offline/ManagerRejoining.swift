@@ -55,7 +55,7 @@ package struct ManagerRejoining: Sendable {
     console.line("  Start it with: warren start --data-dir \(dataDir)")
   }
 
-  /// - Throws: `.failedPrecondition` if the log is intact, so that the manager need not rejoin.
+  /// - Throws: `.failedPrecondition` if the log is intact. A manager with an intact log does not need to rejoin.
   static func checkDamaged(_ dataDir: String) throws {
     let found: LogRecovery.Report
     do { found = try LogRecovery(dataDirectory: dataDir).inspect() } catch let error as WarrenError

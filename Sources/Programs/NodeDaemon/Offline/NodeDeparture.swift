@@ -32,13 +32,13 @@ package struct NodeDeparture: Sendable {
   /// How long the daemon may take to stop its containers and exit.
   private static let patience = Duration.seconds(150)
 
-  /// - Returns: whether the cluster was told.
+  /// - Returns: whether the cluster was informed that the node left.
   @discardableResult
   package func run() async throws -> Bool {
     let directory = DataDirectory(dataDir)
     let own = try credentials(directory)
     if (try? SupersededMark(directory.path).check()) == nil {
-      // Wait, because the daemon of a superseded manager exits by itself, and may still be stopping.
+      // The cluster was recovered without this manager, so its daemon exits by itself. Wait for that exit.
       for _ in 0..<300 where try directory.isInUse() { try await Task.sleep(for: .milliseconds(100)) }
     }
     let isServed = try directory.isInUse()
@@ -62,7 +62,7 @@ package struct NodeDeparture: Sendable {
       where force && !isServed
     {
       wasTold = false
-      // The recovery or restore has removed a superseded manager already.
+      // If the cluster was recovered or restored without this manager, the node is already removed.
       if !isSuperseded {
         try requireNoVote(own, in: directory, after: error)
         console.note(
@@ -73,8 +73,8 @@ package struct NodeDeparture: Sendable {
       // The removal succeeded although its answer was lost: the daemon has already deleted its keys.
     }
     if isServed {
-      // Restore the signals that the drain trapped. After a failure they stay trapped, because a second Ctrl-C would
-      // leave the node drained.
+      // Restore the default signal handlers, which the drain replaced. This is done only on success: after a failure
+      // the drain has to be undone, and a second Ctrl-C would leave the node drained.
       if !force { for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_DFL) } }
       try await untilGone(directory, own)
     } else {
@@ -90,8 +90,8 @@ package struct NodeDeparture: Sendable {
     return wasTold
   }
 
-  /// Refuses to delete a manager's log unless the cluster has answered that it does not know the node. A refused
-  /// certificate does not prove that, because a wrong clock also gets certificates refused.
+  /// Throws if the other managers may still need this manager's vote. Only a "not found" response proves that they do
+  /// not. A rejected certificate is no proof, because a wrong clock also causes rejections.
   private func requireNoVote(_ own: NodeCredentials, in directory: DataDirectory, after error: any Error) throws {
     guard own.identity.role == .manager, LogDatabase.exists(dataDirectory: directory.path) else { return }
     let others = try? PeerBook(dataDirectory: directory.path, logger: .silent).apiAddresses(except: own.identity.node)
@@ -150,7 +150,7 @@ package struct NodeDeparture: Sendable {
         let answer = try await client.call { try await $0.removeNode(request) }
         for note in answer.notes { console.note("Note: \(note)") }
       } catch let error as WarrenError where error.reason == .nodeRemoved {
-        // The removal succeeded, and cut the connection before its answer arrived.
+        // The removal succeeded, but it closed the connection before the response arrived.
         return
       } catch {
         // Undo the drain, so that a refused removal changes nothing. The credentials are read again, because the daemon

@@ -61,7 +61,7 @@ package struct NodeReset {
     console.line("✓ Node reset: this machine can make or join a cluster")
   }
 
-  /// Removes the node's containers and network by running an offline agent, which acts as if the node were removed.
+  /// Removes the node's containers and network. To do so, it runs an agent that has no connection to a manager.
   func removeRunningParts(
     of credentials: NodeCredentials, keepsImages: Bool = false, timeout: Duration = RoleWatch.patience
   ) async throws {

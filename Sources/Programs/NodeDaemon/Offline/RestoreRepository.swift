@@ -15,7 +15,7 @@ package struct RestoreRepository: Sendable {
   package var at: Timestamp?
   /// The cluster to restore, needed if the repository holds the backups of several clusters.
   package var cluster: ClusterID?
-  /// A prefix of the ID of the state snapshot to restore. Unlike `at`, this does not limit the data snapshots.
+  /// An ID prefix that selects the snapshot of the cluster state. Unlike `at`, it has no effect on volume snapshots.
   package var state: String?
   package var keepsWorkers = false
 
@@ -40,8 +40,8 @@ package struct RestoreRepository: Sendable {
     return try reader.withLockedValue { try $0.finish() }
   }
 
-  /// Changes the refounded state so that the cluster restores its data from this repository when it starts.
-  /// - Returns: remarks for the user on what happens next, and what is left to do.
+  /// Changes the restored state in `view`, so that the cluster restores its volumes from this repository at start.
+  /// - Returns: notes for the user about what happens next and what remains to be done.
   func prepare(
     _ view: inout StoreView, before: StoreView, on node: ClusterNode, keys: SealingKeyring
   ) async throws -> [String] {
@@ -49,7 +49,7 @@ package struct RestoreRepository: Sendable {
     view.rewrite(destination)
     var request = RestoreRequest(.lost)
     request.at = at
-    // Other stacks have their backups in other destinations.
+    // If this destination belongs to one stack, do not limit the restore to it: other stacks back up elsewhere.
     if destination.stack.isEmpty { request.destination = destination.name }
     let loss = MachineLoss(node: node, keepsWorkers: keepsWorkers, request: request)
     view = loss(view, before: before)
@@ -102,8 +102,8 @@ package struct RestoreRepository: Sendable {
         + "choose one with --cluster")
   }
 
-  /// Returns the stored destination, updated with this location and these credentials, since the repository may have
-  /// moved or got new keys. Destinations are matched by the nodes' password, which is derived from the master key.
+  /// Returns the cluster's backup destination for this repository, with the location and credentials updated in case
+  /// they changed. The destination is identified by the nodes' restic password, which is derived from the master key.
   private func destination(in view: StoreView, sealer: SecretSealer) async throws -> BackupDestination {
     var password = try await Restic(access, .cluster).derivedPassword()
     let same = view.backupDestinations.filter { (try? sealer.access(to: $0))?.node.password == password }
@@ -114,7 +114,7 @@ package struct RestoreRepository: Sendable {
     if known == nil { destination.meta.createdAt = .now }
     destination.repository = access.repository
     let credentials = BackupCredentials(owner: access, nodePassword: password)
-    // Fail now rather than after the start if this location has only the state repository, and not the volumes.
+    // Check that the location also has the volume repository, or the restore would fail only after the start.
     _ = try await Restic(credentials.node, .volumes).reachableListing()
     destination.sealedCredentials = try sealer.seal(credentials, in: view)
     return destination

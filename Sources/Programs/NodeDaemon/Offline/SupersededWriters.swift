@@ -4,15 +4,15 @@ import Logging
 import RaftStorage
 import Worker
 
-/// Stops the tasks that have data on a superseded manager. The cluster has continued without that data, so these tasks
-/// would serve old data, and accept writes that are then lost.
+/// Stops the tasks that mount data on a superseded manager, meaning that the cluster was recovered or restored without
+/// it. These tasks would otherwise serve stale data and accept writes that the cluster never sees.
 ///
-/// The daemon stops the tasks when it learns that the manager was superseded. After a crash, the next start or `leave`
-/// stops them.
+/// The daemon stops the tasks as soon as it learns that it was superseded. If it crashes first, the next `warren start`
+/// or `warren leave` stops them.
 enum SupersededWriters {
   private static let patience = Duration.seconds(30)
 
-  /// Stops the tasks before `daemon` runs, and again if `daemon` fails, which happens when the manager is superseded.
+  /// Runs `daemon`, and stops the tasks both beforehand and if `daemon` throws. A superseded daemon ends by throwing.
   static func stop(in directory: DataDirectory, logger: Logger, around daemon: () async throws -> Void) async throws {
     try await stop(in: directory, logger: logger)
     do { try await daemon() } catch {
@@ -21,7 +21,7 @@ enum SupersededWriters {
     }
   }
 
-  /// Does nothing unless the directory has a `SupersededMark`. No agent may be running on the directory.
+  /// Stops the tasks if the directory has a `SupersededMark`. The node's agent must not be running.
   static func stop(in directory: DataDirectory, logger: Logger) async throws {
     guard SupersededMark(directory.path).exists, let credentials = try directory.credentials() else { return }
     let configuration = try DaemonConfiguration(
@@ -31,7 +31,7 @@ enum SupersededWriters {
     defer { lock.release() }
     let journal = try await WorkerNode.journal(configuration, logger: logger)
     defer { journal.close() }
-    // An empty journal may mean that the journal was lost, so containerd is asked in that case too.
+    // An empty journal may be a lost journal, so in that case too, look for the tasks in containerd.
     let records = try await journal.load()
     guard records.isEmpty || records.contains(where: \.mountsData) else { return }
     do {

@@ -1,5 +1,4 @@
-/// The output through which a daemon or an offline operation prints messages for its user. Log lines go to the logger
-/// instead.
+/// Prints messages for the user of a daemon or an offline command. Log lines go to the logger instead.
 package struct Console: Sendable {
   /// Writes text to standard output as it is.
   let write: @Sendable (String) -> Void

@@ -6,8 +6,8 @@ package enum SystemdNotifier {
   /// The unit's status once the node has reached the cluster. `--detach` waits for this status.
   static let inContact = "started"
 
-  /// `NOTIFY_SOCKET`, which is removed from the environment because runc would otherwise wait for each container to
-  /// send a notification to that socket.
+  /// The value of `NOTIFY_SOCKET`. Reading this property removes the variable from the environment, because runc would
+  /// otherwise wait for each container to send a readiness notification.
   private static let address: String? = {
     defer { unsetenv("NOTIFY_SOCKET") }
     return getenv("NOTIFY_SOCKET").map { String(cString: $0) }

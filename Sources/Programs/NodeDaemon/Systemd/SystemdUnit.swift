@@ -8,13 +8,13 @@ enum SystemdUnit {
   static let name = "warren.service"
   /// The timeout for starting or stopping the unit, longer than the unit's own timeouts.
   static let jobTimeout = Duration.seconds(30 * 60)
-  /// A drop-in file for the options that cannot be stored in the data directory: its path and the logging options.
+  /// A systemd drop-in file with the options that the data directory cannot hold: `--data-dir` and the logging options.
   private static let dropIn = "/etc/systemd/system/warren.service.d/detach.conf"
 
   static var isAvailable: Bool { access("/run/systemd/system", F_OK) == 0 }
 
-  /// Whether the machine is shutting down, as opposed to the daemon being restarted. Both arrive as SIGTERM. False
-  /// without systemd; see sd_booted(3) and systemctl(1).
+  /// Returns whether the machine is shutting down. SIGTERM alone does not tell, because a restart of the daemon sends
+  /// it too. Returns false without systemd; see sd_booted(3) and systemctl(1).
   static func isMachineShuttingDown() async -> Bool {
     guard isAvailable else { return false }
     return (try? await Tool.run("systemctl", ["is-system-running"]))?.output.hasPrefix("stopping") ?? false
@@ -24,14 +24,14 @@ enum SystemdUnit {
     String(try await Tool.check("systemctl", ["show", "--value", "--property", key, name]).prefix { $0 != "\n" })
   }
 
-  /// Whether the unit starts the node of this directory.
+  /// Returns whether `warren.service` is configured to use this data directory.
   static func runs(_ directory: DataDirectory) async -> Bool {
     guard isAvailable, let command = try? await property("ExecStart"), !command.isEmpty else { return false }
     return command.contains("--data-dir")
       ? command.contains("--data-dir \(directory.path) ") : directory.path == DataDirectory.defaultPath
   }
 
-  /// - Throws: the reason why the node cannot be handed to systemd.
+  /// - Throws: if systemd cannot run this node. The error says why.
   static func checkUsable(for directory: DataDirectory) async throws {
     guard isAvailable else {
       throw WarrenError(.failedPrecondition, "--detach needs systemd, which does not run here; leave --detach out")

@@ -2,9 +2,9 @@ import ClusterModel
 import Glibc
 import HostNetwork
 
-/// An exclusive lock on a bridge, and on the network namespaces and nftables table named after it. A second daemon
-/// would treat them as leftovers and disconnect the first daemon's containers. The lock is held until `deinit` or the
-/// end of the process.
+/// An exclusive lock on a network bridge, and on the network namespaces and nftables table named after the bridge.
+/// Without the lock, a second daemon would remove these as leftovers, which disconnects the first daemon's containers.
+/// The lock is held until `deinit` or the end of the process.
 final class BridgeClaim: Sendable {
   private let descriptor: Int32
 

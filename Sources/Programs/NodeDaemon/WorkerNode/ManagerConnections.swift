@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterTLS
 import Worker
 
-/// Dials managers for this node's worker, always with the current certificate, and only within the node's cluster.
+/// Connects this node's worker to the managers of its own cluster, always with the node's current certificate.
 struct ManagerConnections: Sendable {
   let credentials: CurrentCredentials
 

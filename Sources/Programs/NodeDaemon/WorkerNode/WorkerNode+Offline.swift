@@ -5,7 +5,7 @@ import Logging
 import Worker
 
 extension WorkerNode {
-  /// Creates a node without a daemon or a connection to managers, which is used to remove containers.
+  /// Creates a `WorkerNode` that only removes containers. It needs no daemon and no connection to a manager.
   static func offline(
     _ configuration: DaemonConfiguration, _ credentials: NodeCredentials, bridge: BridgeClaim?,
     journal: Worker.Journal, logger: Logger

@@ -52,7 +52,7 @@ struct WorkerNode: Service {
     let searchPath = SearchPath(environment["PATH"]).directories
     var daemon = ContainerdDaemon.Configuration(directory: "\(data)/containerd", searchPath: searchPath)
     daemon.socketPath = configuration.containerdAddress
-    // Named after the data directory, because containers outlive the node's membership in a cluster.
+    // Derive the name from the data directory, not the cluster: containers can outlive the node's cluster membership.
     daemon.runDirectory = "/run/warren/containerd/\("\(Digest(of: Array(data.utf8)))".suffix(12))"
     containerd = try await ContainerdDaemon.find(daemon, logger: logger)
     client = try ContainerdClient(
@@ -76,7 +76,7 @@ struct WorkerNode: Service {
     let mesh = Mesh(configuration.meshSettings(key, managers: managers), logger: logger)
     routing = ClusterRouting(
       node: nodeID, publicKey: key.publicKey, network: network, mesh: mesh, resolver: resolver, logger: logger)
-    // Skip a port that another program took first, since Warren can neither yield that port nor take it back.
+    // Skip listeners whose port another program holds. Warren cannot give such a port to a task, or reopen it later.
     var holders: [any PortHolder] = listeners.filter { $0.isOpen || configuration.hasYielded($0.port) }
     if configuration.canYield(.mesh) { holders.append(mesh) }
     ownPorts = try await OwnPortReconciler(holders: holders, record: YieldRecord(dataDirectory: data), logger: logger) {
@@ -149,7 +149,7 @@ struct WorkerNode: Service {
     await catalog.measure { [operations] in await operations.usage(ofTask: $0) }
   }
 
-  /// Opens the worker's journal. This happens before the node is created, because the session reads the journal too.
+  /// Opens the worker's journal. This is separate from `init` because the manager session needs the journal first.
   static func journal(_ configuration: DaemonConfiguration, logger: Logger) async throws -> Worker.Journal {
     try await Worker.Journal.recovering(path: "\(configuration.dataDirectory)/worker.sqlite", logger: logger)
   }
@@ -160,15 +160,15 @@ struct WorkerNode: Service {
     try await firstToEnd({ try await containerd.run() }, runAgent)
   }
 
-  /// Runs instead of `run`, only to remove the tasks that have data. See `Agent.removeDataTasks`.
+  /// An alternative to `run` that only removes the tasks that mount data. See `Agent.removeDataTasks`.
   func removeDataTasks(patience: Duration) async throws {
     try await firstToEnd({ try await containerd.run() }) {
       try await firstToEnd({ await client.run() }, { try await agent.removeDataTasks(patience: patience) })
     }
   }
 
-  /// Closes the connection before containerd is stopped, so that containerd's shutdown does not race with a
-  /// reconnection.
+  /// Runs the agent and its containerd client. The client is closed before containerd stops, so that it does not try to
+  /// reconnect during containerd's shutdown.
   private func runAgent() async throws {
     try await firstToEnd(
       { await client.run() },
@@ -180,7 +180,7 @@ struct WorkerNode: Service {
       {
         for await _ in ownPorts.changes {
           await routing.retryMeshPorts()
-          // Peers learn a new mesh port through the managers.
+          // Report to the managers, which tell the other nodes if the mesh port has changed.
           await agent.reportEngine()
         }
       })

@@ -7,7 +7,7 @@ import WarrenAPI
 import Worker
 
 extension CertificateRenewal {
-  /// Creates the renewal of a node that is only a worker, which asks any manager that it knows.
+  /// Creates the certificate renewal for a worker that is not a manager. The worker may ask any known manager.
   init(
     _ membership: WorkerMembership, _ credentials: CurrentCredentials, session: NetworkSession, logger: Logger,
     managers: @escaping @Sendable () async -> [String]
@@ -23,10 +23,10 @@ extension CertificateRenewal {
         renewedAt.withLockedValue { $0 = .now }
       },
       authority: {
-        // Managers do not announce the end of an authority's rotation, so the worker checks for it once an hour.
+        // Workers are not told when a CA rotation ends, so assume that it lasts for an hour after the last renewal.
         let isRecent = .now - renewedAt.withLockedValue { $0 } < .seconds(3600)
-        // A new connection costs ten times as much traffic as asking over the session, so connect only if the session
-        // does not confirm the pin.
+        // Ask for the CA's pin over the open session first, because a new connection costs ten times as much traffic.
+        // Connect only if the session does not return the pin that this node already trusts.
         if let pin = await session.authority(), pin == credentials.value?.trust.pins.first?.text {
           return Authority(pin: pin, isBeingReplaced: isRecent)
         }

@@ -6,7 +6,7 @@ import RaftStorage
 
 /// The opened data directory of a node that is only a worker, with its credentials. Holds the directory's lock.
 struct WorkerMembership: Sendable {
-  /// Exchanges a join token for the new node's credentials at one of the managers.
+  /// Sends a join token to one of the managers, and returns the credentials that it issues for the new node.
   typealias Join =
     @Sendable (ClusterNode, _ managers: [String], JoinSecret, P256.Signing.PrivateKey) async throws -> NodeCredentials
 
@@ -19,9 +19,9 @@ struct WorkerMembership: Sendable {
   let isNew: Bool
   private let lock: DirectoryLock
 
-  /// Resumes the directory's worker, which needs no managers or token, or joins a cluster if the directory is empty.
-  /// - Throws: if the directory holds something else, if the requested node ID or cluster differs from the stored one,
-  ///   if another process uses the directory, or if `join` fails.
+  /// Opens the worker in the data directory, or joins a cluster if the directory is empty. Only a join needs a token.
+  /// - Throws: if the directory holds something other than a worker, if the requested node ID or cluster differs from
+  ///   the stored one, if another process uses the directory, or if `join` fails.
   static func open(
     _ options: DaemonInvocation, managers: [String], token: JoinSecret?, logger: Logger, join: Join
   ) async throws -> WorkerMembership {
@@ -34,7 +34,7 @@ struct WorkerMembership: Sendable {
       if let token { try directory.check(token, isOfClusterOf: kept) }
     }
     let nodeID = try kept?.identity.node ?? wanted ?? DaemonConfiguration.nodeID(nil)
-    // The settings of a failed join attempt are ignored.
+    // Without stored credentials, any stored settings are left over from a failed join, so ignore them.
     let earlier = kept == nil ? DaemonSettings() : try directory.settings() ?? DaemonSettings()
     var settings = options.settings.completed(by: earlier)
     if kept == nil { settings.chooseSubnet() }
@@ -53,7 +53,7 @@ struct WorkerMembership: Sendable {
     try await configuration.takeNetwork(after: kept == nil ? nil : try? configured(earlier), logger: logger)
     try directory.prepare()
     let lock = try DirectoryLock(path: "\(directory.path)/worker.lock", dataDirectory: directory.path)
-    // The settings are written before the join, so that a crash cannot leave a node without its options.
+    // Write the settings before joining, so that a crash cannot leave a joined node without settings.
     try directory.keep(settings)
     let credentials: NodeCredentials
     if let kept {

@@ -7,7 +7,7 @@ import Worker
 
 /// Reports that the worker is ready, once it has a session or has waited briefly for one.
 struct WorkerReadiness: Service {
-  /// How long to wait for a session. A worker also runs without reachable managers.
+  /// How long to wait for a session. The wait is short because a worker must also run when no manager is reachable.
   private static let patience = Duration.seconds(3)
 
   let agent: Agent
@@ -44,7 +44,7 @@ struct WorkerReadiness: Service {
     """
   }
 
-  /// Puts connection failures into the unit's status, which `systemctl status` shows and `--detach` quotes.
+  /// Copies connection errors to the systemd unit's status, which both `systemctl status` and `--detach` display.
   private func reportFailuresUntilConnected() async throws {
     while await !agent.isConnected {
       let failure = await session.lastFailure.map { " (last error: \(SafeText.singleLine($0).clipped(toBytes: 2048)))" }

@@ -23,7 +23,7 @@ struct WorkerRole: NodeRole {
   var yieldingListeners: [YieldingListener] { [] }
   var dashboardProblem: String { "" }
 
-  /// Neither `managers` nor `token` is needed to resume.
+  /// `managers` and `token` are needed only to join a cluster, not to restart an existing worker.
   init(_ invocation: DaemonInvocation, managers: [String] = [], token: JoinSecret? = nil, logger: Logger) async throws {
     self.logger = logger
     console = invocation.console
