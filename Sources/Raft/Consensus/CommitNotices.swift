@@ -1,14 +1,14 @@
 import Raft
 
-/// Holds back commit notices: the leader's empty appends, which only carry a new commit index.
+/// Delays commit notices. A commit notice is an append without entries that only carries the leader's commit index.
 ///
-/// If notices were sent at once, they and their responses would make up half of all messages. Under steady writes the
-/// next append follows within milliseconds and carries the same commit index, so a notice is held until that append
-/// replaces it, or until the next tick. A notice is not held if a caller on the follower waits for the commit, either
-/// because the follower forwarded the proposal, or because the state machine marked the entry as urgent.
+/// If notices were sent at once, they and their responses would make up half of all messages. Under steady writes, the
+/// next append follows within milliseconds and carries the same commit index. So a notice is held until that append
+/// replaces it, or until the next tick. A notice is sent at once if the follower is waiting for the commit: either the
+/// follower forwarded the proposal, or the state machine marked the entry as urgent.
 struct CommitNotices {
   private var kept: [MemberID: Message] = [:]
-  /// For each member, the index of the last entry that it forwarded and does not yet know to be committed.
+  /// For each follower, the log index of its latest forwarded proposal, until it has been sent that commit index.
   private var awaited: [MemberID: LogIndex] = [:]
 
   var isEmpty: Bool { kept.isEmpty }
@@ -16,12 +16,11 @@ struct CommitNotices {
   /// Records that a caller on `member` waits for the entries up to `index` to commit.
   mutating func expect(_ index: LogIndex, for member: MemberID) { awaited[member] = max(awaited[member] ?? 0, index) }
 
-  /// Adds a message to `outbox`, or holds it back if it is a notice. Call it in the order in which Raft made the
-  /// messages.
+  /// Adds a message to `outbox`, or holds it if it is a commit notice. Messages must be passed in Raft's order.
   mutating func pass(_ message: Message, to outbox: inout [Message]) {
     let earlier = kept.removeValue(forKey: message.to)
     guard message.kind == .append else {
-      // Send the held notice first, because this message may depend on it, as a ReadIndex response does.
+      // Send the held commit notice first: a message such as a ReadIndex response may rely on the new commit index.
       if let earlier { outbox.append(earlier) }
       return outbox.append(message)
     }

@@ -2,7 +2,7 @@ import ClusterModel
 import Metrics
 import Raft
 
-/// The metrics of the replicated log. The ratio of `entries` to `batches` is the number of entries that share one sync.
+/// The metrics of the Raft log. `entries` divided by `batches` is the average number of entries per fsync.
 struct LogMetrics: Sendable {
   private let entries = Counter(label: "warren_log_entries_total")
   private let batches = Counter(label: "warren_log_batches_total")
@@ -25,7 +25,7 @@ struct LogMetrics: Sendable {
     if state.leader != .none { leaderChanges.increment() }
   }
 
-  /// Counts a message that Raft rejected. It is not logged, because anyone with a certificate can send such messages.
+  /// Counts a message that Raft rejected. Nothing is logged, because any certificate holder could then flood the log.
   func refused(_ message: Message) { refusedMessages.increment() }
 
   func wrote(entries count: Int, in duration: Duration) {

@@ -7,8 +7,7 @@ import Raft
 struct ProposalEnvelope: Sendable, Equatable {
   var session: UInt64
   var sequence: UInt64
-  /// The session's lowest sequence number that is still pending. Proposals below it are finished, and never applied
-  /// again.
+  /// The session's lowest pending sequence number. Proposals with lower numbers are finished and never applied again.
   var floor: UInt64
   var command: [UInt8]
 

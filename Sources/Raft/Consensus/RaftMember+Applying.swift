@@ -9,10 +9,10 @@ import RaftTransport
 // Applying committed entries and taking snapshots. This runs on the apply thread, except that a small batch is applied
 // inline by the thread that saw it commit.
 extension RaftMember {
-  /// Applies the queued jobs, answers their proposers, and schedules another batch if more were queued meanwhile.
-  /// - Parameter ifBrief: true for an inline call, which hands the batch to the apply thread unless it is still small.
-  ///   The size is checked again because another thread may have queued a membership change meanwhile. Applying such a
-  ///   change waits for the write thread, which could be the calling thread.
+  /// Applies the queued jobs, resumes their proposers, and schedules another batch if more jobs were queued meanwhile.
+  /// - Parameter ifBrief: true if the caller is not the apply thread. The batch then moves to the apply thread unless
+  ///   it is still small and has no membership change, which another thread may have just queued. Applying a membership
+  ///   change waits for the write thread, and would deadlock if the caller is that thread.
   func applyBatch(ifBrief: Bool = false) {
     let jobs: [ApplyJob]? = state.withLockedValue { state in
       if ifBrief, !state.isBriefToApply {
@@ -41,7 +41,7 @@ extension RaftMember {
     } catch {
       return fail(error)
     }
-    // Do this before another thread may apply, so that the snapshot covers exactly the applied entries.
+    // Start the snapshot while `isApplying` still excludes other threads, so that it matches the applied index.
     startSnapshotIfDue()
     let more = change { state in
       state.isApplying = !state.applies.isEmpty
@@ -52,8 +52,7 @@ extension RaftMember {
 
   private func apply(_ handedOut: [Entry], then messages: [Message]) throws {
     if handedOut.isEmpty { return }
-    // Skip the entries covered by a snapshot that has arrived meanwhile. Raft already uses that snapshot's
-    // configuration.
+    // Skip entries that a newly received snapshot covers. Raft has already switched to that snapshot's configuration.
     let covered = state.withLockedValue { max($0.applied, $0.node.log.firstIndex - 1) }
     let entries = handedOut.drop { $0.index <= covered }
     if let last = entries.last, entries.contains(where: { $0.kind != .command }) { try makeDurable(commit: last.index) }
@@ -72,8 +71,8 @@ extension RaftMember {
         metrics.applied(last.index)
       }
       for message in messages { try? state.node.step(message) }
-      // Announce a committed membership change at once. If this leader died first, the followers could still need the
-      // removed members for a quorum.
+      // Tell the followers at once that a membership change has committed. If the leader died before they knew, they
+      // would still use the old configuration, and might need the removed members for a quorum.
       if applied.isUrgent || !applied.changes.isEmpty { state.outbox += state.notices.release() }
     }
     // If the change left this member as the only one, campaign now instead of waiting for an election timeout.
@@ -95,7 +94,7 @@ extension RaftMember {
         }
       } catch let error as WarrenError where error.code == .resourceExhausted {
         logger.warning("raft.members.postponed", metadata: ["reason": "\(error)"])
-        // Blocking the thread costs nothing: no later entry may be applied before this one.
+        // Blocking this thread is harmless, because later entries have to wait for this entry anyway.
         _ = DispatchSemaphore(value: 0).wait(timeout: .now() + Self.diskRetry)
       }
     }
@@ -103,8 +102,8 @@ extension RaftMember {
 
   private func take(_ change: SessionStateMachine.MemberChange, _ state: inout State) {
     do throws(RaftError) {
-      // If a later snapshot has arrived, Raft already uses its configuration. Still track the configuration as of
-      // `applied`, because `fallBack` returns to it if the disk has no room for that snapshot.
+      // If a newer snapshot has arrived, Raft already uses its configuration, so do not give Raft this change. Still
+      // update `state.configuration`, which `fallBack` restores if the snapshot does not fit on the disk.
       let isCovered = change.index < state.node.log.firstIndex
       state.configuration =
         try isCovered ? state.configuration.followed(by: change.change) : state.node.apply(change.change)
@@ -143,11 +142,11 @@ extension RaftMember {
 
   // MARK: Taking snapshots
 
-  /// Starts a snapshot if one is due. The state is captured here, so that it matches the applied index exactly. The
-  /// snapshot thread encodes it, and its chunks are stored between batches of entries.
+  /// Starts a snapshot if one is due. The state is captured synchronously, so that it matches the applied index. The
+  /// snapshot thread then encodes it, and the write thread stores the chunks between batches of log entries.
   private func startSnapshotIfDue() {
     let info: LogSnapshotInfo? = state.withLockedValue { state in
-      // Forget an interrupted snapshot transfer once appends have taken the log past it. It is never offered again.
+      // Drop a partly received snapshot once the applied index has reached its index. The leader will not resend it.
       if let incoming = state.incoming, !incoming.isTaken, incoming.offer.metadata.index <= state.applied {
         state.incoming = nil
       }
@@ -180,8 +179,7 @@ extension RaftMember {
       change { state in
         if isNewest { compact(behind: info, &state) }
         state.snapshots.finished(stored: data.count)
-        // Queue an empty job to check whether the next snapshot is already due, since no further write may trigger
-        // that.
+        // The next snapshot may already be due. Queue an empty job to check that, in case no further write comes.
         state.applies.append(.entries([], then: []))
       }
       removeStaleChunks()
@@ -208,7 +206,7 @@ extension RaftMember {
     }
   }
 
-  /// Removes all chunks that belong neither to the newest snapshot nor to one that is being sent or received.
+  /// Deletes the chunks of all snapshots except the newest snapshot and those being sent or received.
   func removeStaleChunks() {
     do {
       var found = true

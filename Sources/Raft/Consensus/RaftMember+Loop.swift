@@ -58,15 +58,15 @@ extension RaftMember {
     logger.debug(
       "raft.role",
       metadata: ["role": "\(soft.role)", "leader": "\(soft.leader)", "term": "\(state.node.hardState.term)"])
-    // Start ticking if necessary: a single-voter leader does not tick, and this member may just have lost that role.
+    // A leader that is the only voter stops its tick timer. Restart the timer in case this member's role has changed.
     if !state.isTicking { state.answers.append { self.startTicking() } }
     if soft.leader == .none { return }
     state.campaign = nil
     askAgain(&state)
   }
 
-  /// Steps the messages for this member, and queues the others for sending. A message whose term is not durable yet is
-  /// held until it is (`Message.isBoundToTerm`).
+  /// Passes messages addressed to this member to `RawNode.step`, and queues the others for sending. A message that
+  /// depends on its term (`Message.isBoundToTerm`) is held until that term is on disk.
   func deliver(_ messages: [Message], _ state: inout State) {
     for message in messages {
       if message.to == state.node.id {
@@ -80,7 +80,7 @@ extension RaftMember {
   }
 
   private func enqueue(_ ready: Ready, _ state: inout State) {
-    // A new commit index alone is not worth a write: it can be relearned, and the next hard state includes it.
+    // Do not write if only the commit index changed. Raft can relearn that index, and the next write includes it.
     let hardState = ready.mustSync || ready.snapshot != nil ? state.node.hardState : nil
     if hardState == nil, ready.entries.isEmpty, state.writes.isEmpty, !state.isWriting {
       return deliver(ready.messagesAfterAppend, &state)
@@ -109,8 +109,8 @@ extension RaftMember {
   private func releaseReads(_ state: inout State) {
     let applied = state.applied
     if state.isDiskFull, state.isAlone {
-      // With a full disk, a single member cannot start the new term that confirming reads requires. It can skip the
-      // confirmation, because no other member can have acknowledged a write.
+      // Raft confirms reads only in a new term, which a member with a full disk cannot store. The only member of a
+      // cluster can skip the confirmation, because no other member can have acknowledged a write.
       let committed = state.node.log.committed
       state.confirmedReads += state.reads.values.map { (committed, $0) }
       state.reads = [:]
@@ -121,9 +121,8 @@ extension RaftMember {
     for (_, read) in ready { state.answers.append { read.continuation.resume(returning: applied) } }
   }
 
-  /// Resumes the callers that wait for a handover, and publishes leadership changes. A member counts as the leader only
-  /// once it has applied an entry of its own term, because only then has it applied everything that earlier leaders
-  /// committed.
+  /// Resumes the callers that wait for a leadership handover, and publishes leadership changes. A member is published
+  /// as the leader only after applying an entry of its own term. By then it has applied all earlier committed entries.
   private func updateLeadership(_ state: inout State) {
     if !state.leavers.isEmpty {
       let now = state.node.isLeader && state.hasOtherVoters ? state.now : .max
@@ -134,8 +133,8 @@ extension RaftMember {
     if state.keepsLeadership, state.leadership.isLeader { return }
     let term = state.node.hardState.term
     let hasWon = state.node.isLeader && state.node.log.term(state.applied) == term
-    // A single member that starts on a full disk cannot store a new term. It may lead anyway, because its log holds
-    // every entry that was ever committed.
+    // The only member of a cluster cannot store a new term if it starts on a full disk. It may still act as the leader,
+    // because its log holds every entry that was ever committed.
     let leadsWithoutTerm = state.keepsLeadership && state.applied >= state.node.log.stable.lastIndex
     let leadership = Leadership(term: term, isLeader: hasWon || leadsWithoutTerm)
     guard leadership != state.leadership else { return }

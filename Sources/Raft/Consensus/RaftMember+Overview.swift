@@ -63,15 +63,15 @@ extension RaftMember {
       let moment = now()
       overview.clocks = state.statuses.mapValues { $0.status.time + (moment - $0.at) }
       overview.reportedLeaders = state.reportedLeaders(at: moment)
-      // A follower gets Raft messages only from the leader, so it judges the others by their status reports.
+      // A follower gets Raft messages only from the leader, so use status reports to tell which peers are alive.
       if !node.isLeader { overview.silence.merge(state.statuses.mapValues { moment - $0.at }, uniquingKeysWith: min) }
       return overview
     }
   }
 
-  /// Returns the overview after checking which voters are alive now. Each voter has `rollCallTicks` to answer a
-  /// heartbeat sent after this call; voters that do not are marked as lost. Use this before an action that could cost
-  /// the quorum: `overview` still shows a machine that has just lost power as active.
+  /// Returns the overview after checking which voters are alive now. A voter that does not answer a new heartbeat
+  /// within `rollCallTicks` is marked as lost. Use this before an action that could break the quorum, because
+  /// `overview` still shows a machine as active just after it has lost power.
   package func rollCall() async -> RaftOverview {
     let absent: Set<MemberID> = await withCheckedContinuation { continuation in
       change { state in
@@ -86,16 +86,16 @@ extension RaftMember {
     return overview
   }
 
-  /// Waits until this member has no leader and a read fails for that reason. `leadershipChanges` does not report this,
-  /// because no new term begins without a majority.
+  /// Waits until this member has no leader and a read has failed, then throws the read's error, which names the
+  /// unreachable managers. It never returns. `leadershipChanges` cannot detect this case, because the term does not
+  /// change without a majority.
   /// - Parameter interval: the time between two checks of the local state.
-  /// - Returns: never. It throws the read's error, which names the unreachable managers.
   package func leaderless(lookingEach interval: Duration = .milliseconds(500)) async throws -> any Error {
     // A member with a full disk ignores messages, so it knows of no leader even if the others have one.
     var isLeaderless: Bool { state.withLockedValue { !$0.isDiskFull && $0.node.softState.leader == .none } }
     while true {
-      // Polling is enough. Nothing else needs an event when the leader is lost within a term, and the interval only
-      // limits how long a call hangs.
+      // Poll, because this is the only code that would need an event for losing the leader within a term. The interval
+      // affects only how soon a blocked caller gets its error.
       try await Task.sleep(for: interval)
       if !isLeaderless { continue }
       do { _ = try await readBarrier() } catch {
@@ -104,7 +104,6 @@ extension RaftMember {
     }
   }
 
-  /// Whether this member is the only one in the configuration.
   package var isAlone: Bool { state.withLockedValue { $0.isAlone } }
 
   /// Sets the members' names, for error messages.

@@ -11,7 +11,7 @@ extension RaftMember: RaftTransportUser {
   package func receive(_ messages: [Message]) {
     let damage: WarrenError? = change { state in
       if state.end != nil || state.isDiskFull { return nil }
-      // A forwarded request names its original sender, so it does not show which member is alive.
+      // Ignore forwarded requests: `from` names their original sender, which may have died since.
       if let own = messages.last(where: { $0.kind != .propose && $0.kind != .readIndex }) {
         state.heard[own.from] = (state.now, now())
         state.lost.remove(own.from)
@@ -38,8 +38,8 @@ extension RaftMember: RaftTransportUser {
       return nil
     }
     guard let damage else { return }
-    // The local files look intact, so mark them as unusable. Otherwise this member would vote after a restart, and
-    // could help to elect a leader that lacks acknowledged entries.
+    // The log has lost entries, but its files look intact, so mark them as unusable. Otherwise this member would vote
+    // after a restart, and could help to elect a leader that lacks acknowledged entries.
     do { try storage.location.disown() } catch { logger.error("log.not-disowned", metadata: ["reason": "\(error)"]) }
     fail(damage)
   }
@@ -83,8 +83,8 @@ extension RaftMember: RaftTransportUser {
         state.refusals[member] = nil
         return state.node.reportSnapshot(member, succeeded: true)
       }
-      // Delay the failure report, because the core would then resend the snapshot at the next heartbeat, however large
-      // the snapshot is. `tick` reports the failure when the pause is over.
+      // Do not report the failure to Raft yet, because Raft would resend the whole snapshot at the next heartbeat.
+      // `tick` reports the failure after a backoff.
       let pause =
         state.refusals[member].map { min(2 * $0.pause, timing.snapshotRetryTicks.upperBound) }
         ?? timing.snapshotRetryTicks.lowerBound
@@ -103,8 +103,8 @@ extension RaftMember: RaftTransportUser {
           .invalidArgument,
           "Snapshots come in chunks of \(LogSnapshotInfo.chunkSize) bytes here, not of \(offer.chunkSize).")
       }
-      // This member is further ahead than the leader thinks. Request no chunks; the response to the snapshot message
-      // then corrects the leader.
+      // This member already has everything in the snapshot, so request no chunks. Its response to the snapshot message
+      // tells the leader how far its log really goes.
       if offer.metadata.index <= state.node.log.committed { return nil }
       // Refuse while a snapshot is being taken or installed, because both would write chunks.
       if state.snapshots.running || state.isDiskFull || state.incoming?.isTaken == true {
@@ -161,7 +161,7 @@ extension RaftMember: RaftTransportUser {
       try? state.node.step(message)
       return
     }
-    // Forget the snapshot if Raft did not take it, because the log caught up meanwhile or the leader changed.
+    // Drop the snapshot if Raft ignored it, which happens if the log has caught up or the leader has changed.
     state.withLockedValue { if $0.incoming?.isTaken == false { $0.incoming = nil } }
     snapshotThread.async { self.removeStaleChunks() }
   }

@@ -152,7 +152,7 @@ extension RaftMember {
     for number in state.reads.keys.sorted() { ask(number, &state) }
   }
 
-  /// Resends the requests that have had no answer for `requestRetryTicks`, except proposals in this leader's own log.
+  /// Resends requests that are unanswered after `requestRetryTicks`. A leader skips proposals that it has appended.
   func sendAgain(_ state: inout State) {
     let retry = UInt64(timing.requestRetryTicks)
     for (sequence, proposal) in state.proposals.sorted(by: { $0.key < $1.key })
@@ -219,8 +219,8 @@ extension RaftMember {
           + "Ask one of those two, and check the network between this manager and the leader. If this was a change, it may still happen."
       )
     }
-    // Check the majority too: a member that has missed ticks may not have noticed yet that its leader, or its own
-    // leadership, is gone.
+    // Also check that a majority is reachable. A member that has missed ticks may still believe in a leader (possibly
+    // itself) that has lost its quorum.
     if state.node.softState.leader == .none || voters.result(vote: { !missing.contains($0) }) != .won {
       let names = missing.map { state.names[$0] ?? "member \($0)" }.joined(separator: ", ")
       return WarrenError(
@@ -242,8 +242,8 @@ extension RaftMember {
 }
 
 extension RaftMember.State {
-  /// Returns the context of a ReadIndex request. It includes the session, so that a late response to a read from before
-  /// a restart cannot answer a new read with the same number.
+  /// Returns the context bytes of a ReadIndex request. Read numbers start over after a restart, so the context includes
+  /// the session ID. That keeps a late response to an old read from being matched to a new read.
   static func readContext(_ number: UInt64, session: UInt64) -> [UInt8] {
     session.littleEndianBytes + number.littleEndianBytes
   }

@@ -4,7 +4,7 @@ import RaftStorage
 import RaftTransport
 
 extension RaftMember {
-  /// A proposal of this manager whose caller is waiting for the outcome.
+  /// A proposal that was made on this member, and whose caller is waiting for the outcome.
   struct Proposal {
     enum Content {
       case command([UInt8])
@@ -67,8 +67,8 @@ extension RaftMember {
     var waitingBytes = 0
     /// The sequence numbers of the proposals that are queued to be passed to Raft.
     var unplaced: [UInt64] = []
-    /// The reads that wait for a ReadIndex response, by the number in their context. They then move to
-    /// `confirmedReads`, and wait for that index to be applied.
+    /// The reads that are waiting for a ReadIndex response, keyed by read number. After the response, a read moves to
+    /// `confirmedReads` and waits there until its read index is applied.
     var reads: [UInt64: Read] = [:]
     var confirmedReads: [(index: LogIndex, read: Read)] = []
     /// The earliest time at which to check for expired requests again.
@@ -106,12 +106,12 @@ extension RaftMember {
     var isTicking = false
     /// When the next tick is due.
     var tickDue = ContinuousClock.now
-    /// The number of ticks that the tick thread is sleeping through. Overdue ticks run before any input is handled.
+    /// The number of idle ticks that the tick thread sleeps through. Any that are overdue run before the next input.
     var deferredTicks = 0
     /// The number of ticks since the member started.
     var now: UInt64 = 0
-    /// When each member was last heard from. The tick count decides whether a member is gone, because ticks stop while
-    /// this machine is stalled. The clock time is used for error messages.
+    /// When each member was last heard from. `tick` is used to detect dead members, because ticks stop while this
+    /// machine is stalled, so a local stall does not make peers look dead. `time` is used for error messages.
     var heard: [MemberID: (tick: UInt64, time: ContinuousClock.Instant)] = [:]
     /// Each member's latest status, and its time of arrival.
     var statuses: [MemberID: (status: PeerStatus, at: ContinuousClock.Instant)] = [:]
@@ -119,13 +119,13 @@ extension RaftMember {
     var lost: Set<MemberID> = []
     var rollCalls: [RollCall] = []
     var names: [MemberID: String] = [:]
-    /// An early election, scheduled for tick `at` because the leader of the term in `after` has died.
+    /// A scheduled early election. `after` is the term whose leader died, and `at` is the tick at which to campaign.
     var campaign: (after: Term, at: UInt64)?
 
     /// Whether the last write failed for lack of space. The member ignores messages until a write succeeds.
     var isDiskFull = false
-    /// Whether this member has been the only member ever since its disk was last full. It then counts as having led
-    /// without a break, although it must win a new term, because no other member can have led in between.
+    /// Whether this member has been the cluster's only member since its disk was last full. If so, its leadership is
+    /// reported as uninterrupted even though Raft needs a new term, because no other member can have led in between.
     var keepsLeadership = false
     /// Whether the member is shutting down: it refuses new proposals and transfers leadership.
     var isLeaving = false
@@ -142,11 +142,11 @@ extension RaftMember {
     /// Callbacks that `change` runs after it has released the lock, mostly to resume callers.
     var answers: [@Sendable () -> Void] = []
 
-    /// Whether to apply the queued jobs inline, because that is faster than waking the apply thread.
+    /// Whether to apply the queued jobs on the current thread, which is faster than waking the apply thread.
     ///
-    /// The jobs must be small and hold only commands, since a membership change waits for the disk. At most one caller
-    /// may be waiting, so that no other work is delayed. On a leader that caller must be local: otherwise the commit
-    /// notice to the caller's member would wait for the thread that applies.
+    /// The jobs must be small and contain no membership change, which would wait for the disk. At most one proposal may
+    /// be pending, so that no other work is delayed. A leader applies inline only for a local proposal: for a forwarded
+    /// proposal, applying inline would delay the commit notice to the follower.
     var isBriefToApply: Bool {
       (node.isLeader ? proposals.count == 1 : proposals.count <= 1)
         && applies.allSatisfy { job in
@@ -155,18 +155,17 @@ extension RaftMember {
         }
     }
 
-    /// Whether a follower may delay applying until the next tick. If a commit arrives together with new entries, the
-    /// proposer is waiting for those entries to be written, and more commits will follow. Applying them all at once is
-    /// cheaper.
-    /// There is no delay if a local caller is waiting, or if the disk is full, because ticks stop on a full disk.
+    /// Whether a follower may delay applying until the next tick. When a commit arrives together with new entries, more
+    /// commits will follow. Writing the new entries is then more urgent, and applying several commits at once is
+    /// cheaper. A follower never delays if a local caller is waiting, or if its disk is full, which stops ticks.
     var mayApplyLater: Bool {
       now < applyAt && node.softState.role == .follower && !isDiskFull && proposals.isEmpty && reads.isEmpty
         && confirmedReads.isEmpty
         && isBriefToApply
     }
 
-    /// Removes and returns the write jobs for one transaction: either all jobs before the next snapshot, or the
-    /// snapshot's job alone. A snapshot's `Ready` has no entries.
+    /// Removes and returns the write jobs for one transaction. A job with a snapshot is returned alone; it never has
+    /// entries. Other jobs are batched up to the next job with a snapshot.
     mutating func takeWrites() -> [WriteJob] {
       let count = writes.firstIndex { $0.snapshot != nil }.map { max($0, 1) } ?? writes.count
       defer { writes.removeFirst(count) }
@@ -186,19 +185,18 @@ extension RaftMember {
       return keepsLeadership ? term == leadership.term : node.isLeader && term == node.hardState.term
     }
 
-    /// Whether this member is the only one in the configuration.
     var isAlone: Bool { node.configuration.state == ConfigurationState(voters: [node.id]) }
 
     /// Whether the member needs ticks. A leader with no other members does not.
     var needsClock: Bool { !isAlone || !node.isLeader }
 
-    /// How many of the next ticks would only advance counters, so that they need not wake the process.
+    /// Returns how many upcoming ticks would only advance counters. The tick thread can sleep through those ticks.
     func deferrableTicks(_ timing: RaftTiming) -> Int {
       let hasRequests = !proposals.isEmpty || !reads.isEmpty || !confirmedReads.isEmpty || !rollCalls.isEmpty
       let hasWork = isWriting || !applies.isEmpty || !notices.isEmpty || isLeaving || !leavers.isEmpty
       guard !hasRequests, !hasWork, end == nil, node.softState.leader != .none else { return 0 }
-      // A follower defers at most half of its election timeout. If its machine stalls, all deferred ticks pass at once,
-      // and the follower still needs time to read the heartbeats that arrived meanwhile.
+      // A follower defers ticks for at most half of its election timeout. After a machine stall, all deferred ticks run
+      // at once. The other half leaves time to read the queued heartbeats before an election starts.
       let limit = node.isLeader ? timing.heartbeatTicks : timing.electionTicks / 2
       return max(limit - node.elapsedTicks - 1, 0)
     }

@@ -7,8 +7,8 @@ import RaftStorage
 
 // Ticks and timeouts, leadership handover, and the early election after a leader's process has died.
 extension RaftMember {
-  /// Starts the tick thread if the member needs ticks. The first tick comes at a random time, so that members do not
-  /// tick in step. Returns false if this is the only member.
+  /// Starts the tick thread if the member needs ticks. The first tick has a random delay, so that members do not all
+  /// tick at the same moment. Returns false if this member is the only member of the cluster.
   @discardableResult
   func startTicking() -> Bool {
     let (starts, isAlone) = state.withLockedValue { state in
@@ -20,8 +20,8 @@ extension RaftMember {
     return !isAlone
   }
 
-  /// Ticks from a thread that sleeps in between, because a Dispatch timer would wake three threads for each tick. An
-  /// idle member sleeps through the ticks that have nothing to do.
+  /// Runs the ticks on a thread that sleeps between them. A Dispatch timer is not used, because it would wake three
+  /// threads per tick. While the member is idle, the thread sleeps through ticks that would do nothing.
   private func keepTicking(each tick: Duration) {
     state.withLockedValue { $0.tickDue = .now + tick * Double.random(in: 0..<1) }
     tickThread.async { [weak self, tickAlarm] in
@@ -29,13 +29,13 @@ extension RaftMember {
     }
   }
 
-  /// - Returns: when to call it again; nil if the member needs no more ticks.
+  /// - Returns: the time of the next call, or nil if the member needs no more ticks.
   private func tickIfDue(each length: Duration) -> ContinuousClock.Instant? {
     change { state in
       let moment = ContinuousClock.now
       guard moment >= state.tickDue else { return }
       tick(&state)
-      // Skip the ticks that a busy machine missed. A burst of ticks could start an election under a healthy leader.
+      // Drop the ticks that a busy machine missed. Running them all at once could trigger a needless election.
       state.tickDue = max(state.tickDue + length, moment + length / 2)
     }
     return state.withLockedValue { state in
@@ -45,7 +45,7 @@ extension RaftMember {
     }
   }
 
-  /// Brings the member's time up to date before it handles an input.
+  /// Runs the deferred ticks that are now overdue. Called before the member handles an input.
   func performDeferredTicks(_ state: inout State) {
     guard state.deferredTicks > 0, let length = timing.tick else { return }
     let moment = ContinuousClock.now
@@ -56,7 +56,7 @@ extension RaftMember {
     }
   }
 
-  /// Wakes the tick thread if an input has created work for one of the deferred ticks.
+  /// Wakes the tick thread if it is sleeping through idle ticks and an input has just created work for a tick.
   func resumeTicksIfBusy(_ state: inout State) {
     guard state.deferredTicks > 0, state.deferredTicks > state.deferrableTicks(timing) else { return }
     state.deferredTicks = 0
@@ -68,8 +68,8 @@ extension RaftMember {
   private func tick(_ state: inout State) {
     if state.end != nil { return }
     if state.isAlone {
-      // A single member wins once its vote is durable, so do not time out during that write. Ticks are needed only if
-      // a message from a former member interrupted the election.
+      // The only member wins its election as soon as its vote is on disk, so do not tick (and time out) during that
+      // write. Otherwise tick, to restart an election that a message from a former member interrupted.
       if !state.node.isLeader, !state.isWriting, !state.isDiskFull { state.node.tick() }
       return
     }
@@ -79,14 +79,14 @@ extension RaftMember {
     state.now += 1
     state.outbox += state.notices.release()
     state.node.tick()
-    // Report failed snapshots whose backoff is over, unless a later term has started another transfer meanwhile.
+    // Tell Raft about failed snapshot transfers whose backoff has ended, unless a new transfer has started since.
     for (member, refusal) in state.refusals where refusal.until == state.now && state.outgoing[member] == nil {
       state.node.reportSnapshot(member, succeeded: false)
     }
     campaignIfDue(&state)
     if state.now.isMultiple(of: 5) { sendAgain(&state) }
-    // Retry a snapshot that failed on a full disk. A joining member may need it, and an idle cluster has no writes
-    // that would trigger it.
+    // Retry a snapshot that failed on a full disk, because a joining member may need it. Normally a write triggers the
+    // retry, but an idle cluster has no writes.
     if state.snapshots.isPostponed, state.now.isMultiple(of: UInt64(timing.snapshotRetryTicks.upperBound)) {
       state.snapshots.force()
       state.applies.append(.entries([], then: []))
@@ -136,9 +136,9 @@ extension RaftMember {
   private func campaignIfDue(_ state: inout State) {
     guard let campaign = state.campaign, state.now >= campaign.at else { return }
     state.campaign = nil
-    // Do not campaign after voting for another candidate, which is probably about to win. A higher term would depose
-    // that candidate, but this member could not win against its longer log. The group would have no leader for an
-    // election timeout.
+    // Do not campaign if this member has voted for another candidate, which is probably about to win. A campaign would
+    // raise the term and depose the winner, yet fail because the winner's log is longer. The cluster would then have no
+    // leader for an election timeout.
     let hasVoted = state.node.hardState.term > campaign.after && state.node.hardState.vote != .none
     if state.node.softState.leader == .none, !hasVoted { state.node.campaign() }
   }

@@ -58,10 +58,10 @@ extension RaftMember {
   }
 
   /// Handles a write that failed on a full disk. The `RawNode` is rebuilt from the durable state, as in a restart, and
-  /// the member takes no part in Raft until there is space. A single member remains the leader for reads and sessions.
+  /// the member takes no part in Raft until there is space. A cluster's only member still serves reads and sessions.
   ///
-  /// A single member fails the proposals that were not stored, because no other member has them. A member of a larger
-  /// group resends them to the next leader. Stored proposals get their outcome when they are applied.
+  /// Proposals that were not stored fail if this is the only member. Otherwise they are resent to the next leader.
+  /// Proposals that were stored complete as usual when they are applied.
   private func fallBack(_ error: WarrenError) {
     change { state in
       // Log once when the disk fills up, not at every retry.
@@ -84,9 +84,9 @@ extension RaftMember {
       // If a snapshot is stored but not yet restored into the state machine, use its configuration. Under the older
       // configuration, this member might be able to elect itself.
       let configuration = snapshot.index > state.applied ? snapshot.configuration : state.configuration
-      // Entries handed out for applying are committed and durable, so they count as applied. The exception is when a
-      // received snapshot was waiting to be stored: `apply` skipped the entries that it covers, so those must be handed
-      // out again.
+      // Entries that Raft has released for applying are committed and durable, so they normally count as applied. But
+      // if a received snapshot was still waiting to be stored, `apply` skipped the entries that the snapshot covers.
+      // The new node must release those entries again.
       let applied = old.firstIndex > old.stable.firstIndex ? max(state.applied, snapshot.index) : old.applying
       let node = try? Self.node(
         storage, stable: old.stable, applied: applied, configuration: configuration,
@@ -105,13 +105,13 @@ extension RaftMember {
     writeThread.asyncAfter(deadline: .now() + Self.diskRetry) { [weak self] in self?.lookForRoom() }
   }
 
-  /// Tries a write to check whether the disk has space again. A single member campaigns instead, which writes a new
-  /// term.
+  /// Tries a write to check whether the disk has space again. For a cluster's only member, the test write is the new
+  /// term that it stores when it campaigns.
   private func lookForRoom() {
     if isAlone {
       return change { state in
         guard state.isDiskFull else { return }
-        // `tick` does not expire the requests of a single member.
+        // Expire requests here, because `tick` skips that when this is the only member.
         expireRequests(&state)
         state.node.campaign()
       }

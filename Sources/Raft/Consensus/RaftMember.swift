@@ -30,20 +30,20 @@ package final class RaftMember: ReplicatedLog, Sendable {
     /// The limits on unacknowledged appends to one follower.
     package var inflightMessages = 256
     package var inflightBytes = 16 << 20
-    /// A snapshot is taken after `entriesPerSnapshot` entries, or once the new entries are as large as the newest
-    /// snapshot (clamped to `bytesPerSnapshot`). These limits also bound memory use, because entries stay in memory
-    /// until they are compacted.
+    /// A snapshot is taken after `entriesPerSnapshot` new entries, or when the total size of the new entries reaches
+    /// the size of the last snapshot, clamped to `bytesPerSnapshot`. These limits also bound memory use, because
+    /// entries stay in memory until they are compacted.
     package var entriesPerSnapshot = 10_000
     package var bytesPerSnapshot = (2 << 20)...(16 << 20)
-    /// How many bytes of entries before a snapshot stay in memory for followers that are slightly behind. The amount is
-    /// the snapshot's size, clamped to this range, because sending the snapshot is cheaper than sending more entries
-    /// than that. More entries stay while a snapshot is being sent, so that its receiver can continue from the log.
+    /// The bytes of entries that compaction keeps in memory for followers that are slightly behind. Compaction keeps as
+    /// many bytes as the snapshot has, clamped to this range; beyond that, sending the snapshot is cheaper. It keeps
+    /// more while a snapshot is being sent, so that the receiver can catch up from the log afterwards.
     package var trailingBytes = (1 << 20)...(4 << 20)
     package var trailingBytesWhileSending = 24 << 20
 
     package init() {}
 
-    /// Returns the bytes of entries to keep before a snapshot of `size` bytes, while none is being sent.
+    /// Returns how many bytes of entries compaction keeps, for a snapshot of `size` bytes with no transfer running.
     func trailing(snapshot size: Int) -> Int { min(max(size, trailingBytes.lowerBound), trailingBytes.upperBound) }
   }
 
@@ -66,13 +66,13 @@ package final class RaftMember: ReplicatedLog, Sendable {
   /// Wakes the tick thread before its deadline.
   let tickAlarm = TickAlarm()
 
-  /// Restores the state machine from the snapshot and starts the member. If there are no other members, this member is
-  /// the leader on return, and has applied its whole log. In a larger group, watch `leadershipChanges`.
+  /// Restores the state machine from the snapshot and starts the member. A cluster's only member is the leader on
+  /// return, and has applied its whole log. With several members, watch `leadershipChanges` for the leader.
   /// - Parameters:
-  ///   - transport: carries messages to the other members. The transport must outlive this member. It may be nil only
-  ///     if there are no other members.
-  ///   - now: the clock by which requests expire.
-  /// - Throws: `.dataLoss` if the log is damaged or newer than this version of warren; `.failedPrecondition` if the log
+  ///   - transport: carries messages to the other members, and must outlive this member. It may be nil only if there
+  ///     are no other members.
+  ///   - now: the clock for request timeouts.
+  /// - Throws: `.dataLoss` if the log is damaged or was written by a newer Warren; `.failedPrecondition` if the log
   ///   lists other members and there is no transport.
   package static func start(
     storage: any MemberStorage, stateMachine: any ReplicatedStateMachine, transport: (any RaftTransport)? = nil,
@@ -86,8 +86,8 @@ package final class RaftMember: ReplicatedLog, Sendable {
     if let transport { member.attach(transport) }
     if !member.startTicking() {
       member.change { $0.node.campaign() }
-      // The first entry of the new term commits the whole log, and the barrier waits until that entry is applied. If
-      // the log turns out to add other members, the barrier may fail; that is not an error.
+      // Wait until the new term's first entry is applied, and with it the whole log. If the log adds other members,
+      // this member is no longer a quorum and the barrier may fail; that is not an error.
       do { _ = try await member.readBarrier() } catch  where !member.isAlone {}
     }
     logger.info(
@@ -130,7 +130,7 @@ package final class RaftMember: ReplicatedLog, Sendable {
   }
 
   /// Builds a `RawNode` from the durable state.
-  /// - Parameter known: the index up to which `configuration` includes all membership changes.
+  /// - Parameter known: the log index as of which `configuration` is current.
   static func node(
     _ storage: any MemberStorage, stable: StableLog, applied: LogIndex? = nil, configuration: ConfigurationState,
     upTo known: LogIndex,
@@ -151,8 +151,8 @@ package final class RaftMember: ReplicatedLog, Sendable {
     var hardState = storage.hardState
     if !hardState.isEmpty {
       hardState.commit = max(hardState.commit, applied)
-      // A single member's durable entries are committed, since it is a quorum by itself. That holds only up to the next
-      // membership change, which may have added other members.
+      // The only member is a quorum by itself, so its durable entries count as committed. Stop at the next membership
+      // change, because that change may add other members.
       if configuration == ConfigurationState(voters: [options.id]) {
         let change = stable.slice(stable.firstIndex..<(stable.lastIndex + 1)).first {
           $0.index > known && $0.kind != .command

@@ -5,18 +5,18 @@ package struct RaftTiming: Sendable, Hashable {
   package var heartbeatTicks: Int
   /// The minimum election timeout. The actual timeout is random, between this and twice this.
   package var electionTicks: Int
-  /// The longest random delay before campaigning once the leader's process has died. It makes split votes rare.
+  /// The maximum random delay before an election after the leader's process has died. The delay makes split votes rare.
   package var hintJitterTicks: Int
   package var candidateRetryTicks: ClosedRange<Int>
   /// The time that one write may take before a leader treats its disk as stalled and transfers leadership.
   package var stalledDiskTicks: Int
-  /// The timeout of proposals and reads. It is one second less than the five seconds that a user may have to wait. It
-  /// is measured by the clock and not in ticks, because a busy machine misses ticks.
+  /// The timeout of proposals and reads: four seconds, so that a user gets an answer within five. It is a duration
+  /// rather than a number of ticks, because a busy machine misses ticks.
   package var requestTime: Duration
   /// The time after which an unanswered proposal or read is sent again, in case its message was lost.
   package var requestRetryTicks: Int
-  /// The backoff after a failed snapshot transfer. It starts at the lower bound, since the receiver may just have been
-  /// busy, and doubles. A local snapshot that failed on a full disk is retried at intervals of the upper bound.
+  /// The backoff range after a failed snapshot transfer. The backoff starts low, since the receiver may only have been
+  /// busy, and then doubles. The upper bound is also the retry interval for taking a snapshot on a full disk.
   package var snapshotRetryTicks: ClosedRange<Int>
   /// The longest time that a leader waits for another member to take over, such as at shutdown.
   package var handOverTicks: Int
@@ -28,7 +28,7 @@ package struct RaftTiming: Sendable, Hashable {
   /// The timing for managers that are far apart: heartbeats and elections take five times as long.
   package static let wan = RaftTiming(scale: 5)
 
-  /// - Parameter scale: multiplies the length of a tick. Scaling the tick counts would wake the process more often.
+  /// - Parameter scale: a factor for the tick length. Longer ticks cause fewer wakeups than larger tick counts would.
   private init(scale: Int) {
     tick = .milliseconds(10 * scale)
     heartbeatTicks = 10

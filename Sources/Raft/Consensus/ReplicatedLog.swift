@@ -25,7 +25,7 @@ package protocol ReplicatedLog: Sendable {
 /// The size of the largest command that a log accepts, in bytes.
 package let maximumCommandSize = 1_572_864
 
-/// Whether this process is the leader. The term grows with each new leader, so it serves as a fencing token.
+/// Whether this process leads, and in which term. The term rises with each leader, so it is a fencing token.
 package struct Leadership: Sendable, Equatable {
   package var term: UInt64
   package var isLeader: Bool

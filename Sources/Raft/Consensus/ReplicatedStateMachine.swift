@@ -19,8 +19,8 @@ package struct CommittedEntry: Sendable {
 }
 
 package enum ApplyOutcome: Sendable {
-  /// - Parameter isUrgent: whether something on another member may be waiting for the command, so that the leader
-  ///   announces its commit at once (see `CommitNotices`).
+  /// - Parameter isUrgent: whether another member may be waiting for this command. If so, the leader sends the new
+  ///   commit index to the followers at once (see `CommitNotices`).
   case accepted(isUrgent: Bool)
   /// The command changed nothing, and its proposer gets the error.
   case rejected(any Error)

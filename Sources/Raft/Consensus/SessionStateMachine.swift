@@ -32,8 +32,8 @@ package final class SessionStateMachine: Sendable {
 
   package init(_ inner: any ReplicatedStateMachine) { self.inner = inner }
 
-  /// Applies the entries' commands, skipping duplicates. Returns the outcomes of the commands that have an envelope,
-  /// and the membership changes.
+  /// Applies the commands in `entries`, skipping duplicates. Returns the membership changes, and the outcome of each
+  /// command that has a `ProposalEnvelope`.
   /// - Throws: if a command cannot be decoded.
   package func apply(_ entries: some Collection<Entry>) throws -> Applied {
     var applied = Applied()
@@ -83,7 +83,7 @@ package final class SessionStateMachine: Sendable {
 
   /// - Throws: `.dataLoss` if the snapshot cannot be decoded.
   package func restore(_ snapshot: [UInt8], index: LogIndex) throws {
-    // A snapshot written by a version that did not replicate the log holds only the inner state.
+    // Snapshots from Warren versions without log replication have no session table, only the application's state.
     guard snapshot.starts(with: Self.mark) else {
       table.withLockedValue { $0 = SessionTable() }
       return try inner.restore(snapshot, index: index)

@@ -3,9 +3,9 @@ import Raft
 /// Deduplicates proposals, so that a proposal that is retried after an unknown outcome is applied only once (Raft
 /// thesis, 6.3).
 ///
-/// A session is one process lifetime of one manager. The manager numbers its proposals, and attaches to each its floor:
-/// the lowest number whose outcome it still waits for. A proposal is applied only if its number is at least the floor
-/// and has not been seen. The table is part of the replicated state, so every member decides alike.
+/// A session lasts for one run of a manager's process. Each proposal carries a sequence number and the session's floor,
+/// which is its lowest pending sequence number. A proposal is applied only if its number is at least the floor and has
+/// not been seen before. The table is replicated, so every member makes the same decision.
 struct SessionTable: Sendable, Equatable {
   struct Session: Sendable, Equatable {
     /// All proposals with a lower sequence number are finished: applied, or given up by their proposer.
@@ -20,7 +20,7 @@ struct SessionTable: Sendable, Equatable {
 
   private(set) var sessions: [UInt64: Session] = [:]
 
-  /// Records a proposal, and returns whether to apply it: false for a duplicate, or one below the floor.
+  /// Records a proposal and returns whether to apply it. Returns false for a duplicate or an abandoned proposal.
   mutating func admit(_ envelope: ProposalEnvelope, at index: LogIndex) -> Bool {
     let isNew = sessions[envelope.session, default: Session()].admit(envelope, at: index)
     if sessions.count > Self.limit, let oldest = sessions.min(by: { $0.value.lastUsed < $1.value.lastUsed }) {

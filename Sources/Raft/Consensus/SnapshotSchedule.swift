@@ -1,9 +1,9 @@
-/// Decides when the next snapshot is due: after `entryLimit` entries, or once the new entries are as large as the
-/// newest snapshot. The size rule keeps snapshots from costing more writes than the entries do, and keeps the log of a
-/// small state short. Only one snapshot runs at a time.
+/// Decides when the next snapshot is due: after `entryLimit` entries, or when the new entries' total size reaches the
+/// size of the last snapshot. The size rule keeps snapshots from writing more bytes than the log does, and keeps the
+/// log short when the state is small. Only one snapshot runs at a time.
 struct SnapshotSchedule: Sendable {
   let entryLimit: Int
-  /// The range to which the byte threshold is clamped, whatever the newest snapshot's size.
+  /// The minimum and maximum for the number of bytes of new entries that triggers a snapshot.
   let byteLimits: ClosedRange<Int>
   /// The size of the newest snapshot, in bytes.
   private var size: Int
@@ -30,10 +30,10 @@ struct SnapshotSchedule: Sendable {
     pause = max(0, pause - count)
   }
 
-  /// Whether a snapshot could not be stored, and too few entries have been written since to retry it.
+  /// Whether the last snapshot could not be stored, and its retry is waiting for more entries to be written.
   var isPostponed: Bool { pause > 0 }
 
-  /// Makes a snapshot due now, or as soon as the running one has finished.
+  /// Makes a snapshot due now. If a snapshot is being taken, the next one is due when it finishes.
   mutating func force() {
     isForced = true
     pause = 0

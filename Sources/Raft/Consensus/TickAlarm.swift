@@ -1,8 +1,8 @@
 import ClusterModel
 import Glibc
 
-/// A sleep that another thread can end early. `DispatchSemaphore` is not used because it times out by the wall clock,
-/// so setting the machine's clock back would stop Raft's ticks.
+/// A timed sleep that another thread can interrupt. `DispatchSemaphore` is not used because its timeout follows the
+/// wall clock, so setting the machine's clock back would stop Raft's ticks.
 ///
 /// `@unchecked Sendable`: `mutex` guards `isSignalled`.
 final class TickAlarm: @unchecked Sendable {
@@ -26,7 +26,7 @@ final class TickAlarm: @unchecked Sendable {
     mutex.deallocate()
   }
 
-  /// Ends the current sleep, or the next one.
+  /// Wakes the sleeping thread. If no thread is sleeping, the next call of `sleep` returns at once.
   func signal() {
     pthread_mutex_lock(mutex)
     isSignalled = true

@@ -3,10 +3,10 @@ package struct Configuration: Hashable, Sendable {
   package var voters = JointQuorum()
   /// Non-voting members: they receive the log, but count towards no quorum.
   package var learners: MemberSet = []
-  /// Outgoing voters that become learners when the joint configuration is left. They are listed separately until then,
-  /// because a member is never a voter and a learner at once.
+  /// The outgoing voters that become learners when the joint configuration ends. Until then they are kept out of
+  /// `learners`, because a member must never be both a voter and a learner.
   package var learnersNext: MemberSet = []
-  /// Whether the leader proposes to leave the joint configuration as soon as that configuration has been applied.
+  /// Whether the leader automatically proposes to end this joint configuration once it has been applied.
   package var autoLeave = false
 
   package var isJoint: Bool { voters.isJoint }

@@ -1,11 +1,11 @@
 /// A proposed membership change (`ConfChangeV2` in etcd-io/raft). A change with no steps and the `.auto` transition
-/// leaves a joint configuration.
+/// means "end the current joint configuration".
 package struct ConfigurationChange: Hashable, Sendable {
   package struct Step: Hashable, Sendable {
     package enum Kind: UInt8, Sendable {
       case addVoter = 0
       case remove = 1
-      /// A no-op for Raft, with which the application can replicate data about the member in `context`.
+      /// Does not change the membership. The application can use it to replicate data about the member in `context`.
       case update = 2
       case addLearner = 3
     }
@@ -20,9 +20,9 @@ package struct ConfigurationChange: Hashable, Sendable {
   }
 
   package enum Transition: UInt8, Sendable {
-    /// Applies a single step directly. Several steps use a joint configuration that is left automatically.
+    /// Applies a single step directly. Several steps go through a joint configuration, which ends automatically.
     case auto = 0
-    /// Always uses a joint configuration, which is left automatically.
+    /// Always goes through a joint configuration, which ends automatically.
     case jointImplicit = 1
     /// Always uses a joint configuration, which lasts until the application proposes to leave it.
     case jointExplicit = 2
@@ -39,14 +39,14 @@ package struct ConfigurationChange: Hashable, Sendable {
     self.context = context
   }
 
-  /// Whether the joint configuration that this change enters is left automatically; nil if it enters none.
+  /// Whether this change starts a joint configuration that ends automatically. Nil if it starts no joint configuration.
   var jointAutoLeave: Bool? { transition != .auto || steps.count > 1 ? transition != .jointExplicit : nil }
 
   var leavesJoint: Bool { transition == .auto && steps.isEmpty }
 }
 
-/// The encoding in an entry's payload: the transition, the number of steps, each step's kind and member ID (8 bytes,
-/// little endian), then the context. An empty payload leaves a joint configuration.
+/// A change is encoded in an entry's payload as: the transition, the number of steps, each step's kind and member ID (8
+/// bytes, little endian), then the context. An empty payload means "end the current joint configuration".
 extension ConfigurationChange {
   package var encoded: [UInt8] {
     if self == ConfigurationChange() { return [] }

@@ -132,8 +132,8 @@ package struct ConfigurationChanger: Sendable {
     }
   }
 
-  /// Rebuilds a snapshot's configuration by applying changes to an empty configuration, so that it passes the same
-  /// checks as any other change.
+  /// Rebuilds a snapshot's configuration by applying membership changes to an empty configuration. The result thus goes
+  /// through the same validation as any membership change.
   package static func restore(_ state: ConfigurationState, into tracker: ProgressTracker, lastIndex: LogIndex)
     throws(RaftError)
     -> ConfigurationChanger

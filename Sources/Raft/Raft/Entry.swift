@@ -1,18 +1,18 @@
 /// One entry of the replicated log.
 package struct Entry: Hashable, Sendable {
   package enum Kind: UInt8, Sendable {
-    /// A command for the state machine. The no-op entry with which a new leader begins its term has no data.
+    /// A command for the state machine. Its data is empty in the no-op entry that a new leader appends.
     case command = 1
     /// A `ConfigurationChange` with one step and no transition: the older form (`EntryConfChange` in etcd-io/raft).
     case singleChange = 2
-    /// Any `ConfigurationChange`.
+    /// A `ConfigurationChange` with any number of steps and any transition.
     case configurationChange = 3
   }
 
   package var term: Term
   package var index: LogIndex
   package var kind: Kind
-  /// The payload. The core shares its storage and never copies it.
+  /// The payload. Copies of the entry share this buffer, so the Raft core never copies the bytes.
   package var data: [UInt8]
 
   package init(term: Term = 0, index: LogIndex = 0, kind: Kind = .command, data: [UInt8] = []) {

@@ -6,11 +6,11 @@ package struct Inflights: Hashable, Sendable {
   }
 
   package let messageLimit: Int
-  /// The limit on unacknowledged bytes; 0 means no limit. One message may exceed it, and the next must then wait.
+  /// The limit on unacknowledged bytes; 0 means no limit. The message that crosses the limit is still sent.
   package let byteLimit: Int
   private var flights: [Flight] = []
-  /// The number of acknowledged messages at the front of `flights`. They are removed in bulk, once they make up half of
-  /// the array.
+  /// The number of acknowledged messages at the front of `flights`. To avoid shifting the array each time, they are
+  /// removed only when they make up half of it.
   private var landed = 0
   private var bytes = 0
 

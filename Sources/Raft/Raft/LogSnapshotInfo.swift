@@ -28,9 +28,8 @@ package struct LogSnapshotInfo: Hashable, Sendable {
     return start..<min(start + Self.chunkSize, size)
   }
 
-  /// Validates a chunk before it is stored.
-  /// - Throws: if its number or size does not fit this snapshot, or it would overwrite the current snapshot, whose
-  ///   index is `newest`.
+  /// Validates a chunk before it is stored. `newest` is the index of the newest stored snapshot.
+  /// - Throws: if the chunk's number or size is wrong for this snapshot, or if it would overwrite the newest snapshot.
   package func check(_ data: [UInt8], asChunk number: Int, newest: LogIndex) throws(LogWriteError) {
     guard index != newest, 0..<chunks ~= number, data.count == range(ofChunk: number).count else {
       throw .wrongChunk(number, of: index)

@@ -15,13 +15,13 @@ package protocol LogStorage<Failure> {
   associatedtype Failure: Error
 
   var hardState: HardState { get }
-  /// The newest snapshot. The one at index 0 has no data.
+  /// The newest snapshot. Before the first snapshot is taken, this is a placeholder at index 0 without data.
   var snapshot: LogSnapshotInfo { get }
   /// The index of the last entry, or of the snapshot when no entry follows it.
   var lastIndex: LogIndex { get }
 
-  /// Returns the entries after `index`, as many as fit into `byteLimit` but at least one; none at the end of the log.
-  /// `index` must not be below the snapshot's index.
+  /// Returns as many entries after `index` as fit into `byteLimit`. The result has at least one entry unless `index` is
+  /// the end of the log. `index` must not be below the snapshot's index.
   func readEntries(after index: LogIndex, byteLimit: Int) throws(Failure) -> [Entry]
 
   /// Loads the log that a member starts with: all entries since the last compaction.
@@ -33,7 +33,7 @@ package protocol LogStorage<Failure> {
 
   // MARK: Snapshots
 
-  /// The whole newest snapshot; nil when there is none.
+  /// Reads the newest snapshot with all its data. Returns nil if there is no snapshot.
   func readSnapshot() throws(Failure) -> (info: LogSnapshotInfo, data: [UInt8])?
 
   func readSnapshotChunk(_ number: Int, of info: LogSnapshotInfo) throws(Failure) -> [UInt8]
@@ -41,8 +41,8 @@ package protocol LogStorage<Failure> {
   /// Stores one chunk of a snapshot. The chunk is not used until the snapshot is adopted or installed.
   func writeSnapshotChunk(_ number: Int, _ data: [UInt8], of info: LogSnapshotInfo) throws(Failure)
 
-  /// Compacts the log: a local snapshot whose chunks are all stored becomes the newest, and the entries that it covers
-  /// are removed. Later entries stay.
+  /// Makes a locally taken snapshot the newest snapshot, and removes the log entries that it covers. All of the
+  /// snapshot's chunks must already be stored.
   func adoptSnapshot(_ info: LogSnapshotInfo) throws(Failure)
 
   /// Starts or resumes receiving a snapshot from the leader. Discards any other partly received snapshot.
@@ -55,14 +55,13 @@ package protocol LogStorage<Failure> {
   /// Replaces the whole log with a fully received snapshot from the leader, and writes the hard state with it.
   func installSnapshot(_ info: LogSnapshotInfo, hardState: HardState) throws(Failure)
 
-  /// Removes one chunk that belongs neither to the newest snapshot, nor to the one being received, nor to one of
-  /// `others`. Returns false if there is no such chunk.
+  /// Removes one chunk of an obsolete snapshot, or returns false if there is no such chunk. The newest snapshot, the
+  /// snapshot being received, and the snapshots whose indexes are in `others` are kept.
   func removeStaleChunk(keeping others: Set<LogIndex>) throws(Failure) -> Bool
 
   /// Does periodic maintenance, such as a database checkpoint. Call it now and then after writes.
   func checkpointIfNeeded() throws(Failure)
 
-  /// Closes the storage. No other method may be called afterwards.
   func close() throws(Failure)
 }
 

@@ -11,13 +11,13 @@ package struct LogWrite: Hashable, Sendable {
 }
 
 /// The effect of a batch of writes on a log. Every `LogStorage` builds this value before it writes, as a last safety
-/// check: the initializer throws if the batch would leave a gap, overwrite committed entries, or take back a term or a
-/// vote.
+/// check: the initializer throws if the batch would leave a gap, overwrite committed entries, lower the term or change
+/// a vote.
 package struct LogChange: Sendable {
   /// The hard state and the last index after the batch.
   package private(set) var hardState: HardState
   package private(set) var lastIndex: LogIndex
-  /// The last existing entry that the batch keeps. All later ones are overwritten.
+  /// The index of the last existing entry that survives the batch. The batch overwrites all later entries.
   package private(set) var keptIndex: LogIndex
   private let snapshotIndex: LogIndex
 
@@ -41,8 +41,8 @@ package struct LogChange: Sendable {
 }
 
 extension HardState {
-  /// Returns the hard state to store for `new`. The higher of the two commit indexes is kept, because a commit index
-  /// can be stored on its own, ahead of writes that were queued earlier.
+  /// Merges `new` into this stored hard state. The result has the higher of the two commit indexes, because a newer
+  /// commit index may have been stored separately while `new` was waiting in the write queue.
   /// - Throws: if the term would decrease, or the vote would change within its term.
   package func followed(by new: HardState) throws(LogWriteError) -> HardState {
     guard new.term > term || new.term == term && (new.vote == vote || vote == .none) else {

@@ -19,14 +19,14 @@ package typealias Term = UInt64
 /// The position of an entry in the log: 1 is the first, 0 is "before the first".
 package typealias LogIndex = UInt64
 
-/// The term and index that identify an entry. By the Log Matching property, two logs that share a position agree on all
-/// entries up to it.
+/// The term and index that identify an entry. If two logs have an entry with the same term and index, they are
+/// identical up to that entry (Raft's Log Matching property).
 package struct LogPosition: Hashable, Sendable {
   package var term: Term
   package var index: LogIndex
 
-  /// The bound on terms and indexes. No real value comes near it, so larger ones are rejected as malformed before
-  /// arithmetic on them can overflow.
+  /// The upper limit for terms and indexes, far above any real value. Larger values are rejected as malformed, so that
+  /// arithmetic on them cannot overflow.
   static let limit: UInt64 = 1 << 62
 
   package init(term: Term, index: LogIndex) {

@@ -1,5 +1,5 @@
-/// A message between members, or a local one from a member's own storage or state machine. The kind determines which
-/// fields are used.
+/// A Raft message. It comes from another member, or from this member's own storage or state machine. `kind` determines
+/// which fields are used.
 package struct Message: Hashable, Sendable {
   package enum Kind: UInt8, Sendable, CaseIterable {
     /// Entries for the leader to append; forwarded by followers.
@@ -52,8 +52,8 @@ package struct Message: Hashable, Sendable {
   package var from: MemberID
   /// The message's term; 0 for forwarded proposals and reads, and for `storageApplyResponse`.
   package var term: Term
-  /// With `index`, a log position: in an append, the entry before `entries`; in a vote request, the sender's last
-  /// entry; in a rejected vote, the sender's last committed entry.
+  /// Together with `index`, identifies a log entry. In an append, it is the entry before `entries`. In a vote request,
+  /// it is the sender's last entry. In a rejected vote, it is the sender's last committed entry.
   package var logTerm: Term
   package var index: LogIndex
   package var entries: [Entry]
@@ -65,10 +65,10 @@ package struct Message: Hashable, Sendable {
   /// In a vote request: the election is part of a leadership transfer, so voters answer even if they have recently
   /// heard from the leader.
   package var isTransfer: Bool
-  /// In a heartbeat and its response: how many of the leader's ReadIndex requests the exchange confirms, counted from
-  /// the start of the term. 0 confirms none.
+  /// In a heartbeat and its response: the number of ReadIndex requests that the leader had received in this term when
+  /// it sent the heartbeat. The response confirms all of those requests. 0 means none.
   package var readPosition: UInt64
-  /// In a ReadIndex request and its response: an opaque value by which the requester matches the two.
+  /// In a ReadIndex request and its response: an opaque value that matches the response to its request.
   package var context: [UInt8]
 
   package init(
@@ -94,9 +94,9 @@ package struct Message: Hashable, Sendable {
     self.context = context
   }
 
-  /// Whether the sender acts in the message's term, as a voter, candidate, leader or follower. Such a message must not
-  /// be sent before the term is durable, or else the sender could crash and then act in the same term again with a
-  /// different log.
+  /// Whether this message must not be sent until its term is on disk. That applies whenever the sender acts as a voter,
+  /// candidate, leader or follower of the term. Otherwise the sender could crash, forget the term, and act in it again
+  /// with a different log.
   package var isBoundToTerm: Bool {
     switch kind {
     case .propose, .readIndex, .preVote, .preVoteResponse: false

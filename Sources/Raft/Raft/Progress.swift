@@ -18,7 +18,7 @@ package struct Progress: Hashable, Sendable {
   package private(set) var pendingSnapshot: LogIndex = 0
   /// Whether the follower has responded since the leader's last quorum check.
   package var recentActive: Bool
-  /// Whether appends are paused because a probe, or a full in-flight window, is unacknowledged.
+  /// Whether appends are paused until the follower responds, because a probe is pending or the window is full.
   package var isFlowPaused = false
   package var isLearner: Bool
   package private(set) var inflights: Inflights
@@ -45,7 +45,7 @@ package struct Progress: Hashable, Sendable {
   }
 
   mutating func becomeProbe() {
-    // After a snapshot, probe from its index on. The response shows whether the follower installed it.
+    // After sending a snapshot, probe at the snapshot's index. The response shows whether the follower installed it.
     let base = state == .snapshot ? max(match, pendingSnapshot) : match
     reset(.probe)
     next = base + 1
@@ -96,8 +96,8 @@ package struct Progress: Hashable, Sendable {
     return true
   }
 
-  /// Moves `next` back after the follower rejected the append that follows index `rejected`. `hint` is the highest
-  /// index at which the logs may match. Returns false for a stale rejection.
+  /// Moves `next` back after the follower rejected an append, or returns false if the rejection is stale. `rejected` is
+  /// that append's previous log index, and `hint` is the highest index at which the logs may match.
   mutating func decrease(rejected: LogIndex, hint: LogIndex) -> Bool {
     if state == .replicate {
       guard rejected > match else { return false }

@@ -7,8 +7,8 @@ package enum VoteResult: Sendable {
 /// Majority arithmetic over one set of voters. Any two majorities overlap, so each majority includes a member that
 /// knows what the previous majority agreed to (Raft paper, 5.4.3).
 package enum MajorityQuorum {
-  /// Returns the highest index that a majority has acknowledged. An empty set returns `.max`, so that the empty half of
-  /// a joint quorum does not limit the result.
+  /// Returns the highest index that a majority has acknowledged. For an empty set it returns `.max`, so that
+  /// `JointQuorum` can take the minimum of its two sets even when there are no outgoing voters.
   package static func committedIndex(_ members: MemberSet, acknowledged: (MemberID) -> LogIndex) -> LogIndex {
     let count = members.count
     if count == 0 { return .max }

@@ -6,7 +6,7 @@ extension RaftCore {
   mutating func campaignForTransfer() { hup(preVote: false, isTransfer: true) }
 
   private mutating func hup(preVote: Bool, isTransfer: Bool) {
-    // While a committed membership change is unapplied, the member could count the votes of the wrong voters.
+    // Do not campaign while a committed membership change is unapplied, because the set of voters is out of date.
     guard role != .leader, isPromotable, !hasUnappliedChange else { return }
     candidacies += 1
     requestVotes(preVote: preVote, isTransfer: isTransfer)
@@ -24,7 +24,7 @@ extension RaftCore {
     let last = log.last
     for member in tracker.configuration.voters.members {
       if member == id {
-        // The member's own vote goes through the queue like any other, so that it counts only once it is durable.
+        // The member sends its own vote to itself as a message, so that the vote counts only once it is on disk.
         send(Message(preVote ? .preVoteResponse : .voteResponse, to: id, term: asked))
       } else {
         send(
@@ -57,7 +57,7 @@ extension RaftCore {
       $0.becomeReplicate()
       $0.recentActive = true
     }
-    // Any entry in the log may be a membership change, so accept no new change until all existing entries are applied.
+    // The log may hold an unapplied membership change, so refuse new changes until the whole log is applied.
     pendingChangeIndex = log.lastIndex
     // Append a no-op: entries of earlier terms commit only through an entry of this term (Raft paper, 5.4.2).
     _ = appendAsLeader([Entry()])

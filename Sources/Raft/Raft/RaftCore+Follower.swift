@@ -28,7 +28,7 @@ extension RaftCore {
     message.to = leader
     let sender = message.from
     send(message)
-    // Keep the original sender: the leader answers that member, or transfers leadership to it.
+    // Restore the original sender, so that the leader responds (or transfers leadership) to that member.
     if sender != .none { messages[messages.count - 1].from = sender }
   }
 
@@ -40,7 +40,7 @@ extension RaftCore {
   /// Forgets a leader that is known to be gone, so that this member grants votes without waiting for the election
   /// timeout.
   mutating func forgetLeader() {
-    // Lease-based reads rely on followers granting no vote before the timeout.
+    // With lease-based reads, followers must not vote before the election timeout, so they keep their leader.
     guard role == .follower, options.readOnly != .lease else { return }
     leader = .none
   }
@@ -52,8 +52,8 @@ extension RaftCore {
     if let last = try log.append(message.entries, after: previous, commit: message.commit) {
       return send(Message(.appendResponse, to: message.from, index: last))
     }
-    // The hint skips this log's entries that have a higher term than `previous`. They cannot match, so the leader need
-    // not probe each of them.
+    // Reject the append, and suggest an index to retry from. Skip local entries with a higher term than `previous`:
+    // they cannot match the leader's log, so probing each one would waste round trips.
     let hint = log.conflict(at: min(previous.index, log.lastIndex), term: previous.term)
     send(
       Message(

@@ -33,7 +33,7 @@ extension RaftCore {
 
   private func mayChange(_ change: ConfigurationChange, pending: LogIndex) -> Bool {
     if pending > log.applied { return false }
-    // A joint configuration accepts only the change that leaves it, and no other configuration accepts that change.
+    // A change without steps ends a joint configuration. It is required while joint, and invalid at any other time.
     return tracker.configuration.isJoint == change.steps.isEmpty
   }
 
@@ -50,7 +50,7 @@ extension RaftCore {
       entries[place].index = last + 1 + UInt64(place)
     }
     log.append(entries)
-    // The leader acknowledges to itself like any follower, so that its copy counts only once it is durable.
+    // The leader sends itself an acknowledgement, so that its own copy counts only once it is on disk.
     send(Message(.appendResponse, to: id, index: log.lastIndex))
     return true
   }
@@ -74,8 +74,8 @@ extension RaftCore {
   // MARK: ReadIndex: reads that bypass the log (Raft thesis, 6.4)
 
   private mutating func read(_ message: Message) {
-    // Until an entry of this term is committed, the commit index may be lower than what was committed earlier, by other
-    // leaders or by this member before a restart.
+    // Hold reads until an entry of this term is committed. Before that, this leader's commit index may be behind the
+    // entries committed in earlier terms.
     guard log.term(log.committed) == term else { return earlyReads.append(message) }
     confirm(message)
   }

@@ -19,7 +19,7 @@ extension RaftCore {
     if state.voters.isEmpty { return state }
     answerConfirmedReads()
     if commit() {
-      // The new quorum has committed entries that the old one had not.
+      // The new set of voters forms a quorum for entries that were not committed before.
       confirmEarlyReads()
       broadcastAppend()
     } else {

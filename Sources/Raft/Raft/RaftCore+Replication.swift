@@ -26,8 +26,8 @@ extension RaftCore {
       return sendSnapshot(to: member, progress)
     }
     var entries: [Entry] = []
-    // If the in-flight window is full, send an empty append. Should all in-flight appends have been lost, the follower
-    // rejects the empty one, which tells the leader.
+    // If the in-flight window is full, send an empty append. If the appends in flight were lost, the follower rejects
+    // the empty append, and so the leader learns of the loss.
     if progress.state != .replicate || !progress.inflights.isFull {
       guard let next = log.entries(from: progress.next, limit: options.maxMessageSize) else {
         return ifEmpty ? sendSnapshot(to: member, progress) : false
@@ -59,12 +59,12 @@ extension RaftCore {
     if message.isRejection { refused(message) } else { accepted(message) }
   }
 
-  /// Handles a rejected append by moving back to where the logs may match. This takes at most one probe for each term
-  /// in which the logs differ.
+  /// Handles a rejected append by moving the follower's next index back to where the logs may match. Finding the match
+  /// takes at most one probe for each term in which the logs differ.
   private mutating func refused(_ message: Message) {
     var hint = message.rejectHint
     if message.logTerm > 0 {
-      // Skip the leader's entries with a higher term than the follower's entry at the hint. They cannot match.
+      // Skip the leader's entries whose term is above the follower's term at `hint`, because they cannot match.
       hint = log.conflict(at: hint, term: message.logTerm).index
     }
     let decreased = tracker.change(message.from) { progress in
@@ -83,7 +83,7 @@ extension RaftCore {
       switch progress.state {
       case .probe: progress.becomeReplicate()
       case .replicate: progress.landed(through: index)
-      // The follower can now catch up from the log, whether or not this snapshot brought it that far.
+      // The leader still has every entry that the follower lacks, so resume appends without waiting for the snapshot.
       case .snapshot where progress.match + 1 >= first:
         progress.becomeProbe()
         progress.becomeReplicate()
@@ -98,7 +98,7 @@ extension RaftCore {
     } else if member != id, tracker[member]?.canAdvanceCommit(to: log.committed) == true {
       sendAppend(to: member)
     }
-    // There may be room for more than one message now.
+    // The acknowledgement may have freed room for several appends in the in-flight window.
     if member != id { while sendAppend(to: member, ifEmpty: false) {} }
     if member == transferee, tracker[member]?.match == log.lastIndex { send(Message(.timeoutNow, to: member)) }
   }
@@ -108,7 +108,7 @@ extension RaftCore {
 
   // MARK: Reports from the transport
 
-  /// Falls back to probing a member that a message did not reach, because the appends in flight are probably lost too.
+  /// Switches an unreachable member back to probing, because the appends in flight to it are probably lost.
   mutating func reportUnreachable(_ member: MemberID) {
     guard role == .leader else { return }
     _ = tracker.change(member) { if $0.state == .replicate { $0.becomeProbe() } }

@@ -42,15 +42,15 @@ extension RaftCore {
 
   private mutating func answerOlderTerm(_ message: Message) {
     switch message.kind {
-    // The sender is the leader of an older term. With pre-vote or check-quorum, this member's vote requests do not
-    // spread its higher term, so this member could stay in that term alone. This response makes the old leader step
-    // down, so that the group agrees on one term again.
+    // The sender is the leader of an older term. With pre-vote or check-quorum, the other members ignore this member's
+    // vote requests, so they would never learn its higher term and it could not rejoin. Respond with that term, which
+    // makes the old leader step down.
     case .append, .heartbeat:
       if options.checkQuorum || options.preVote { send(Message(.appendResponse, to: message.from)) }
-    // Reject explicitly, or members with and without pre-vote could deadlock.
+    // Reject rather than ignore the request, or a cluster in which only some members use pre-vote could deadlock.
     case .preVote: refuse(message)
-    // Entries written in an earlier term may have been overwritten since, so their acknowledgement is ignored. A
-    // snapshot holds committed state, and is valid in any term.
+    // Ignore the storage's acknowledgement of entries from an earlier term, because they may have been overwritten
+    // since. Accept its acknowledgement of a snapshot, which holds committed state and is valid in any term.
     case .storageAppendResponse:
       if let snapshot = message.snapshot { stored(snapshot) }
     default: break
@@ -80,14 +80,14 @@ extension RaftCore {
     send(refusal)
   }
 
-  /// Takes the commit index from a rejected vote (see `RaftOptions.refusalsTellCommit`). This is safe in any term: if
-  /// this log contains the sender's last committed entry, then all entries up to that entry are committed.
+  /// Advances the commit index from a rejected vote, which names the sender's last committed entry (see
+  /// `RaftOptions.refusalsTellCommit`). In any term, a log that contains that entry is committed up to it.
   private mutating func learnCommit(_ message: Message) {
     guard message.isRejection, message.kind == .preVoteResponse || message.kind == .voteResponse, role != .leader else {
       return
     }
     guard log.commit(message.position) else { return }
-    // A newly committed membership change alters whose votes count, so abandon this election.
+    // If this committed a membership change, the set of voters is out of date, so abandon the election.
     if role != .follower, hasUnappliedChange { becomeFollower(term, leader: .none) }
   }
 
@@ -104,8 +104,8 @@ extension RaftCore {
   private mutating func applied(through index: LogIndex, size: Int) {
     log.applied(through: index, size: size)
     guard role == .leader, tracker.configuration.autoLeave, log.applied >= pendingChangeIndex else { return }
-    // Propose to leave the joint configuration. The proposal is dropped during a leadership transfer. This leader or
-    // the next one then retries it after applying another entry.
+    // Propose to end the joint configuration. If a leadership transfer is in progress, Raft drops the proposal.
+    // Whichever member then leads proposes it again after applying its next entry.
     try? propose([Entry(kind: .configurationChange)])
   }
 }

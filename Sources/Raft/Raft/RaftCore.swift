@@ -18,10 +18,10 @@ struct RaftCore: Sendable {
 
   /// The target of the leadership transfer in progress; `.none` if there is none.
   var transferee = MemberID.none
-  /// The highest index that may hold an unapplied membership change. No new change is accepted until it is applied.
+  /// The highest index that may hold an unapplied membership change. New changes are refused until it is applied.
   var pendingChangeIndex: LogIndex = 0
-  /// The payload bytes that this leader has appended but not applied. After a change of leader the value may be too
-  /// low, but it is never too high.
+  /// The size of the payloads that this leader has appended but not yet applied, in bytes. After a change of leader the
+  /// value may be an underestimate, but never an overestimate.
   var uncommittedSize = 0
 
   var reads = ReadIndexQueue()
@@ -67,8 +67,7 @@ struct RaftCore: Sendable {
   var hardState: HardState { HardState(term: term, vote: vote, commit: log.committed) }
   var softState: SoftState { SoftState(leader: leader, role: role) }
 
-  /// Whether this member may campaign: it is a voter in its own configuration, and has no snapshot waiting to be
-  /// stored.
+  /// Whether this member may campaign. It must be a voter, and must have no snapshot waiting to be stored.
   var isPromotable: Bool { tracker[id]?.isLearner == false && !log.hasPendingSnapshot }
 
   /// Shortens a candidate's election timeout; see `RaftOptions.candidateRetryTicks`.
@@ -93,8 +92,8 @@ struct RaftCore: Sendable {
     default: message.term = term
     }
     switch message.kind {
-    // These responses promise entries or a vote, which must be durable first (Raft thesis, 3.8). Rejections wait too,
-    // because they may also depend on state that is not durable yet.
+    // These responses tell the peer that entries or a vote are stored, so they wait until that is true (Raft thesis,
+    // 3.8). Rejections wait too, because they may also depend on state that is not on disk yet.
     case .appendResponse, .voteResponse, .preVoteResponse: messagesAfterAppend.append(message)
     default: messages.append(message)
     }

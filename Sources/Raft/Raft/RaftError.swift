@@ -1,11 +1,11 @@
-/// The reason why the core rejected an input. Its state is unchanged, unless stated otherwise.
+/// The reason why the Raft core rejected an input. The core's state is unchanged, unless stated otherwise.
 package enum RaftError: Error, Hashable, Sendable {
-  /// The proposal can be retried: there is no leader, this member does not forward proposals, or the leader has been
-  /// removed, is transferring leadership or has too many uncommitted bytes.
+  /// The proposal was dropped and can be retried. Either there is no leader, or forwarding is disabled, or the leader
+  /// cannot append: it was removed, is transferring leadership, or has too many uncommitted bytes.
   case proposalDropped
   /// A response came from a member that is not in the configuration.
   case unknownMember(MemberID)
-  /// A local message kind came from another member.
+  /// Another member sent a message of a kind that only this member may produce (`Message.Kind.isLocal`).
   case localMessage
   /// The input is inconsistent or cannot be decoded. No correct member sends it.
   case malformed

@@ -4,10 +4,10 @@ package struct RaftLog: Hashable, Sendable {
   private(set) var unstable: UnstableLog
   /// The highest index known to be on a quorum's disks.
   package private(set) var committed: LogIndex
-  /// The highest index handed to the state machine. The entries after `applied`, up to this index, are being applied.
+  /// The highest index passed to the state machine. Entries in `(applied, applying]` are still being applied.
   package private(set) var applying: LogIndex
   package private(set) var applied: LogIndex
-  /// The limit on bytes being applied. Once it is reached, no more entries are handed out.
+  /// The maximum total size of the entries being applied, in bytes. Further entries wait while it is reached.
   private let applyingLimit: Int
   private var applyingSize = 0
   private var isApplyingPaused = false
@@ -25,7 +25,7 @@ package struct RaftLog: Hashable, Sendable {
   package var lastIndex: LogIndex { unstable.lastIndex ?? stable.lastIndex }
   package var last: LogPosition { LogPosition(term: term(lastIndex) ?? 0, index: lastIndex) }
 
-  /// Returns an entry's term; nil if the entry is beyond the end or compacted. The last compacted entry's term is kept.
+  /// Returns an entry's term, or nil if the index is past the end or precedes the last compacted entry.
   package func term(_ index: LogIndex) -> Term? {
     if let term = unstable.term(index) { return term }
     guard index < unstable.offset, index + 1 >= firstIndex else { return nil }
@@ -40,8 +40,8 @@ package struct RaftLog: Hashable, Sendable {
     return other.term > own.term || (other.term == own.term && other.index >= own.index)
   }
 
-  /// Returns the entries in `range`, as many as fit into `limit` bytes but at least one; nil if part of the range is
-  /// compacted or beyond the end.
+  /// Returns the entries in `range`, cut off at `limit` bytes but never to fewer than one entry. Returns nil if part of
+  /// the range is compacted or past the end of the log.
   package func slice(_ range: Range<LogIndex>, limit: Int = .max) -> [Entry]? {
     if range.isEmpty { return [] }
     guard range.lowerBound >= firstIndex, range.upperBound <= lastIndex + 1 else { return nil }
@@ -81,8 +81,8 @@ extension RaftLog {
     return last
   }
 
-  /// Returns the last position at or before `index` whose term is at most `term`. If another log has `term` at `index`,
-  /// the two cannot match at any later position. The returned term is nil if the search reached compacted entries.
+  /// Finds the last position at which this log may match another log that has `term` at `index`. That is the last entry
+  /// at or before `index` whose term is at most `term`. The returned term is nil if that entry is compacted.
   func conflict(at index: LogIndex, term bound: Term) -> (index: LogIndex, term: Term?) {
     var index = index
     while index > 0 {
@@ -101,7 +101,7 @@ extension RaftLog {
   }
 
   /// Commits up to `position` if the log has that entry, and returns whether the commit index rose. A leader passes its
-  /// current term, because it may count replicas only for its own entries (Raft paper, 5.4.2).
+  /// current term in `position`, because only entries of that term commit by counting replicas (Raft paper, 5.4.2).
   mutating func commit(_ position: LogPosition) -> Bool {
     guard position.term != 0, position.index > committed, matches(position) else { return false }
     committed = position.index
@@ -160,7 +160,7 @@ extension RaftLog {
     guard let last = entries.last else { return }
     applying = last.index
     applyingSize += entries.totalSize
-    // Pause if the size limit is reached or has cut this batch short. Later entries wait until these are applied.
+    // Pause applying until these entries are done, if they reach the size limit or the limit excluded some entries.
     isApplyingPaused = applyingSize >= applyingLimit || last.index < appliable(allowUnstable)
   }
 

@@ -12,10 +12,9 @@ package struct RaftOptions: Hashable, Sendable {
   /// The minimum election timeout. The actual timeout is random, between this and twice this.
   package var electionTicks: Int
   package var heartbeatTicks: Int
-  /// The range of ticks after which a candidate without a majority campaigns again. It can be shorter than an election
-  /// timeout because the leader is gone, and the candidate only waits for the others to notice. The wait doubles with
-  /// each attempt, up to an election timeout, in case responses are just slow. If nil, the candidate waits a full
-  /// timeout, as etcd does.
+  /// How many ticks a candidate waits for a majority before it campaigns again. A short wait is useful when the leader
+  /// is gone and the other members have not noticed yet. In case responses are merely slow, the wait doubles with each
+  /// attempt, up to an election timeout. If nil, the candidate always waits a full timeout, as in etcd.
   package var candidateRetryTicks: ClosedRange<Int>?
   /// The limit on the entries of one append, in bytes. A single larger entry is still sent.
   package var maxMessageSize = Int.max
@@ -26,23 +25,23 @@ package struct RaftOptions: Hashable, Sendable {
   package var maxInflightMessages = 256
   /// The limit on unacknowledged bytes for each follower; 0 means no limit.
   package var maxInflightBytes = 0
-  /// Whether a leader steps down after an election timeout without a quorum, and a follower ignores vote requests while
-  /// it hears from a leader.
+  /// Enables two rules: a leader steps down if no quorum has responded for an election timeout, and a follower ignores
+  /// vote requests while it hears from a leader.
   package var checkQuorum = true
   package var preVote = true
   package var readOnly = ReadOnly.safe
-  /// Whether the caller stores and applies in the background, and passes the local responses to `step` itself. If
-  /// false, the caller calls `advance` after each `Ready`.
+  /// Whether the caller writes and applies entries in the background, and reports completion by passing the local
+  /// response messages to `step`. If false, the caller calls `advance` after each `Ready`.
   package var asyncStorageWrites = true
   package var forwardsProposals = true
   package var validatesConfigurationChanges = true
   package var stepsDownOnRemoval = true
-  /// Whether a rejected vote carries the sender's commit index, as in tikv's raft-rs. Without this, a group of two can
-  /// get stuck after one member is removed. The removed member no longer campaigns, but it has the longer log and so
-  /// refuses to vote for the remaining member, which never learns that the removal is committed.
+  /// Whether a rejected vote carries the sender's commit index, as in tikv's raft-rs. Without this, a two-member group
+  /// can get stuck if only the removed member knows that its removal is committed. That member no longer campaigns, and
+  /// it rejects the other member's vote requests because its own log is longer.
   package var refusalsTellCommit = true
-  /// The members that know the initial configuration, which is not in the log; nil means all. Any other member must
-  /// start from a snapshot: replaying only the log would make it believe that it is the only member.
+  /// The members that the cluster started with; nil means all members. The initial configuration is not in the log, so
+  /// any other member must start from a snapshot. From the log alone, it would conclude that it is the only member.
   package var founders: MemberSet?
 
   /// The reason why these options are invalid; nil if they are valid.

@@ -41,7 +41,7 @@ package struct RawNode: Sendable {
   /// Starts an election at once, if this member is eligible.
   package mutating func campaign() { core.campaign() }
 
-  /// Proposes commands, all or none. The caller learns that they were committed only when they are handed out to apply.
+  /// Proposes commands; either all or none are accepted. They are committed once they appear in a `Ready` to apply.
   /// - Throws: `.proposalDropped`.
   package mutating func propose(_ commands: [[UInt8]]) throws(RaftError) {
     try core.step(Message(.propose, from: core.id, entries: commands.map { Entry(data: $0) }))
@@ -76,8 +76,8 @@ package struct RawNode: Sendable {
     try core.step(message)
   }
 
-  /// Requests the index from which a read is linearizable. The answer is a `ReadState` with the same context. The
-  /// request is silently dropped if the leader changes.
+  /// Requests the log index that must be applied before a read is linearizable. The answer is a `ReadState` with the
+  /// same context. The request is silently dropped if the leader changes.
   package mutating func readIndex(context: [UInt8]) { try? core.step(Message(.readIndex, context: context)) }
 
   package mutating func transferLeadership(to member: MemberID) {
@@ -110,7 +110,7 @@ package struct RawNode: Sendable {
   private var hasMessages: Bool { !core.messages.isEmpty || !core.messagesAfterAppend.isEmpty }
   private var hasResults: Bool { core.log.hasNextCommitted(allowUnstable: allowsUnstable) || !core.readStates.isEmpty }
 
-  /// Takes the pending work. Each item is handed out only once.
+  /// Returns the pending work. A later `Ready` does not repeat any of it.
   package mutating func ready() -> Ready {
     var ready = Ready()
     if core.softState != lastSoftState {
@@ -143,8 +143,8 @@ package struct RawNode: Sendable {
     return ready
   }
 
-  /// Steps the messages that `ready` addresses to this member. Call it once all the work of `ready` is done, and only
-  /// if `asyncStorageWrites` is off.
+  /// Delivers the messages in `ready` that this member sent to itself. Call it after all the work in `ready` is done,
+  /// and only if `asyncStorageWrites` is off.
   package mutating func advance(_ ready: Ready) {
     for message in ready.messagesAfterAppend + ready.messagesAfterApply where message.to == core.id {
       try? core.step(message)
@@ -161,8 +161,8 @@ extension RawNode {
   package var hardState: HardState { core.hardState }
   package var softState: SoftState { core.softState }
   package var isLeader: Bool { core.role == .leader }
-  /// Whether a membership change may be pending, or the configuration is joint. Meanwhile a leader turns further
-  /// changes into empty entries.
+  /// Whether a membership change may be pending, or the configuration is joint. While this is true, a leader replaces
+  /// further proposed changes with no-op entries.
   package var isChangingMembers: Bool {
     core.pendingChangeIndex > core.log.applied || core.tracker.configuration.isJoint
   }
@@ -181,8 +181,8 @@ extension RawNode {
 }
 
 extension RaftCore {
-  /// Makes the message which reports that everything handed out so far is durable. The message carries the last entry's
-  /// term as well as its index, so that the report is ignored if that entry is overwritten in the meantime.
+  /// Builds the message that the caller passes to `step` once the pending writes are on disk. The message has the last
+  /// entry's term as well as its index, so that Raft ignores it if that entry has been overwritten by then.
   func storageAppendResponse(snapshot: Snapshot?) -> Message? {
     guard log.hasUnstable || snapshot != nil else { return nil }
     var message = Message(.storageAppendResponse, to: id, from: id, term: term)

@@ -1,5 +1,5 @@
-/// ReadIndex requests that wait for a quorum to confirm the leadership. Requests are numbered in order of arrival, and
-/// a heartbeat carries the newest number, so one round of heartbeats confirms all of them (Raft thesis, 6.4).
+/// ReadIndex requests that wait for a quorum to confirm that this member still leads. Requests are numbered as they
+/// arrive. A heartbeat carries the latest number, so one round confirms all requests up to it (Raft thesis, 6.4).
 struct ReadIndexQueue: Hashable, Sendable {
   struct Request: Hashable, Sendable {
     var from: MemberID

@@ -14,7 +14,7 @@ package struct Ready: Sendable {
   package var hardState: HardState?
   /// A snapshot that replaces the log. It must be stored before any later entries.
   package var snapshot: Snapshot?
-  /// The entries to store. They replace all stored entries from the first one's index on.
+  /// The entries to store. They overwrite the stored log from `entries[0].index` onward.
   package var entries: [Entry] = []
   /// The entries to apply, in order. With asynchronous writes they are already durable on this member.
   package var committedEntries: [Entry] = []

@@ -1,10 +1,10 @@
-/// An in-memory copy of the durable entries since the last compaction. The caller of a `RawNode` keeps it in step with
-/// the disk.
+/// An in-memory copy of the durable entries since the last compaction. The caller of `RawNode` updates this copy
+/// whenever it writes to the disk.
 package struct StableLog: Hashable, Sendable {
   /// The position of the last compacted entry.
   package private(set) var base: LogPosition
   private var entries: [Entry] = []
-  /// The snapshot for followers that need compacted entries; nil if there is none.
+  /// The snapshot to send to followers whose next entry is already compacted; nil if there is no snapshot.
   package var snapshot: Snapshot?
 
   package init(base: LogPosition = LogPosition(term: 0, index: 0), entries: [Entry] = [], snapshot: Snapshot? = nil) {
@@ -28,7 +28,7 @@ package struct StableLog: Hashable, Sendable {
     entries[Int(range.lowerBound - firstIndex)..<Int(range.upperBound - firstIndex)].limited(to: limit)
   }
 
-  /// Records entries that were stored. They replace all entries from the first one's index on.
+  /// Records entries that were stored. They overwrite the log from `new[0].index` onward.
   package mutating func append(_ new: [Entry]) {
     guard let last = new.last, last.index > base.index else { return }
     let kept = new.drop { $0.index <= base.index }
@@ -46,7 +46,7 @@ package struct StableLog: Hashable, Sendable {
     snapshot = new
   }
 
-  /// Returns the index to compact through so that the remaining entries up to `end` take at most `bytes`.
+  /// Returns the highest index to drop, so that at most `bytes` of the entries up to `end` remain after compaction.
   package func index(ofLast bytes: Int, through end: LogIndex) -> LogIndex {
     var index = min(end, lastIndex)
     var size = 0

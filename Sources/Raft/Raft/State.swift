@@ -17,7 +17,7 @@ package struct HardState: Hashable, Sendable {
 
 package enum Role: Sendable {
   case follower
-  /// Running a pre-vote: asks whether it would win before it disrupts the group with a new term (Raft thesis, 9.6).
+  /// The member checks that it could win before it disrupts the group with a new term (pre-vote; Raft thesis, 9.6).
   case preCandidate
   case candidate
   case leader
@@ -56,7 +56,7 @@ package struct Snapshot: Hashable, Sendable {
   var position: LogPosition { LogPosition(term: metadata.term, index: metadata.index) }
 }
 
-/// A read may be served once everything up to `index` is applied (Raft thesis, 6.4).
+/// The answer to a ReadIndex request: the read may be served once `index` is applied (Raft thesis, 6.4).
 package struct ReadState: Hashable, Sendable {
   package var index: LogIndex
   /// The context that was passed to `readIndex`.

@@ -1,12 +1,11 @@
-/// The entries, and any snapshot from the leader, that are not known to be durable yet. They may be in the middle of
-/// being written.
+/// The entries, and any snapshot from the leader, that are waiting to be written or are still being written.
 struct UnstableLog: Hashable, Sendable {
   private(set) var snapshot: Snapshot?
   private var isSnapshotInProgress = false
   /// The index of the first of `entries`.
   private(set) var offset: LogIndex
   private(set) var entries: [Entry] = []
-  /// The first index not yet handed out for writing. The entries before it are being written.
+  /// The index of the first entry that no `Ready` has included yet. Earlier entries are being written.
   private var offsetInProgress: LogIndex
 
   init(offset: LogIndex) {
@@ -26,7 +25,7 @@ struct UnstableLog: Hashable, Sendable {
     entries[Int(range.lowerBound - offset)..<Int(range.upperBound - offset)]
   }
 
-  /// The entries that have not been handed out for writing.
+  /// The entries that the next `Ready` must ask the caller to write.
   var nextEntries: ArraySlice<Entry> { entries[Int(offsetInProgress - offset)...] }
   var hasNextEntries: Bool { offsetInProgress < offset + UInt64(entries.count) }
   var nextSnapshot: Snapshot? { isSnapshotInProgress ? nil : snapshot }
@@ -37,8 +36,8 @@ struct UnstableLog: Hashable, Sendable {
     if snapshot != nil { isSnapshotInProgress = true }
   }
 
-  /// Drops the entries up to `position`, which are now durable. Does nothing if that entry was overwritten meanwhile;
-  /// its replacement gets an acknowledgement of its own.
+  /// Drops the entries up to `position`, which are now on disk. Does nothing if the entry at `position` was overwritten
+  /// meanwhile, because the new entry is not on disk yet and will be acknowledged separately.
   mutating func stable(through position: LogPosition) {
     guard position.index >= offset, term(position.index) == position.term else { return }
     entries.removeFirst(Int(position.index + 1 - offset))
@@ -60,7 +59,7 @@ struct UnstableLog: Hashable, Sendable {
     isSnapshotInProgress = false
   }
 
-  /// Appends entries, replacing all existing ones from the first one's index on.
+  /// Appends `new`, first dropping any existing entries at or after the index where `new` starts.
   mutating func append(_ new: some Collection<Entry>) {
     guard let first = new.first?.index else { return }
     if first <= offset {

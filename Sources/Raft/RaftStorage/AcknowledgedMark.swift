@@ -1,12 +1,11 @@
 import Glibc
 
-/// A small file beside the database that holds the index of the last acknowledged entry. A log that ends before that
-/// index has lost its tail, which SQLite cannot detect when its write-ahead log is damaged or missing.
+/// A small file beside the database that holds the index of the last acknowledged entry. If the log ends before that
+/// index, entries were lost. SQLite itself cannot detect such a loss when its write-ahead log is damaged or missing.
 ///
-/// The mark is overwritten in place after each transaction, without a sync. So it may be too low, in which case a loss
-/// can go undetected, but it is never too high. A mark is valid only for the database file that it was written beside,
-/// so a copy or a restored backup has no valid mark. A single manager accepts such a log, and a manager with peers
-/// refuses it.
+/// The mark is overwritten in place after each transaction, without a sync. So it may be too low and miss a loss, but
+/// it is never too high. The mark also identifies its database file, so it is invalid in a copy or a restored backup. A
+/// single manager accepts a log without a valid mark; a manager with peers refuses it.
 final class AcknowledgedMark: Sendable {
   private let file: Int32
   private let database: FileIdentity
@@ -27,7 +26,7 @@ final class AcknowledgedMark: Sendable {
     let numbers = bytes.withUnsafeBytes { buffer in
       (0..<Self.count).map { UInt64(littleEndian: buffer.loadUnaligned(fromByteOffset: $0 * 8, as: UInt64.self)) }
     }
-    // The first format identified the database by its inode only.
+    // Accept a mark in the old format, which identified the database only by its inode.
     if numbers[..<4] == Self.numbers(Self.firstMagic, database.inode, numbers[2])[...] { return numbers[2] }
     return numbers == Self.numbers(Self.magic, database.inode, database.birth, numbers[3]) ? numbers[3] : nil
   }
@@ -38,8 +37,7 @@ final class AcknowledgedMark: Sendable {
     return numbers.withUnsafeBytes { pwrite(file, $0.baseAddress, $0.count, 0) == $0.count }
   }
 
-  /// Writes and syncs the first mark of a database. From then on, a power loss can leave an outdated mark, but cannot
-  /// leave the database without a mark.
+  /// Writes and syncs a database's first mark, so that a mark exists after any later power loss.
   func establish(_ index: UInt64, in directory: String) throws {
     guard record(index), fdatasync(file) == 0 else { throw FileSystem.failure("write to", directory) }
     try FileSystem.sync(directory)
@@ -58,7 +56,7 @@ final class AcknowledgedMark: Sendable {
   private static let magic: UInt64 = 0x326d_6e65_7272_6177
   private static let firstMagic: UInt64 = 0x316d_6e65_7272_6177
 
-  /// Returns the words of a mark: the magic number, the content, and a checksum of the content.
+  /// Returns the 64-bit numbers that make up the file: the magic number, the content, and the content's checksum.
   private static func numbers(_ magic: UInt64, _ content: UInt64...) -> [UInt64] {
     [magic] + content + [UInt64(CRC32C.checksum(of: content))]
   }

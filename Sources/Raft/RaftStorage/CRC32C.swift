@@ -1,4 +1,4 @@
-/// The Castagnoli CRC (RFC 3720, appendix B.4), eight bytes a step:
+/// The Castagnoli CRC (RFC 3720, appendix B.4), computed eight bytes at a time:
 /// https://create.stephan-brumme.com/crc32/#slicing-by-8-overview
 struct CRC32C {
   private var state: UInt32 = 0xffff_ffff

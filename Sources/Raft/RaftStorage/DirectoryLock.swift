@@ -25,7 +25,7 @@ package final class DirectoryLock: Sendable {
       )
     }
     let pid = Array(String(getpid()).utf8)
-    // The PID only serves the error message above, so the lock holds even if writing it fails.
+    // Ignore a failure to write the PID. It is used only in the error message above, not for locking.
     if ftruncate(file, 0) == 0 { _ = pwrite(file, pid, pid.count, 0) }
     held = NIOLockedValueBox(file)
   }

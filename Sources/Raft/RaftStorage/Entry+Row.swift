@@ -7,7 +7,7 @@ extension Entry {
   var checksum: UInt32 { CRC32C.checksum(of: [index, term, UInt64(kind.rawValue)], and: data) }
 
   init(_ row: Row, _ location: LogLocation) throws {
-    // A column of an unexpected type is reported as damage, and must not trap.
+    // Decode each column as an optional, so that a value of the wrong type is reported as damage instead of crashing.
     guard let index = (row[0] as Int64?).flatMap(UInt64.init(exactly:)), let term = row[1] as Int64?,
       let kindNumber = (row[2] as Int64?).flatMap(UInt8.init(exactly:)), let data = row[3] as Data?,
       let checksum = row[4] as Int64?

@@ -20,8 +20,8 @@ extension LogDatabase {
       if earlier == info { return try info.countChunks(database) }
       try database.execute(sql: LogSchema.incomingTable)
       try info.insert(into: database, table: "incoming_snapshot")
-      // Delete the chunks of the earlier transfer, and those of any other snapshot at the new index. Keep the current
-      // snapshot's chunks: this member may since have taken its own snapshot at the earlier transfer's index.
+      // Delete the chunks of the previous transfer, and any old chunks at the new snapshot's index. Exclude the current
+      // snapshot, which this member may have taken at the same index as the previous transfer.
       try database.execute(
         sql: "DELETE FROM snapshot_chunks WHERE snapshot IN (?, ?) AND snapshot != ?",
         arguments: [Int64(earlier?.index ?? info.index), Int64(info.index), Int64(snapshot.index)])
@@ -34,9 +34,8 @@ extension LogDatabase {
     try read { try LogSnapshotInfo.readIncoming($0, location) }
   }
 
-  /// Reads back all chunks of a received snapshot.
-  /// - Throws: `.dataLoss` if a chunk is missing or corrupt. The transfer is then forgotten, and starts from the
-  ///   beginning.
+  /// Verifies a received snapshot by reading all its chunks.
+  /// - Throws: `.dataLoss` if a chunk is missing or corrupt. The transfer then has to start over.
   func verifyReceived(_ info: LogSnapshotInfo) throws(WarrenError) {
     do throws(WarrenError) {
       var size = 0

@@ -3,10 +3,10 @@ import GRDB
 import NIOConcurrencyHelpers
 package import Raft
 
-/// Saving a snapshot takes several short transactions, so that entries can be appended between them. Each chunk is
-/// written in its own transaction. One more makes the snapshot current and drops the entries that it covers. Then each
-/// chunk of the old snapshot is deleted separately. A crash before the switch leaves the old snapshot with all its
-/// entries.
+/// A snapshot is saved in several short transactions, so that entries can be appended between them. First each chunk is
+/// written separately. Then one transaction makes the snapshot current and drops the entries that it covers. Finally
+/// the old snapshot's chunks are deleted one by one. A crash before the new snapshot is current leaves the old snapshot
+/// and the log intact.
 extension LogDatabase {
   package func writeSnapshotChunk(_ number: Int, _ data: [UInt8], of info: LogSnapshotInfo) throws(WarrenError) {
     let newest = snapshot.index
@@ -69,8 +69,8 @@ extension LogDatabase {
     try read { try info.readChunk(number, $0, location) }
   }
 
-  /// Removes one chunk that belongs neither to the current snapshot nor to one that is being sent or received. Returns
-  /// false if there is no such chunk.
+  /// Removes one chunk of an obsolete snapshot, or returns false if there is no such chunk. The current snapshot, the
+  /// snapshot being received, and the snapshots whose indexes are in `others` are kept.
   package func removeStaleChunk(keeping others: Set<LogIndex> = []) throws(WarrenError) -> Bool {
     let known = others.union([snapshot.index])
     return try write { database in

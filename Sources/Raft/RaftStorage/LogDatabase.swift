@@ -41,8 +41,8 @@ package final class LogDatabase: MemberStorage {
   }
 
   /// Creates an empty log and opens it. A crash leaves either no log or a complete one.
-  /// - Parameter founders: the initial voters. Nil means this member alone. Pass an empty set for a member that joins a
-  ///   cluster, and learns the configuration from the leader.
+  /// - Parameter founders: the initial voters; nil means only this member. A member that joins an existing cluster
+  ///   passes an empty set, because it learns the configuration from the leader.
   /// - Throws: `.alreadyExists` if there is a log.
   package static func create(
     dataDirectory: String, identity: LogIdentity, founders: MemberSet? = nil, logger: Logger
@@ -68,8 +68,8 @@ package final class LogDatabase: MemberStorage {
 
   /// Opens a log and checks that nothing is missing from it. The checksums of entries and snapshot chunks are verified
   /// later, when they are read.
-  /// - Throws: `.notFound`; `.failedPrecondition` if another process has it open; `.dataLoss` if it is damaged, naming
-  ///   the command to run.
+  /// - Throws: `.notFound` if there is no log; `.failedPrecondition` if another process has the log open; `.dataLoss`
+  ///   if the log is damaged, with the repair command in the message.
   package static func open(dataDirectory: String, logger: Logger) throws -> LogDatabase {
     let location = LogLocation(dataDirectory: dataDirectory)
     guard exists(dataDirectory: dataDirectory) else {
@@ -109,8 +109,8 @@ package final class LogDatabase: MemberStorage {
   /// corruption after the next power cut.
   private func discardTornTransaction() throws {
     let mode = reserve.emptyingCheckpoint
-    // If the write-ahead log file is kept, it needs a new salt, which invalidates its old frames. SQLite changes the
-    // salt only if the file has held a complete transaction, so write an empty one.
+    // A restart checkpoint keeps the WAL file, so only a new salt in its header invalidates the old frames. SQLite
+    // changes the salt only if the file contains a complete transaction, so commit a trivial transaction first.
     if mode == .restart { _ = try? write { try $0.execute(sql: "PRAGMA user_version = 0") } }
     try checkpoint(mode)
   }
@@ -144,8 +144,8 @@ package final class LogDatabase: MemberStorage {
     if let acknowledged, acknowledged > lastIndex {
       throw location.damage("it ends at entry \(lastIndex), but entry \(acknowledged) was acknowledged once.")
     }
-    // A log without a valid mark is a copy. For a single manager, a copy is better than nothing. A manager with peers
-    // must refuse it, because it may have acknowledged entries or voted after the copy was made.
+    // Without a valid `AcknowledgedMark`, the log is a copy. A single manager accepts it as better than nothing. A
+    // manager with peers must refuse it, because the copy may lack later votes and acknowledged entries.
     if acknowledged == nil, location.isAmongOthers, lastIndex > 0 || !hardState.isEmpty {
       throw location.damage("its files are not those that this manager wrote, but a copy of unknown age.")
     }
@@ -194,8 +194,8 @@ package final class LogDatabase: MemberStorage {
     }
   }
 
-  /// Runs `body` in a transaction. If the write-ahead log cannot grow, it is checkpointed, so that a second try can
-  /// reuse its space.
+  /// Runs `body` in a transaction. If the disk is full, checkpoints the write-ahead log so that its space can be
+  /// reused, and tries once more.
   @discardableResult
   func write<Result>(_ body: (Database) throws -> Result) throws(WarrenError) -> Result {
     try location.translating {
@@ -215,7 +215,7 @@ package final class LogDatabase: MemberStorage {
     }
   }
 
-  /// Returns the entries after `index`, as many as fit into `byteLimit` but at least one; none at the end of the log.
+  /// Returns the entries after `index` that fit into `byteLimit`: at least one, unless `index` is the end of the log.
   /// - Throws: `.dataLoss` at the first missing or corrupt entry.
   package func readEntries(after index: LogIndex, byteLimit: Int) throws(WarrenError) -> [Entry] {
     try read { database in
@@ -248,7 +248,7 @@ package final class LogDatabase: MemberStorage {
       state.withLockedValue { $0.unchecked = 0 }
     } catch {
       guard error.code == .resourceExhausted else { throw error }
-      // Nothing is lost: the write-ahead log keeps the data, and grows until a checkpoint finds space.
+      // A failed checkpoint loses nothing: the data stays in the write-ahead log until a later checkpoint succeeds.
       logger.warning("log.checkpoint.postponed", metadata: ["reason": "\(error)"])
     }
   }

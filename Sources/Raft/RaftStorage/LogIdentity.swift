@@ -14,7 +14,7 @@ package struct LogIdentity: Sendable, Equatable {
     self.memberID = memberID
   }
 
-  /// The configuration in which this member is the only one.
+  /// The Raft configuration that contains only this member.
   var alone: ConfigurationState { ConfigurationState(voters: [MemberID(rawValue: memberID)]) }
 
   func checksum(format: UInt64) -> UInt32 {

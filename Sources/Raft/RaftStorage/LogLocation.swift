@@ -4,7 +4,7 @@ import Glibc
 /// The paths of a log's files, and the error messages about them.
 package struct LogLocation: Sendable {
   package let dataDirectory: String
-  /// Whether the log belongs to one of several managers. That decides which advice an error about damage gives.
+  /// Whether the cluster has other managers. Errors about a damaged log give different advice in that case.
   var isAmongOthers = false
 
   package init(dataDirectory: String) { self.dataDirectory = dataDirectory }
@@ -26,10 +26,10 @@ package struct LogLocation: Sendable {
     try DirectoryLock(path: dataDirectory + "/raft.lock", dataDirectory: dataDirectory)
   }
 
-  /// The directory to which the recovery with this number moved the old log.
+  /// Returns `raft.old-N`, the directory in which the Nth recovery keeps the old log.
   func setAside(_ number: Int) -> String { "\(directory).old-\(number)" }
 
-  /// The highest number among the logs that were set aside; 0 if there are none. Older ones may have been removed.
+  /// The highest N among the `raft.old-N` directories, or 0 if there are none. Lower numbers may have been deleted.
   var lastSetAside: Int {
     let prefix = "raft.old-"
     let names = (try? FileSystem.list(dataDirectory)) ?? []
@@ -41,8 +41,8 @@ package struct LogLocation: Sendable {
     !FileSystem.exists(directory) && FileSystem.exists(unfinished) && lastSetAside > 0
   }
 
-  /// Removes the `AcknowledgedMark` of a log that has lost acknowledged entries. A manager with peers then treats its
-  /// files as a copy, and refuses them at every later start.
+  /// Invalidates a log that has lost acknowledged entries, by removing its `AcknowledgedMark`. A manager with peers
+  /// refuses to open a log without that file.
   package func disown() throws {
     guard unlink(mark) == 0 || errno == ENOENT else { throw FileSystem.failure("remove", mark) }
     try FileSystem.sync(directory)

@@ -7,9 +7,9 @@ package import Raft
 package struct LogBeginning: Sendable {
   package var identity: LogIdentity
   package var state: [UInt8]
-  /// The snapshot's index. New entries follow it.
+  /// The snapshot's last index. The new log starts at the next index.
   package var index: LogIndex
-  /// The snapshot's term. New terms follow it.
+  /// The snapshot's term. The new group's elections use higher terms.
   package var term: Term
 
   package init(identity: LogIdentity, state: [UInt8], index: LogIndex, term: Term) {
@@ -48,7 +48,7 @@ extension LogDatabase {
     try FileSystem.sync(dataDirectory)
   }
 
-  /// Moves an obsolete log to `raft.given-up-N`, leaving the data directory without one. Does nothing if there is none.
+  /// Moves an obsolete log to `raft.given-up-N`. Does nothing if the data directory has no log.
   /// - Throws: `.failedPrecondition` while the log is in use.
   package static func giveUp(dataDirectory: String) throws {
     let location = LogLocation(dataDirectory: dataDirectory)
@@ -67,10 +67,10 @@ extension LogRecovery {
   package struct Content: Sendable {
     package var report: Report
     package var snapshot: (index: LogIndex, data: [UInt8])?
-    /// The intact entries after the snapshot. The last of them may never have been committed.
+    /// The intact entries after the snapshot. The most recent entries may be uncommitted.
     package var entries: [Entry]
-    /// The term of the last entry. When several logs are compared, the one with the highest last term has every
-    /// committed entry; on a tie, the longest log does (Raft paper, 5.4.1).
+    /// The term of the last entry. To choose among several managers' logs, compare this first and then the length: the
+    /// most up-to-date log has every committed entry (Raft paper, 5.4.1).
     package var lastTerm: Term
     /// The highest term that the log's member has seen.
     package var term: Term
@@ -84,9 +84,9 @@ extension LogRecovery {
     return try content()
   }
 
-  /// Starts a new Raft group on the last surviving manager. `beginning` derives the new log from the old log's content,
-  /// and the old files are kept. A crash leaves either the old log or one that refuses to open, and this can be run
-  /// again.
+  /// Starts a new Raft group on the last surviving manager. `beginning` derives the new log from the old log's content.
+  /// The old files are kept. After a crash, the old log is either unchanged or fails to open; in both cases this method
+  /// can be called again.
   /// - Returns: the directory that now holds the old files.
   /// - Throws: `.failedPrecondition` while the log is in use; `.dataLoss` if even the start of the log is unreadable.
   package func refound(_ beginning: (Content) throws -> LogBeginning) throws -> String {

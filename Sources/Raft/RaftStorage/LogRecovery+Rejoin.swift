@@ -2,19 +2,18 @@ import ClusterModel
 import Raft
 
 extension LogRecovery {
-  /// For a manager that has peers: sets its log aside, however damaged, and creates an empty log for a new member of
-  /// the same cluster and node. The new member has no configuration, so it neither votes nor campaigns until the leader
-  /// has added it as a learner, caught it up and promoted it. The leader removes the old member.
+  /// Moves a manager's damaged log aside, and creates an empty log so that the node rejoins its cluster as a new Raft
+  /// member. The new member neither votes nor campaigns until the leader has added it as a learner, sent it the log and
+  /// promoted it. The leader also removes the old member.
   ///
-  /// The manager must not return under its old member ID. Entries were committed with its acknowledgements, and leaders
-  /// elected with its votes. A member that has forgotten those could help to elect a leader that lacks committed
-  /// entries, or a second leader in the same term.
+  /// The old member ID must not be reused, because the member has forgotten its votes and acknowledgements. Under that
+  /// ID it could help to elect a leader that lacks committed entries, or a second leader in the same term.
   ///
-  /// After a crash the log is still refused, and this can be run again.
+  /// After a crash, the log still fails to open, and this method can be called again.
   /// - Parameter identity: the new identity, with a member ID that the cluster has never used.
   /// - Returns: the directory that now holds the old files.
-  /// - Throws: `.notFound` without a log; `.failedPrecondition` if the log is in use, belongs to another cluster or
-  ///   node or to the only manager, or has a member ID that is not lower than the new one.
+  /// - Throws: `.notFound` if there is no log. `.failedPrecondition` if the log is in use, if it belongs to another
+  ///   cluster or node, if this is the only manager, or if the new member ID is not higher than the old ID.
   package func rejoin(as identity: LogIdentity) throws -> String {
     guard LogDatabase.exists(dataDirectory: location.dataDirectory) else {
       throw WarrenError(.notFound, "\(location.dataDirectory) holds no cluster's log: there is nothing to replace")

@@ -13,7 +13,7 @@ package struct LogRecovery: Sendable {
     package var lastIntactIndex: UInt64
     /// The highest index known to have been acknowledged.
     package var lastKnownIndex: UInt64
-    /// Whether the log's manager has peers. They rely on the whole log, so `recover` refuses to truncate it.
+    /// Whether the cluster has other managers. If so, `recover` refuses to drop entries, because Raft counts on them.
     package var isAmongOthers: Bool
     /// A description of the damage for the user; nil if the log is intact.
     package var damage: String?
@@ -35,9 +35,9 @@ package struct LogRecovery: Sendable {
     return try salvage().report
   }
 
-  /// Replaces the damaged log with a new one that holds its intact entries. After a crash the log is still refused, and
-  /// this can be run again.
-  /// - Throws: `.failedPrecondition` if the manager has peers, in which case it must `rejoin` instead.
+  /// Replaces the damaged log with a new log that holds the intact entries. After a crash, the log still fails to open,
+  /// and this method can be called again.
+  /// - Throws: `.failedPrecondition` if the manager has peers. Such a manager must use `rejoin` instead.
   package func recover() throws -> Report {
     let lock = try location.lock()
     defer { lock.release() }
@@ -61,7 +61,7 @@ package struct LogRecovery: Sendable {
     return report
   }
 
-  /// Swaps the newly built log for the old one. Returns the directory that now holds the old one.
+  /// Moves the old log aside and the newly built log into its place. Returns the old log's new directory.
   func replace() throws -> String {
     let aside = location.setAside(location.lastSetAside + 1)
     try FileSystem.rename(location.directory, to: aside)

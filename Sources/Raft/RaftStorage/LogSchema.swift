@@ -9,9 +9,9 @@ enum LogSchema {
   /// The format version. Raise it when an older warren could no longer read the database correctly.
   static let format: UInt64 = 2
 
-  /// Opens the database. Automatic checkpoints are off, because they would swallow errors. Exclusive locking keeps the
-  /// index of the write-ahead log in memory. The page cache is small (256 KiB), because entries are read back only at a
-  /// start.
+  /// Opens the database. Automatic checkpoints are off, because SQLite does not report their errors. Exclusive locking
+  /// lets SQLite keep the WAL index in process memory. The page cache is small (256 KiB), because entries are read only
+  /// at startup.
   static func connect(to path: String) throws -> DatabaseQueue {
     var configuration = Configuration()
     configuration.label = "warren.log"
@@ -92,8 +92,8 @@ enum LogSchema {
     );
     """
 
-  /// Upgrades a format 1 log, which a single manager wrote before logs were replicated, in one transaction. Its only
-  /// member is recorded as having voted for itself in term 1, and all its entries as committed.
+  /// Upgrades a log from format 1 in one transaction. Format 1 predates replication and had only one manager, so the
+  /// upgrade records a vote for that manager in term 1, and marks all entries as committed.
   static func upgrade(_ database: Database, _ location: LogLocation) throws {
     guard try UInt64.fetchOne(database, sql: "SELECT format FROM metadata") == 1 else { return }
     let identity = try readIdentity(database, location, format: 1)

@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// Finds corruption in the write-ahead log that SQLite would mistake for the end of the log. SQLite reads up to the
-/// first frame with a bad checksum, and silently drops the rest. Each commit is synced before the next begins, so a
-/// crash can tear only the last transaction. If more than one commit lies at or after the bad frame, acknowledged data
-/// was damaged.
+/// Detects corruption in the write-ahead log that SQLite would mistake for the end of the log. SQLite reads up to the
+/// first frame with a bad checksum, and silently drops the rest. That is correct after a crash, which can tear only the
+/// last transaction because every commit is synced. But if two or more commits lie at or after the bad frame,
+/// acknowledged data was damaged.
 ///
 /// Format: https://www.sqlite.org/fileformat2.html#the_write_ahead_log
 struct WriteAheadLogScan {
@@ -41,8 +41,8 @@ struct WriteAheadLogScan {
           sum.add(buffer, offset + frameHeaderSize..<offset + frameHeaderSize + pageSize)
           bad = !isOurs || !sum.matches(number(offset + 16), number(offset + 20))
         }
-        // Count the commit frames, whose database size field is not zero. Frames left over from an earlier use of the
-        // file have a different salt.
+        // Count the commit frames: only they have a nonzero database size field. Skip frames with a different salt,
+        // which are left over from an earlier use of the file.
         if bad, isOurs, number(offset + 4) != 0 { commitsAfterBad += 1 }
       }
       return commitsAfterBad > 1

@@ -20,7 +20,6 @@ package final class Incidents: Sendable {
     case inadmissible
     /// A message could not be encoded, for example because it is too large. It was dropped.
     case unsendable
-    /// A snapshot transfer failed.
     case snapshotFailed = "snapshot.failed"
   }
 

@@ -115,7 +115,7 @@ package final class NetworkTransport: RaftTransport, Service {
     }
   }
 
-  /// Closes the connections whose peer presented a certificate that no longer identifies that member.
+  /// Closes each connection whose peer certificate is no longer valid for the member at the other end.
   package func cutUntrusted() { loop.execute { self.core.value.cutUntrusted() } }
 
   package func run() async throws {

@@ -4,7 +4,7 @@ package import Raft
 /// Carries messages between the members of a Raft group. It may lose, duplicate, delay and reorder messages, but never
 /// alters one and never blocks.
 package protocol RaftTransport: Sendable {
-  /// Delivers incoming messages to `user` from now on, without retaining it. Earlier messages are dropped.
+  /// Starts delivering incoming messages to `user`, which is not retained. Messages that arrived before are dropped.
   func attach(_ user: any RaftTransportUser)
 
   /// Sends each message to the member that it names, and returns at once. A message that does not fit into the member's
@@ -13,13 +13,13 @@ package protocol RaftTransport: Sendable {
   func send(_ messages: [Message])
 
   /// Sets the addresses of the other members, and closes the connections with members that are no longer listed.
-  /// - Parameter former: the members that a recovery removed from the cluster. They are only told that they are
-  ///   superseded.
+  /// - Parameter former: the members that a cluster recovery removed. The transport contacts them only to tell them
+  ///   that they were removed.
   func setPeers(_ peers: [MemberID: HostPort], former: [MemberID: HostPort])
 }
 
-/// The callbacks through which a transport reaches its member. They are called on any thread, and all but the `async`
-/// ones must return quickly.
+/// The callbacks from a transport to its Raft member. They may be called on any thread. The synchronous callbacks must
+/// return quickly.
 package protocol RaftTransportUser: AnyObject, Sendable {
   /// Delivers messages from one member, in order of arrival. None of them is a `.snapshot`.
   func receive(_ messages: [Message])
@@ -31,8 +31,8 @@ package protocol RaftTransportUser: AnyObject, Sendable {
   /// next few milliseconds failed. The member is not reported again until it has reconnected.
   func lost(_ member: MemberID)
 
-  /// The leader to name in this member's `PeerStatus`: `.none` if it knows of no leader, and nil to send no status
-  /// while it is not taking part in Raft.
+  /// The leader to report in this member's `PeerStatus`, or `.none` if no leader is known. Nil means that the member is
+  /// not taking part in Raft, and no status is sent.
   var reportedLeader: MemberID? { get }
 
   func receive(_ status: PeerStatus, from member: MemberID)

@@ -10,9 +10,9 @@ package struct TransportConfiguration: Sendable {
   package var member: MemberID
   /// The address to listen on. Port 0 picks a free port; an empty host means every address of the machine.
   package var listen: HostPort
-  /// The listener for the default address, which can fall back to a second port. If set, it replaces `listen`.
+  /// A listener on both the default port and the second (fallback) port. If set, `listen` is ignored.
   package var ports: YieldingListener?
-  /// The default port and its fallback. A member that does not answer on the first is tried on the second.
+  /// The default Raft port and its fallback. If a peer does not answer on the default port, the fallback is tried.
   package var defaultPorts = OwnPort.raft
   package var security: TransportSecurity
   package var limits = TransportLimits()
@@ -20,15 +20,15 @@ package struct TransportConfiguration: Sendable {
   package var advertised: HostPort?
   /// Called on the event loop when an authenticated member advertises a different address than `setPeers` gave.
   package var moved: @Sendable (MemberID, HostPort) -> Void = { _, _ in }
-  /// Returns the ID of the first member of the current group, as far as this member knows; 0 if the cluster was never
-  /// recovered. Members with a lower ID are from before the recovery, and are refused as superseded.
+  /// Returns the ID of the member that founded the current Raft group in the last known recovery; 0 if the cluster was
+  /// never recovered. Members with a lower ID predate the recovery, so their connections are refused.
   package var founder: @Sendable () -> UInt64 = { 0 }
   /// Called on the event loop when a manager says that the cluster was recovered without this member. The argument is
   /// that manager's address, if known.
   package var superseded: @Sendable (HostPort?) -> Void = { _ in }
-  /// The clock whose time is sent to other members; nil sends no `PeerStatus`.
+  /// The clock whose time is sent to peers in each `PeerStatus`. If nil, no status is sent.
   package var now: (@Sendable () -> Timestamp)?
-  /// The longest time for which the `ElectionHold` delays elections after the first contact. Zero disables it.
+  /// How long `ElectionHold` may delay elections, counted from the first connection with a peer. Zero disables it.
   package var electionHold = Duration.zero
 
   package init(cluster: ClusterID, member: MemberID, listen: HostPort, security: TransportSecurity) {
@@ -52,8 +52,7 @@ package struct TransportCertificates: Sendable {
   package var key: NIOSSLPrivateKey
   /// The authorities that are trusted to sign the certificates of peers.
   package var roots: [NIOSSLCertificate]
-  /// Returns the member that a certificate identifies; nil if it is not a manager's. Called after the chain is
-  /// verified.
+  /// Returns the member ID for a verified certificate, or nil if the certificate does not belong to a manager.
   package var member: @Sendable (NIOSSLCertificate) -> MemberID?
   /// Returns whether a certificate belongs to a manager of this cluster, even one that this member does not know.
   /// Called after the chain is verified.
@@ -71,8 +70,8 @@ package struct TransportCertificates: Sendable {
     self.member = member
   }
 
-  /// Makes a TLS context that verifies the peer's chain but no host name, because a certificate identifies a member
-  /// wherever it runs.
+  /// Makes a TLS context that verifies the peer's certificate chain but not its host name. A certificate names a
+  /// member, not an address, and the member's address may change.
   func context(isServer: Bool) throws -> NIOSSLContext {
     let chain = chain.map { NIOSSLCertificateSource.certificate($0) }
     var configuration =
@@ -95,20 +94,20 @@ package struct TransportLimits: Sendable {
   package var bulk = SendQueue.Limit(messages: 4096, bytes: 64 << 20)
   /// The timeout of a connection attempt, including TLS and the `Hello`.
   package var handshake = Duration.seconds(5)
-  /// The timeout of the fast attempts that check whether a member that closed its connections has died.
+  /// The timeout of the fast reconnects that test whether a peer has died after it closed its connections.
   package var hurriedHandshake = Duration.milliseconds(25)
   /// The time after which a connection is closed if the peer's kernel acknowledges nothing (`TCP_USER_TIMEOUT`).
   package var silence = Duration.seconds(3)
   /// The limit on incoming connections whose `Hello` has not arrived.
   package var strangers = 64
-  /// The limit on incoming connections without a `Hello` from one source (`IPAddressText.source`). Several members may
-  /// share a source.
+  /// The per-source limit on incoming connections whose `Hello` has not arrived (see `IPAddressText.source`). It allows
+  /// for several members behind one source address.
   package var strangersOfOneSource = 16
   /// The time after which a snapshot transfer is aborted if the other side sends nothing.
   package var snapshotStall = Duration.seconds(30)
   /// The limit on chunks that are sent but not yet stored by the receiver.
   package var chunksInFlight = 4
-  /// The time that queued messages get to be sent when the transport stops.
+  /// How long a stopping transport keeps sending its queued messages.
   package var flush = Duration.milliseconds(500)
 
   package init() {}

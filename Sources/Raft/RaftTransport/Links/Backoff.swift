@@ -1,5 +1,5 @@
-/// The delays between attempts to connect to a member: three fast ("hurried") attempts after 0, 2 and 3 ms, then 10 ms
-/// doubling to 1 s, with 25% jitter.
+/// The delays between attempts to connect to a member. The first three attempts are fast ("hurried"), with delays of 0,
+/// 2 and 3 ms. After that the delay starts at 10 ms and doubles up to 1 s, with 25% jitter.
 package struct Backoff: Sendable {
   package static let hurried: [Duration] = [.zero, .milliseconds(2), .milliseconds(3)]
   private static let first = Duration.milliseconds(10)
@@ -15,9 +15,9 @@ package struct Backoff: Sendable {
 
   package init() {}
 
-  /// Resets the backoff. Call it when the member may be back or may just have died. Resets are allowed in bursts,
-  /// because one death causes several and another death may follow at once. They are rate-limited, because a peer that
-  /// accepts connections and closes them at once would otherwise cause a busy loop.
+  /// Resets the backoff, so that the next attempts are fast. Call it when the peer may have restarted or died. Resets
+  /// are rate-limited, or a peer that closes every new connection would cause a busy loop. The limit allows bursts,
+  /// because a dying peer closes several connections and each causes a reset, and another crash may follow.
   /// - Returns: whether the backoff was reset.
   package mutating func hurry(at now: Duration) -> Bool {
     let earned = Int((now - countedAt) / Self.hurryInterval)
@@ -31,7 +31,7 @@ package struct Backoff: Sendable {
     return true
   }
 
-  /// Resets the backoff after a connection has ended. If the rate limit forbids that, skips the fast attempts instead.
+  /// Resets the backoff after a connection has ended. If the rate limit prevents a reset, skips the fast attempts.
   package mutating func ended(at now: Duration) { if !hurry(at: now) { step = max(step, Self.hurried.count) } }
 
   /// Whether the latest attempt was one of the fast ones.

@@ -1,12 +1,12 @@
 import Raft
 
-/// Keeps a member that has just started out of elections until it has tried to reach every other member.
+/// Prevents a newly started member from voting or campaigning until it has tried to reach every other member.
 ///
-/// The cluster may have been recovered without this member. Two members in that position could elect a leader and
-/// acknowledge writes before the recovered manager tells them that they are superseded. Attempts count only from the
-/// first contact with any member, because earlier ones may fail just because the network is still coming up.
+/// The cluster may have been recovered without this member. Two such members could otherwise elect a leader and
+/// acknowledge writes before the recovered manager tells them about the recovery. A failed attempt counts only after
+/// this member has reached at least one peer, because until then its own network may still be starting.
 struct ElectionHold {
-  /// The members that are still to be tried; nil before the first contact.
+  /// The members that this member has yet to try; nil until the first connection with any peer.
   private var unanswered: Set<MemberID>?
 
   var hasBegun: Bool { unanswered != nil }

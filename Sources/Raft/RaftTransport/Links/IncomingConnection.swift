@@ -10,7 +10,7 @@ final class IncomingConnection: ChannelInboundHandler {
 
   private let core: TransportCore
   let channel: any Channel
-  /// The source address under which the connection counts towards the limits on unauthenticated connections.
+  /// The remote address, as the key for the per-source limit on unauthenticated connections.
   let source: String
   let since = NIODeadline.now()
   private var reader = FrameSplitter(limit: FrameLimits.hello)
@@ -20,7 +20,7 @@ final class IncomingConnection: ChannelInboundHandler {
   /// The member at the other end; nil until its `Hello` is accepted.
   private(set) var peer: Peer?
   private(set) var purpose = Purpose.control
-  /// The messages of the current read, which are delivered together when it completes.
+  /// The messages decoded during the current socket read. They are delivered as one batch when the read completes.
   private var messages: [Message] = []
   private var frames: AsyncStream<Frame>.Continuation?
 
@@ -60,7 +60,7 @@ final class IncomingConnection: ChannelInboundHandler {
     case .status(let status) where peer != nil && purpose == .control:
       core.user?.receive(status, from: peer?.id ?? .none)
     case .offer, .chunk:
-      // A sender that respects the chunk window never fills the buffer.
+      // The buffer overflows only if the sender has too many unacknowledged chunks, which is a protocol error.
       if let frames, case .enqueued = frames.yield(frame) { return expectFrame() }
       fallthrough
     default:

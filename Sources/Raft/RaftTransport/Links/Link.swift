@@ -2,8 +2,8 @@ import Logging
 import NIOCore
 import Raft
 
-/// The outgoing connection to one member for one `Purpose`, which reconnects whenever it ends. Used on the event loop
-/// only.
+/// This member's outgoing connection to one peer for one `Purpose`. It reconnects whenever the connection ends. Use it
+/// only on the event loop.
 final class Link {
   private enum State {
     case waiting(Scheduled<Void>?)
@@ -12,7 +12,7 @@ final class Link {
     case closed
   }
 
-  /// The byte limit of one write. It is small because the control link shares the event loop, and must not wait long.
+  /// The maximum bytes per write. A large write would block the event loop and delay heartbeats on the control link.
   private static let batch = 256 << 10
 
   private let purpose: Purpose
@@ -20,7 +20,7 @@ final class Link {
   private let core: TransportCore
   private var state = State.waiting(nil)
   private var backoff = Backoff()
-  /// Whether the latest attempt began after the first contact with any member, and so counts for the `ElectionHold`.
+  /// Whether this member had reached any peer before the latest attempt began. `ElectionHold` ignores earlier failures.
   private var beganAfterContact = false
 
   init(_ purpose: Purpose, _ peer: Peer, _ core: TransportCore) {
@@ -53,8 +53,8 @@ final class Link {
     wait()
   }
 
-  /// Abandons the current attempt and dials again, after the member's port has changed. An attempt at the old port
-  /// could hang on another program that accepts it and never answers.
+  /// Abandons the current connection attempt and starts another, after the peer's port has changed. Another program may
+  /// now own the old port, and could accept the connection without ever answering.
   func redial() {
     if case .dialing(let connection) = state { connection.abandon() }
     hurry()
@@ -97,7 +97,7 @@ final class Link {
     switch ending {
     case .failed(let answered):
       if !answered { peer.trySecondPort(of: core.configuration.defaultPorts, on: core.loop) }
-      // A fast attempt has a short timeout, so its failure does not show that a distant member is down.
+      // A fast reconnect has a short timeout that a distant peer can miss, so its failure is not counted here.
       if answered || beganAfterContact && !(backoff.isHurried && peer.isSuspected) { core.electionHold.settle(peer.id) }
       if purpose == .control { peer.failed(answered: answered) }
       if case .waiting(nil) = state { wait() }
@@ -130,7 +130,7 @@ final class Link {
     if purpose == .bulk { peer.metrics.queued(bytes: core.outbox.queuedBytes(peer.id)) }
   }
 
-  /// Drains the queue, and returns a future that completes once the kernel has all written data; nil if not connected.
+  /// Writes the queued messages. The future completes once the kernel has the data. Returns nil if not connected.
   func flush() -> EventLoopFuture<Void>? {
     guard case .up(let connection) = state, let channel = connection.channel else { return nil }
     drain()

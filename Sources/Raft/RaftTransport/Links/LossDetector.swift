@@ -1,8 +1,8 @@
-/// Detects that a member's process has very probably died, long before an election timeout would.
+/// Detects that a peer's process has very probably died, long before an election timeout would.
 ///
-/// A member is lost when the other end has closed every connection with it, and the handshake of `attempts` consecutive
-/// reconnects has failed. A connection that timed out, or that this side closed, disarms the detector until the next
-/// handshake, so a network partition is not taken for a death.
+/// A peer counts as lost when it has closed all its connections and `attempts` reconnects in a row have failed. If a
+/// connection timed out or was closed by this side, no loss is reported until after the next successful handshake. This
+/// keeps a network partition from being mistaken for a dead process.
 package struct LossDetector: Sendable {
   /// The way in which an established connection ended.
   package enum End: Sendable {
@@ -21,7 +21,7 @@ package struct LossDetector: Sendable {
 
   package init() {}
 
-  /// Whether the other end has closed all connections, and the reconnects have not yet shown whether it is dead.
+  /// Whether the peer has closed all its connections, and the reconnects have not yet shown whether it is dead.
   package var isSuspicious: Bool { isArmed && established == 0 }
 
   /// Records a completed handshake.
@@ -31,11 +31,11 @@ package struct LossDetector: Sendable {
     isArmed = true
   }
 
-  /// Records that the member refused a connection, which shows that it is alive.
+  /// Records that the peer answered a handshake with a refusal, which shows that the peer is alive.
   package mutating func answered() { failures = 0 }
 
   /// Records the end of an established connection.
-  /// - Returns: whether the member is now lost. The result is true at most once between two handshakes.
+  /// - Returns: whether the peer is now lost. A loss is reported only once, until the peer connects again.
   package mutating func ended(_ end: End) -> Bool {
     established -= 1
     if end != .byPeer { isArmed = false }

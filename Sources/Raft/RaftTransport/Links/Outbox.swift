@@ -20,7 +20,7 @@ final class Outbox: Sendable {
     var isScheduled = false
   }
 
-  /// The event loop's work outside the send queues: dropped messages to report, and snapshots to send.
+  /// What the event loop must handle besides the queued messages: reporting drops and starting snapshot transfers.
   struct Leftovers {
     /// The number of dropped messages for each member.
     var dropped: [MemberID: Int] = [:]
@@ -32,7 +32,7 @@ final class Outbox: Sendable {
 
   init(limits: TransportLimits) { self.limits = limits }
 
-  /// - Returns: whether the caller must wake the event loop. It is true at most once between two calls of `begin`.
+  /// - Returns: whether the caller must wake the event loop. False if a wakeup is pending; `begin` clears that state.
   func add(_ messages: [Message]) -> Bool {
     state.withLockedValue { state in
       for message in messages {

@@ -31,15 +31,15 @@ final class OutgoingConnection: ChannelInboundHandler {
   private let hello: Hello
   private let security: TransportSecurity
   private let incidents: Incidents
-  /// Whether the certificate of any manager is accepted, and not only that of `hello.to`. This is set for connections
-  /// whose only purpose is to tell a former member that it is superseded.
+  /// Whether to accept any manager's certificate, rather than only the certificate of `hello.to`. This is true when the
+  /// connection only serves to tell a former member that the cluster was recovered without it.
   private let toAnyManager: Bool
   private var callbacks: Callbacks?
   private var reader = FrameSplitter(limit: FrameLimits.hello)
   private var timer: Scheduled<Void>?
   private var isUp = false
-  /// Whether a different manager of the cluster answered at the address. It is sent the `Hello` only to learn whether
-  /// this member is superseded.
+  /// Whether the peer's certificate belongs to a manager other than `hello.to`. The `Hello` is still sent, but only to
+  /// learn from the reply whether the cluster was recovered without this member.
   private var isAnotherManager = false
   private var isOver = false
   private var end = LossDetector.End.byPeer
@@ -72,7 +72,7 @@ final class OutgoingConnection: ChannelInboundHandler {
   /// Ends the attempt as failed, with no answer from the member.
   func fail() { finish(.failed(answered: false)) }
 
-  /// Gives up the attempt without counting it as a sign that the member is gone.
+  /// Cancels the connection attempt. Unlike a failure, this does not count as evidence that the peer is down.
   func abandon() { finish(.abandoned) }
 
   /// Closes the connection from this side.
@@ -126,7 +126,7 @@ final class OutgoingConnection: ChannelInboundHandler {
       fail()
     } else if case .welcome(let refusal) = frame {
       if let refusal {
-        // `toAnyManager` marks a connection to a former member, whose refusal is expected and so is not an incident.
+        // A former member (`toAnyManager`) is expected to refuse the connection, so do not report that refusal.
         if !toAnyManager {
           incidents.report(
             .refusedByPeer, ["peer": "\(hello.to)", "reason": "\(refusal)", "purpose": "\(hello.purpose)"])
@@ -145,7 +145,7 @@ final class OutgoingConnection: ChannelInboundHandler {
     }
   }
 
-  /// Closes the connection unless this is called again within `limit`.
+  /// Restarts the read timeout: the connection is closed unless this method is called again within `limit`.
   func expectFrame(within limit: Duration) {
     timer?.cancel()
     timer = channel?.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limit)) { self.close(.silence) }

@@ -8,14 +8,14 @@ import Raft
 final class Peer {
   let id: MemberID
   let address: HostPort
-  /// The address that the links dial: `address`, or the same host's second port if a probe found that open.
+  /// The address to connect to. It is `address`, unless `trySecondPort` found the peer's second port open.
   private(set) var dialAddress: HostPort
   private var isTryingSecondPort = false
-  /// Whether the member belongs to a group from before a recovery. It is only told that it is superseded.
+  /// Whether the cluster was recovered without this peer. This member connects to such a peer only to tell it so.
   let isFormer: Bool
   let metrics: PeerMetrics
   private(set) var links: [Link] = []
-  /// The connections that the member opened, by purpose. A new one replaces the old one.
+  /// The peer's connections to this member, by purpose. A new connection replaces the previous one of that purpose.
   private var incoming: [Purpose: IncomingConnection] = [:]
   /// The IP address that the member's latest connection came from.
   private(set) var origin: String?
@@ -49,7 +49,7 @@ final class Peer {
   func accepted(_ connection: IncomingConnection) {
     loss.connected()
     origin = connection.channel.remoteAddress?.ipAddress
-    // The member opens a new connection only after abandoning the old one, so treat the old one as closed by the peer.
+    // A peer reconnects only after abandoning its old connection, so treat that connection as closed by the peer.
     let old = incoming.updateValue(connection, forKey: connection.purpose)
     old?.close(.byPeer)
     for link in links { link.hurry() }
@@ -76,8 +76,8 @@ final class Peer {
     if answered { loss.answered() } else { tell(loss.failed()) }
   }
 
-  /// Probes the second port, where the member listens if it has yielded the default port to another program. The links
-  /// do not wait for the result, because a firewall may silently drop packets to the second port.
+  /// Probes the peer's second port, which the peer uses after giving its default port to another program. Connection
+  /// attempts do not wait for the probe, because a firewall may silently drop packets to the second port.
   func trySecondPort(of ports: OwnPort, on loop: any EventLoop) {
     guard address.port == ports.port, !isTryingSecondPort else { return }
     isTryingSecondPort = true

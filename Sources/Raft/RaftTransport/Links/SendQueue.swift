@@ -1,7 +1,7 @@
 import DequeModule
 package import Raft
 
-/// A bounded queue of messages that wait for one connection to a member.
+/// A bounded queue of the messages waiting to be sent over one connection.
 package struct SendQueue: Sendable {
   package struct Limit: Sendable {
     package var messages: Int
@@ -43,7 +43,7 @@ package struct SendQueue: Sendable {
     return taken
   }
 
-  /// - Returns: how many were dropped.
+  /// - Returns: the number of queued messages that were dropped.
   package mutating func close() -> Int {
     defer {
       messages = []

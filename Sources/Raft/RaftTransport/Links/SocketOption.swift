@@ -10,8 +10,8 @@ struct SocketOption {
     [
       SocketOption(option: .init(level: .tcp, name: .tcp_nodelay), value: 1),
       SocketOption(option: .init(level: .socket, name: .so_keepalive), value: 1),
-      // tcp(7): TCP_KEEPIDLE and TCP_KEEPINTVL in seconds, then TCP_USER_TIMEOUT in milliseconds, which also bounds the
-      // number of keepalive probes.
+      // Options 4 and 5 are TCP_KEEPIDLE and TCP_KEEPINTVL, in seconds. Option 18 is TCP_USER_TIMEOUT, in milliseconds,
+      // which also limits the number of keepalive probes. See tcp(7).
       SocketOption(option: .init(level: .tcp, name: .init(rawValue: 4)), value: 1),
       SocketOption(option: .init(level: .tcp, name: .init(rawValue: 5)), value: 1),
       SocketOption(option: .init(level: .tcp, name: .init(rawValue: 18)), value: Int(silence / .milliseconds(1))),

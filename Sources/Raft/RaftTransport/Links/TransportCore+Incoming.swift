@@ -6,9 +6,9 @@ import Raft
 
 // Accepting and authenticating incoming connections.
 extension TransportCore {
-  /// Sets up a newly accepted connection. If too many connections, from one source or in total, are still waiting to
-  /// send their `Hello`, the oldest is closed; a real member sends its `Hello` at once. Connections from a member's
-  /// known addresses are exempt from the total, so that a flood from elsewhere cannot evict them.
+  /// Sets up a newly accepted connection. Connections that have not sent their `Hello` yet are limited per source and
+  /// in total. At a limit the oldest is closed, because a real member sends its `Hello` at once. The total limit does
+  /// not apply to members' known addresses, so a flood from other addresses cannot evict a member's connection.
   func accept(_ channel: any Channel) throws {
     if isStopped { return channel.close(promise: nil) }
     let address = channel.remoteAddress?.ipAddress ?? ""
@@ -46,8 +46,8 @@ extension TransportCore {
     return nil
   }
 
-  /// Whether the `Hello` shows that the cluster was recovered without this member. It must come from one of the
-  /// cluster's managers, in a Raft group that was founded after this member joined.
+  /// Returns whether `hello` shows that the cluster was recovered without this member. That requires a sender that is a
+  /// manager of this cluster, and whose Raft group was founded by a member with a higher ID than this member.
   func isSuperseded(by hello: Hello, _ certificate: NIOSSLCertificate?) -> Bool {
     guard hello.cluster == configuration.cluster, hello.founder > configuration.member.rawValue else { return false }
     guard case .mutualTLS(let certificates) = security else { return true }

@@ -2,7 +2,7 @@ import ClusterModel
 import NIOCore
 import Raft
 
-// The exchanges outside the Raft protocol: status reports, and the contacts that end the `ElectionHold`.
+// Traffic outside the Raft protocol: periodic status reports, and the startup connections for `ElectionHold`.
 extension TransportCore {
   /// Sends this member's status now and once a second, until the transport stops.
   func keepSendingStatus() {
@@ -15,8 +15,8 @@ extension TransportCore {
     loop.assumeIsolated().scheduleTask(in: .seconds(1)) { self.keepSendingStatus() }
   }
 
-  /// Called when a connection with any member is up. The first call redials the members that are not connected, and
-  /// starts the time limit of the `ElectionHold`.
+  /// Called whenever a connection with a peer is established. The first call retries the unconnected peers at once, and
+  /// starts the timer that ends the `ElectionHold`.
   func madeContact() {
     guard !electionHold.hasBegun else { return }
     let silent = peers.values.filter { !$0.isFormer && $0.links.first?.isConnected != true }

@@ -41,8 +41,8 @@ final class TransportCore {
     try setSecurity(configuration.security)
   }
 
-  /// Sets the certificates for new connections. Existing connections stay, unless a root is no longer trusted: then all
-  /// of them are closed, so that every peer must authenticate again.
+  /// Sets the certificates for new connections. If a root certificate is no longer trusted, it also closes all existing
+  /// connections, so that every peer must authenticate again.
   func setSecurity(_ new: TransportSecurity) throws {
     let old = security
     if case .mutualTLS(let certificates) = new {
@@ -54,7 +54,7 @@ final class TransportCore {
     for peer in peers.values { peer.cut { _ in true } }
   }
 
-  /// Closes the connections whose peer presented a certificate that no longer identifies that member.
+  /// Closes each connection whose peer certificate is no longer valid for the member at the other end.
   func cutUntrusted() {
     guard case .mutualTLS(let certificates) = security else { return }
     for peer in peers.values where !peer.isFormer { peer.cut { certificates.member($0) != peer.id } }
@@ -126,7 +126,7 @@ final class TransportCore {
 
   // MARK: Shutdown
 
-  /// Stops accepting connections and transfers. The future completes once the kernel has the queued messages.
+  /// Stops accepting connections and transfers. The future completes once the queued messages are written to sockets.
   func stop() -> EventLoopFuture<Void> {
     if isStopped { return loop.makeSucceededVoidFuture() }
     let leftovers = outbox.begin()

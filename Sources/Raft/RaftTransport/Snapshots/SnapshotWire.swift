@@ -10,7 +10,7 @@ struct SnapshotWire {
     self.frames = frames.makeAsyncIterator()
   }
 
-  /// Sends a frame, and returns once the kernel has it.
+  /// Sends a frame, and returns once it has been written to the socket.
   func send(_ frame: Frame) async throws {
     var buffer = ByteBuffer()
     try frame.write(to: &buffer)

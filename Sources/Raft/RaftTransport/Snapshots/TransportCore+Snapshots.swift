@@ -66,7 +66,7 @@ extension TransportCore {
         connection = nil
         peer.sending = nil
         continuation.finish()
-        // Failing the promise does nothing if it has already succeeded.
+        // The promise is still pending only if the handshake never completed. Failing it later has no effect.
         if case .ended(let end) = ending { peer.ended(end) } else { promise.fail(TransferFailure.connection) }
       })
     let made = self.connection(to: peer, .snapshot, limit: limits.handshake, callbacks)
@@ -76,8 +76,8 @@ extension TransportCore {
     return promise.futureResult
   }
 
-  /// Receives a snapshot. Any earlier transfer from the same member is cancelled and awaited first, because the new
-  /// connection shows that the sender has abandoned it.
+  /// Receives a snapshot. A new connection means that the peer has abandoned any earlier transfer, so this method first
+  /// cancels that transfer and waits for it to end.
   func receiveSnapshot(_ frames: AsyncStream<Frame>, from peer: Peer, _ channel: any Channel) {
     let (member, receiver) = (peer.id, configuration.member)
     let earlier = peer.receiving
@@ -93,7 +93,7 @@ extension TransportCore {
       } catch {
         incidents.report(.snapshotFailed, ["peer": "\(member)", "reason": "\(error)"])
       }
-      // Usually the sender has closed the connection by now. This covers errors, and a sender that keeps it open.
+      // The sender normally closes the connection. Close it here too, in case of an error or a sender that does not.
       try? await channel.close().get()
     }
   }

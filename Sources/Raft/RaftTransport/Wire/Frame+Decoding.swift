@@ -4,8 +4,8 @@ import Raft
 import SwiftProtobuf
 
 extension Frame {
-  /// Decodes a frame from the bytes after its length prefix. Payloads are copied once, out of the buffer.
-  /// - Throws: `.unknown` if only this frame must be skipped. After any other error, close the connection.
+  /// Decodes a frame from the bytes after its length prefix. Payloads are copied out of the buffer only once.
+  /// - Throws: `.unknown` for a frame that the caller can skip. After any other error, close the connection.
   package init(_ bytes: ByteBuffer) throws(FrameError) {
     var bytes = bytes
     guard let length = bytes.readInteger(as: UInt32.self), length <= FrameLimits.head,

@@ -65,7 +65,7 @@ extension Frame {
 
 extension Warren_Raft_V1_Message {
   init(_ message: Raft.Message) throws(FrameError) {
-    // Both enums have the same raw values, which a test checks.
+    // `Message.Kind` and the protobuf enum have the same raw values; a test checks that.
     guard !message.kind.isLocal, let kind = Warren_Raft_V1_Kind(rawValue: Int(message.kind.rawValue)) else {
       throw .malformed
     }
@@ -96,8 +96,8 @@ extension Warren_Raft_V1_Message {
 }
 
 extension Raft.Message {
-  /// The index of the entry at `offset`. Entry indexes are not sent: the entries of an append follow the message's
-  /// `index`, and the entries of a proposal have no index yet.
+  /// Computes the log index of the entry at `offset`, because indexes are not sent. In an append, the entries start at
+  /// `index + 1`. In a proposal they have no index yet, so the result is 0.
   func entryIndex(_ offset: Int) -> LogIndex { kind == .append ? index &+ UInt64(offset) &+ 1 : 0 }
 }
 

@@ -4,16 +4,16 @@ package import Raft
 /// One unit of the protocol between members. `api/proto/raft_transport.proto` defines its wire format.
 package enum Frame: Hashable, Sendable {
   case hello(Hello)
-  /// The answer to `hello`: nil accepts the connection.
+  /// The response to `hello`: the reason for refusing the connection, or nil if it is accepted.
   case welcome(Refusal?)
   case message(Message)
-  /// A `.snapshot` message, and the description of the snapshot whose chunks follow if the receiver accepts it.
+  /// Offers a snapshot: the `.snapshot` message and the snapshot's metadata. If accepted, the chunks follow.
   case offer(Message, SnapshotOffer)
   /// The answer to `offer`: the first chunk that the receiver lacks, or nil to refuse the snapshot.
   case answer(firstChunk: Int?)
   case chunk(Int, [UInt8])
   case stored(Int)
-  /// The receiver has stored all chunks and handed the snapshot to its member.
+  /// Sent by the receiver once it has stored all chunks and passed the snapshot to Raft.
   case end
   case status(PeerStatus)
 }
@@ -23,7 +23,7 @@ package enum Frame: Hashable, Sendable {
 package struct PeerStatus: Hashable, Sendable {
   /// The time on the sender's clock.
   package var time: Timestamp
-  /// The sender's leader; `.none` if it knows of none.
+  /// The member that the sender believes to be the leader; `.none` if it knows of no leader.
   package var leader: MemberID
 }
 
@@ -35,7 +35,7 @@ package struct Hello: Hashable, Sendable {
   package var purpose: Purpose
   /// The sender's advertised address, if it has one.
   package var address: HostPort?
-  /// The ID of the first member of the sender's group; 0 if the cluster was never recovered.
+  /// The ID of the member that founded the sender's Raft group in a recovery; 0 if the cluster was never recovered.
   package var founder: UInt64 = 0
   /// Whether the sender understands `PeerStatus`; false for older versions.
   package var takesStatus = false
@@ -48,8 +48,8 @@ package struct Hello: Hashable, Sendable {
 package enum Purpose: Int, Sendable, CaseIterable {
   /// Small messages that must not wait behind data, such as heartbeats, votes and acknowledgements.
   case control = 1
-  /// Appends and forwarded proposals. Empty appends use this connection too, because a follower rejects an append that
-  /// arrives before the preceding one.
+  /// Appends and forwarded proposals. Empty appends use this connection too. On the control connection they could
+  /// overtake earlier appends, and the follower would reject them.
   case bulk = 2
   /// The transfer of one snapshot.
   case snapshot = 3
@@ -76,6 +76,6 @@ package enum Refusal: Int, Error, Sendable, CaseIterable {
   /// The certificate does not identify the sender that the `Hello` names.
   case certificate = 5
   case purpose = 6
-  /// The sender belongs to a group of managers that a recovery has replaced.
+  /// The cluster was recovered without the sender, so the sender's Raft group is obsolete.
   case superseded = 7
 }

@@ -13,7 +13,7 @@ package enum FrameLimits {
   package static let frame = 16 << 20
   /// The limit on a frame's protobuf part, in bytes.
   package static let head = 2 << 20
-  /// The limit on a frame until the handshake is complete, in bytes.
+  /// The maximum size in bytes of a frame that arrives before the handshake is complete.
   package static let hello = 1024
   package static let entries = 1 << 17
   package static let context = 4096
@@ -21,6 +21,6 @@ package enum FrameLimits {
   package static let members = 1024
   package static let chunk = 8 << 20
   package static let snapshot = 1 << 40
-  /// The bound on terms, indexes and member IDs. No real value comes near it.
+  /// The upper limit for terms, indexes and member IDs, far above any real value.
   package static let number: UInt64 = 1 << 62
 }
