@@ -4,8 +4,8 @@ import SystemPackage
 
 /// Runs a program in a session of its own (docs/design/child-processes.md).
 ///
-/// A deadline, a cancellation or an error of the reader kills the program's process group. No call returns before the
-/// program has ended, so an abandoned program never runs alongside a later one.
+/// A timeout, a cancellation or an error while reading the output kills the program's process group. Every call waits
+/// for the program to end, so an abandoned program never runs alongside a later one.
 package struct ChildCommand: Sendable {
   package typealias Output = any AsyncSequence<[UInt8], any Error> & Sendable
   package typealias ErrorReader = @Sendable ([UInt8]) -> Void
@@ -46,7 +46,7 @@ package struct ChildCommand: Sendable {
   package var priority = Priority.inherited
   /// Whether the program gets SIGINT and three seconds to clean up before it is killed.
   package var needsCleanup = false
-  /// The advice in the error for a program that is missing or does not start.
+  /// The advice that the error message gives when the program is missing or does not start.
   package var remedy = "install it (see 'warren doctor')"
 
   package init(_ program: String, _ arguments: [String], input: Input? = nil) {
@@ -101,7 +101,7 @@ package struct ChildCommand: Sendable {
           try Task.checkCancellation()
           return Exit(output: output, errors: try await errorText)
         } catch {
-          // Stop the child here: Subprocess would close the pipes first, and SIGPIPE would prevent the cleanup.
+          // Stop the child now. Subprocess would close the pipes first, and SIGPIPE would kill it before its cleanup.
           await child.teardown(using: teardown)
           try? child.send(signal: .kill, toProcessGroup: true)
           throw error
@@ -134,11 +134,11 @@ package struct ChildCommand: Sendable {
     return needsCleanup ? [interrupt, kill] : [kill]
   }
 
-  /// The programs that lower the priority. Each execs the next, so all the command's children inherit the settings.
+  /// A chain of commands that lower the priority. Each execs the next, so the program and its children inherit it.
   private var wrapper: [String] {
     guard priority == .background else { return [] }
-    // Avoid the idle scheduling classes: on a busy node they would starve a transfer that a stopped application is
-    // waiting for.
+    // Do not use the idle scheduling classes. On a busy node they could starve a data transfer, and an application may
+    // be stopped until that transfer ends.
     return [
       "setpriv", "--pdeathsig", needsCleanup ? "INT" : "KILL",
       "choom", "--adjust=1000", "--",
@@ -149,7 +149,7 @@ package struct ChildCommand: Sendable {
 
   private func configuration() throws -> Configuration {
     let words = wrapper + [program] + arguments
-    // Search `PATH` here. Subprocess would try a spawn in each directory, which takes longer than most programs run.
+    // Search `PATH` here. Subprocess would try to spawn from each directory, which often takes longer than the program.
     guard let path = searchPath.find(words[0]) else {
       throw WarrenError(.failedPrecondition, "\(words[0]) is not installed; \(remedy)")
     }

@@ -6,8 +6,8 @@ import SystemPackage
 /// Standard input that a program need not read to the end. With Subprocess's own input types, a program that stops
 /// reading kills this process, by SIGPIPE or a fatal error: https://github.com/swiftlang/swift-subprocess/issues/367.
 struct ChildInput: InputProtocol {
-  /// Thrown when the program has closed its input. It is a separate type because `source` may run another program, and
-  /// a `SubprocessError` would be mistaken for a failure of that program.
+  /// Thrown when the program has closed its input. `source` may run a second program and throw a `SubprocessError` of
+  /// its own, so a separate type is needed to tell the two cases apart.
   private struct Closed: Error {}
 
   /// Ignores SIGPIPE. SwiftNIO does the same when it opens its first socket, but that may not have happened yet.
@@ -20,7 +20,7 @@ struct ChildInput: InputProtocol {
     do {
       try await source { piece in
         do {
-          // After the program has ended, a write is short instead of failing.
+          // After the program has ended, `write` returns a short count instead of throwing.
           if try await writer.write(piece) < piece.count { throw Closed() }
         } catch let error as SubprocessError where error.underlyingError == .brokenPipe {
           throw Closed()

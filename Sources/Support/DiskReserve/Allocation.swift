@@ -3,17 +3,16 @@ import Glibc
 
 /// Allocates disk blocks ahead of their use.
 ///
-/// Deleting a spare file does not help on a full disk, because the container that filled the disk takes the released
-/// space. So the reserved blocks must belong to the file that will be written. This does not work on copy-on-write file
+/// The blocks are reserved inside the file that will be written. A separate spare file would not help: as soon as it
+/// was deleted, the container that filled the disk would take the space. Reserving does not work on copy-on-write file
 /// systems such as Btrfs and ZFS.
 package enum Allocation {
   /// A disk that cannot take a new file of this size counts as full.
   private static let probeBytes: Int64 = 1 << 20
-  /// Below this much free space, a disk counts as nearly full: released blocks may be impossible to allocate again.
+  /// A disk with less free space than this is nearly full. Blocks that are freed then may not be available again.
   private static let scarceBytes: Int64 = 64 << 20
   private static let scarceInodes: UInt64 = 256
 
-  /// Whether the disk of `path` is close to full.
   package static func isScarce(at path: String) -> Bool {
     var status = statvfs()
     guard statvfs(path, &status) == 0 else { return false }
@@ -35,10 +34,10 @@ package enum Allocation {
     return Int64(clamping: status.f_bavail) * Int64(status.f_frsize) >= bytes + 8 * probeBytes
   }
 
-  /// Allocates the first `bytes` of an existing file, without changing its size or content. Does nothing if the file
-  /// has that many blocks, or if the disk has no room.
+  /// Allocates the first `bytes` of an existing file, without changing its size or content. Does nothing if that much
+  /// is already allocated, or if the disk has no room.
   ///
-  /// This process must hold no POSIX lock on the file, because closing any descriptor of a file releases its locks.
+  /// This process must hold no POSIX lock on the file: the call opens and closes the file, which releases such locks.
   package static func reserve(_ bytes: Int64, in file: String) {
     var status = stat()
     guard stat(file, &status) == 0 else { return }

@@ -3,11 +3,11 @@ import GRDBSQLite
 
 /// Keeps room in the files of an SQLite database in WAL mode, so that it can be written while its disk is full.
 ///
-/// SQLite reuses the pages of deleted rows, and reuses its write-ahead log after each checkpoint. A database whose
-/// content does not grow can therefore be written for any length of time. File controls:
+/// SQLite reuses the pages of deleted rows, and reuses its write-ahead log after each checkpoint. So writes need no new
+/// disk space unless the content grows. The `SQLITE_FCNTL` operations are documented at
 /// https://www.sqlite.org/c3ref/c_fcntl_begin_atomic_write.html
 package struct DatabaseReserve: Sendable {
-  /// The reserve for the write-ahead log, which is more than the log holds between two checkpoints.
+  /// The space reserved for the write-ahead log. The log does not grow this large between two checkpoints.
   private static let logBytes: Int64 = 6 << 20
   /// The database file grows in steps of this size.
   private static let stepBytes: Int64 = 4 << 20
@@ -23,8 +23,8 @@ package struct DatabaseReserve: Sendable {
   /// The checkpoint mode that empties the write-ahead log. While the disk is nearly full, the file keeps its blocks.
   package var emptyingCheckpoint: Database.CheckpointMode { isNeeded ? .restart : .truncate }
 
-  /// Grows the file to twice the size of its content (room for a snapshot), plus one step. Writes nothing if the
-  /// reserve is complete, or if the disk has no room for it.
+  /// Grows the file to twice the size of its content, to make room for a snapshot, plus `stepBytes`. Writes nothing if
+  /// the space is already reserved, or if the disk has no room.
   package func renew(_ database: Database) throws {
     guard database.sqliteConnection != nil else { return }
     retain(database)
@@ -45,7 +45,7 @@ package struct DatabaseReserve: Sendable {
   package func adopt(_ database: Database) throws {
     guard isNeeded else { return }
     keepSize(Allocation.size(of: path), of: database)
-    // In exclusive mode the write-ahead log's index stays in memory. Otherwise it is a new file, which needs space.
+    // Exclusive mode keeps the write-ahead log's index in memory, so SQLite needs no disk space for an index file.
     try database.execute(sql: "PRAGMA locking_mode = EXCLUSIVE")
   }
 
@@ -57,10 +57,10 @@ package struct DatabaseReserve: Sendable {
     sqlite3_file_control(database.sqliteConnection, "main", SQLITE_FCNTL_PERSIST_WAL, &isPersistent)
   }
 
-  /// Keeps checkpoints from shrinking the file. They truncate to whole chunks, so the chunk size is set to `bytes`.
+  /// Stops checkpoints from shrinking the file, by setting the chunk size to `bytes`. SQLite truncates to whole chunks.
   private func keepSize(_ bytes: Int64, of database: Database) {
-    // Skip a file whose size is not a multiple of `stepBytes`. It has no reserve to keep, and this chunk size would
-    // make it double when it next grows.
+    // A file whose size is not a multiple of `stepBytes` has no reserved space to keep. Skip it, because a chunk size
+    // equal to its own size would double the file the next time it grows.
     guard bytes.isMultiple(of: Self.stepBytes), var chunk = Int32(exactly: bytes) else { return }
     sqlite3_file_control(database.sqliteConnection, "main", SQLITE_FCNTL_CHUNK_SIZE, &chunk)
   }

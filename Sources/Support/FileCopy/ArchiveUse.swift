@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// The purpose for which an archive is read, which decides the wording of errors.
+/// Why an archive is being read. Error messages are worded to match.
 package enum ArchiveUse: Sendable {
   case volumeImport
   case copy

@@ -1,4 +1,3 @@
-/// The numeric user and group of a file.
 package struct FileOwner: Hashable, Sendable {
   var uid: UInt32
   var gid: UInt32

@@ -3,8 +3,8 @@ import SystemPackage
 
 /// Resolves paths within the root of a container or of this machine, so that no path escapes that root.
 ///
-/// Each system call looks up one name in an open directory, and never follows a symbolic link. In a container it never
-/// follows `..` either. So concurrent renames cannot redirect a lookup. Every call blocks.
+/// Each system call looks up one name in an open directory, and never follows a symbolic link. In a container, `..` is
+/// never passed to the kernel either. So concurrent renames cannot redirect a lookup. All methods block.
 package struct FileRoot: Sendable {
   /// The entry that a path resolves to, with its parent directory.
   struct Location {
@@ -35,7 +35,8 @@ package struct FileRoot: Sendable {
     isContainer = false
   }
 
-  /// Whether the entry is a container's /proc or /sys, where the daemon could read more than the container may.
+  /// Whether the entry is a container's /proc or /sys. They are hidden because the daemon could read more in them than
+  /// the container is allowed to.
   func hides(_ name: RawPath, in directory: Inode) -> Bool {
     isContainer && directory === top && ["proc", "sys"].contains(name.text)
   }

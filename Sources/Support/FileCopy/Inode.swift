@@ -1,11 +1,11 @@
 import Glibc
 import SystemPackage
 
-/// A file, directory or link that is held by a descriptor, so renames do not change which object it is.
+/// An open file, directory or link. The descriptor refers to the same object even after a rename.
 package final class Inode: Sendable {
   /// `O_PATH`, which Swift's Glibc module lacks. With this flag, opening a device or a pipe has no side effect.
   package static let pathOnly: Int32 = 0o10_000_000
-  /// The deepest nesting that is allowed, because each level of a tree holds a descriptor.
+  /// The maximum depth of a directory tree. It is limited because each level keeps a descriptor open.
   package static let mostDepth = 200
 
   package let descriptor: Int32
@@ -96,7 +96,8 @@ package final class Inode: Sendable {
     return Array(UnsafeRawBufferPointer(start: start, count: strlen(start)))
   }
 
-  /// - Parameter owner: nil keeps the current owner and drops the set-ID bits, which were meant for another owner.
+  /// - Parameter owner: the new owner. If nil, the owner is unchanged and the set-uid and set-gid bits are dropped,
+  ///   because the archive meant them for another owner.
   func takeAttributes(of member: TarMember, owner: FileOwner?) throws {
     if let owner, owner != FileOwner(uid: status.st_uid, gid: status.st_gid) {
       let emptyPath: Int32 = 0x1000

@@ -12,8 +12,8 @@ final class StagedEntry: Sendable {
     let old = try directory.entry(name)
     if old?.kind == .directory { throw Errno.isDirectory }
     if old?.kind == .other { throw Errno.notSupported }
-    // Refuse to replace a mount point. The kernel refuses that only for mounts in the caller's namespace; a mount in a
-    // container would be detached.
+    // Refuse to replace a mount point. The kernel protects only the mounts in the caller's namespace, so the rename
+    // would detach a mount inside a container.
     if let old, try old.mountID() != directory.mountID() { throw Errno.resourceBusy }
     self.directory = directory
     self.name = name
@@ -27,7 +27,7 @@ final class StagedEntry: Sendable {
   }
 
   func commit(_ file: Inode) throws {
-    // A power cut must not lose both versions.
+    // Flush before the rename, or a power cut could lose both the old file and the new one.
     if replaces { try Errno.check(fsync(file.descriptor)) }
     // NFS reports a failed write only when a descriptor is closed.
     try Errno.check(close(fcntl(file.descriptor, F_DUPFD_CLOEXEC, 0)))

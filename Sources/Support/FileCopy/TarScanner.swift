@@ -6,9 +6,9 @@ package import ClusterModel
 /// must parse every header to tell the end marker from a file that ends in zeros.
 /// https://www.gnu.org/software/tar/manual/html_node/Standard.html
 package struct TarScanner: Sendable {
-  /// How the members of a whole archive are named.
+  /// Facts about the member names in an archive.
   package struct Summary: Sendable {
-    /// The depths that occur: each name's number of components, not counting `.`. The member `./` has depth 0.
+    /// The distinct depths of the names. A depth counts path components other than `.`, so `./` has depth 0.
     package var depths: Set<Int> = []
     /// Whether every name begins with `./`.
     package var hasDotPrefix = true
@@ -215,7 +215,8 @@ package struct TarScanner: Sendable {
     return Array(block[345..<500].prefix { $0 != 0 }) + [UInt8(ascii: "/")] + name
   }
 
-  /// The checksum is the sum of the header's bytes, with its own field as spaces. Old programs sum signed bytes.
+  /// The checksum is the sum of the header's bytes, counting the checksum field as spaces. Old programs treat the bytes
+  /// as signed.
   private static func hasValidChecksum(_ block: [UInt8]) -> Bool {
     let field = block[148..<156]
     guard let stored = number(field) else { return false }

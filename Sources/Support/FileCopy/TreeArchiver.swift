@@ -13,7 +13,7 @@ package struct TreeArchiver {
   /// The first name under which each hard-linked file was archived, by device and inode.
   private var firstNames: [[UInt]: RawPath] = [:]
 
-  /// Returns the name of the top member in the archive of `path`. `.` stands for a directory's contents.
+  /// Returns the name that `path` has inside its archive. The name `.` means only the directory's contents.
   package static func name(of path: String) -> String {
     let last = RawPath(path.utf8).components.last ?? .dot
     return last == .dotDot ? "." : last.text

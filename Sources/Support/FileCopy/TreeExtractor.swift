@@ -5,7 +5,6 @@ import SystemPackage
 
 /// Unpacks a tar archive by the path rules of `docker cp`. https://docs.docker.com/reference/cli/docker/container/cp/
 package struct TreeExtractor: Sendable {
-  /// The owner of the new files.
   package enum Ownership: Sendable {
     case caller
     case archive
@@ -14,14 +13,14 @@ package struct TreeExtractor: Sendable {
 
   private let destination: CopyDestination
   private let place: String
-  /// The source's name at the destination; nil if the source is copied into an existing directory.
+  /// The name that the copy gets at the destination; nil if the destination is an existing directory.
   private let newName: RawPath?
   private var scanner = TarScanner(for: .copy)
   private var writer: TreeWriter
   /// The path of the current member, for error messages.
   private var lastPath: [RawPath] = []
 
-  /// - Parameter flush: called at the end with a directory on each file system that was written to. It may block.
+  /// - Parameter flush: called at the end for each file system written to, with one of its directories. It may block.
   /// - Throws: if the archive could not be written completely. No file is left partly written.
   package static func extract(
     _ archive: ArchiveSource, to destination: CopyDestination, in root: FileRoot, ownership: Ownership,

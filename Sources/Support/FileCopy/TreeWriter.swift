@@ -20,7 +20,7 @@ struct TreeWriter {
 
   private let top: Inode
   private let ownership: TreeExtractor.Ownership
-  /// The open directories between the top directory (excluded) and the latest member.
+  /// The open directories along the path to the latest member, not including `top`.
   private var levels: [Level] = []
   private var file: OpenFile?
   /// A directory on each device that was written to.
@@ -33,7 +33,7 @@ struct TreeWriter {
   }
 
   /// - Parameters:
-  ///   - path: empty for the top, which keeps its attributes.
+  ///   - path: relative to `top`. An empty path means `top` itself, whose attributes are not changed.
   ///   - original: the path that a hard link refers to.
   mutating func add(_ member: TarMember, at path: [RawPath], original: [RawPath]) throws {
     if member.kind == .directory {

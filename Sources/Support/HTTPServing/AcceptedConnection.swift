@@ -2,10 +2,10 @@ import HummingbirdCore
 import NIOCore
 import Synchronization
 
-/// Holds an accepted connection until the task that serves it takes it.
+/// Wraps an accepted connection, and closes it if no task ever calls `take`.
 ///
-/// A listener that closes drops the connections that it has accepted and not yet delivered. NIO ends the process when
-/// an `NIOAsyncChannel` is dropped without `executeThenClose`, so `deinit` closes an undelivered connection.
+/// When a listener closes, it drops the connections that it has accepted but not yet delivered. NIO crashes the process
+/// if an `NIOAsyncChannel` is dropped without `executeThenClose`, so `deinit` makes that call.
 final class AcceptedConnection: Sendable {
   private let connection: HTTP1Channel.Value
   private let isTaken = Atomic(false)

@@ -13,7 +13,7 @@ package struct HTTPServer: Sendable {
   /// The connection of the request that is being answered.
   @TaskLocal static var connection: (any Channel)?
 
-  /// Adds handlers in front of those for HTTP, such as TLS. It runs on the event loop of each new connection.
+  /// Adds channel handlers, such as TLS, before the HTTP handlers. Called on the event loop of each new connection.
   package var prepare: @Sendable (any Channel) throws -> Void = { _ in }
 
   private let connectionLimit: Int

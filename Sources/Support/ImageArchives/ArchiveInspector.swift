@@ -6,9 +6,9 @@ import OCI
 
 import struct Crypto.SHA256
 
-/// Reads the names and digests in an administrator's archive, without containerd and without storing it.
+/// Reads the image names and digests from an archive that an administrator loads, without containerd or a stored copy.
 package struct ArchiveInspector {
-  /// The size limits for an index, which is kept in memory, and whose digests are written to the cluster's log.
+  /// Limits on OCI indexes, because an index is read into memory and its digests are written to the Raft log.
   private static let largestIndex = 1 << 20
   private static let mostDigests = 4096
 
@@ -17,7 +17,7 @@ package struct ArchiveInspector {
 
   /// Inspects the archive while `load` consumes it.
   /// - Parameter approve: called before `load` sees the archive's end. If it throws, the node tags none of the images.
-  /// - Throws: the error of `load` in preference to an inspection error, so that the user sees the node's description
+  /// - Throws: the error from `load` if both loading and inspection fail, so that the user sees the node's description
   ///   of a damaged archive.
   package static func inspect(
     _ source: AsyncThrowingStream<[UInt8], any Error>, approve: (@Sendable ([ImageRecord]) throws -> Void)? = nil,

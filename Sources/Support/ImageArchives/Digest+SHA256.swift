@@ -3,6 +3,5 @@ package import OCI
 import struct Crypto.SHA256
 
 extension Digest {
-  /// The digest of content held in memory.
   package init(of content: [UInt8]) { self.init(bytes: SHA256.hash(data: content)) }
 }

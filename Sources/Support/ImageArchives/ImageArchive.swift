@@ -62,7 +62,7 @@ package struct ImageArchive: Sendable {
   static let documents: Set<String> = ["index.json", "manifest.json", "oci-layout"]
   static let blobDirectory = "blobs/sha256/"
 
-  /// The small files in `documents`.
+  /// The contents of the files that `documents` names, by path.
   var texts: [String: [UInt8]] = [:]
   var files: [String: StoredFile] = [:]
   var links: [String: String] = [:]
@@ -138,8 +138,8 @@ package struct ImageArchive: Sendable {
     }
   }
 
-  /// Returns the image's name from containerd's annotation. Falls back to the OCI annotation, unless that holds only a
-  /// tag.
+  /// Returns the image's name from containerd's annotation, or else from the OCI annotation. An OCI annotation that
+  /// holds only a tag is ignored.
   static func name(of entry: Descriptor) throws -> ImageReference? {
     let annotations = entry.annotations ?? [:]
     let written =

@@ -5,8 +5,8 @@ import OCI
 
 /// Passes one node's export of an image on to another node, without trusting the exporting node.
 ///
-/// The relay writes a new archive: its own index, with one name and one digest, and the source's blobs. Every released
-/// version checks each blob against its digest on load, so the source cannot change which image the name refers to.
+/// The relay copies the blobs into a new archive, and writes a new index with one name and one digest. Every version of
+/// Warren checks each blob's digest on load, so the exporting node cannot substitute another image.
 package actor ImageRelay {
   private let reader: TarReader
   private var index: [UInt8]?
@@ -20,8 +20,8 @@ package actor ImageRelay {
     remainingBytes = limit
   }
 
-  /// - Parameter record: nil accepts any digest and size.
-  /// - Throws: when the export does not begin with an index of exactly this image.
+  /// - Parameter record: the expected digests and size of the image; nil accepts any.
+  /// - Throws: if the export does not begin with an index that lists this image and no other.
   package static func archive(
     from export: AsyncThrowingStream<[UInt8], any Error>, of name: String, matching record: ImageRecord?
   ) async throws -> AsyncThrowingStream<[UInt8], any Error> {
@@ -52,7 +52,7 @@ package actor ImageRelay {
       throw Self.refusal("has a file that is not a blob")
     }
     remainingBytes -= Int64(TarHeader.size)
-    // Limit the size: if it overflowed the header's size field, the rest of the blob would be parsed as further files.
+    // A size that overflowed the header's size field would make the receiver parse the rest of the blob as more files.
     guard entry.size <= min(remainingBytes, LayoutArchive.largestFile) else { throw Self.refusal("is too large") }
     remainingBytes -= entry.size
     let header = LayoutArchive.header(ImageArchive.blobDirectory + digest.hex, size: entry.size)

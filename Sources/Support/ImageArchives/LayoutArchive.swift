@@ -1,7 +1,7 @@
 import FoundationEssentials
 package import OCI
 
-/// The bytes that surround the blobs in a tar archive of an OCI layout, for writers that stream the blobs themselves.
+/// Builds the index, tar headers and padding of an OCI layout archive. The caller streams the blobs between them.
 package enum LayoutArchive {
   package static let trailer = [UInt8](repeating: 0, count: 1024)
   /// A header's size field has twelve octal digits.

@@ -1,7 +1,7 @@
 package import ClusterModel
 package import NIOCore
 
-/// Reads a tar archive as a stream, in memory bounded by one chunk of the source.
+/// Reads a tar archive as a stream, holding at most one chunk of the source in memory.
 ///
 /// No maintained package reads tar from an asynchronous stream. This reader understands ustar, pax (path, linkpath,
 /// size) and GNU's long names, and refuses sparse files. Paths are normalised and cannot leave the archive.
@@ -11,7 +11,7 @@ package actor TarReader {
 
     package var path: String
     var kind: Kind
-    /// Where a link points to, normalised to a path of the archive.
+    /// A link's target, as a normalised path within the archive.
     var link: String
     package var size: Int64
   }
@@ -69,7 +69,6 @@ package actor TarReader {
     return buffer.readSlice(length: count)
   }
 
-  /// Reads the rest of the current entry into memory.
   func readAll(limit: Int) async throws -> [UInt8] {
     guard remaining <= Int64(limit) else { throw Self.damaged("a document in it is larger than \(limit >> 20) MiB") }
     var bytes: [UInt8] = []

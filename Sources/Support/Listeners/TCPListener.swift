@@ -2,8 +2,8 @@ package import ClusterModel
 import Glibc
 import NIOCore
 
-/// A listening TCP socket. It never calls getaddrinfo(3), which refuses the IPv4 or IPv6 wildcard address if the host
-/// has no address of that family.
+/// A listening TCP socket. This type avoids getaddrinfo(3), which refuses the wildcard address of IPv4 or IPv6 on a
+/// host that has no address of that family.
 package struct TCPListener: Sendable {
   /// The listener's purpose and the option that sets its address, for error messages.
   package struct Purpose: Sendable {
@@ -27,7 +27,7 @@ package struct TCPListener: Sendable {
   /// - Throws: `failedPrecondition` if another program listens there or the machine has no such address.
   package init(host: String, port: Int, for purpose: Purpose = .api) throws(WarrenError) {
     name = "\(host.contains(":") ? "[\(host)]" : host.isEmpty ? "*" : host):\(port)"
-    // The wildcard falls back to IPv4 on a machine without IPv6.
+    // For an empty host, try IPv6 first, and fall back to IPv4 on a machine without IPv6.
     let families = host.isEmpty ? [AF_INET6, AF_INET] : host.contains(":") ? [AF_INET6] : [AF_INET]
     var failure = WarrenError(.internalError, "cannot listen on \(name)")
     for family in families {

@@ -4,8 +4,8 @@ import NIOCore
 
 /// A listening unix socket in the file system.
 ///
-/// Only one process owns a path at a time: the directory is locked while the path is checked and bound. A socket that
-/// still answers is left alone, and one that a crash left behind is replaced.
+/// Only one process owns a path at a time: the directory is locked while the path is checked and bound. An existing
+/// socket is kept if it accepts connections. A stale socket from a crashed process is replaced.
 package struct UnixListener: Sendable {
   package let path: String
   package let descriptor: CInt

@@ -4,13 +4,13 @@ package import NIOCore
 import NIOPosix
 import Synchronization
 
-/// Listens on a server's first (default) port, and hands each connection to the server, which listens only on its
-/// second port. The first port can thus be closed when a task needs it, and reopened later, without ending any
-/// connection.
+/// Lets a server give up its default port to a task that publishes that port, without ending any connection. The server
+/// itself listens only on a fallback port (the "second" port). This type listens on the default ("first") port, which
+/// it can close and reopen, and passes each accepted connection to the server.
 package final class YieldingListener: Sendable {
   private enum FirstPort {
     case closed
-    /// Connections wait in the kernel's queue until the server runs.
+    /// The port is open, but the server has not started. Connections wait in the kernel's backlog.
     case bound(TCPListener)
     case serving(EventLoopFuture<any Channel>)
   }
@@ -21,13 +21,13 @@ package final class YieldingListener: Sendable {
   }
 
   package let port: OwnPort
-  /// The listener on the second port, which the server takes over and closes.
+  /// The listener on the server's fallback port. The server takes ownership of this listener and closes it.
   package let second: TCPListener
   private let host: String
   private let purpose: TCPListener.Purpose
   private let state = Mutex(State())
 
-  /// Listens on the second port only.
+  /// Listens on the fallback port only. `open` adds the default port.
   package init(_ port: OwnPort, host: String, for purpose: TCPListener.Purpose) throws(WarrenError) {
     self.port = port
     self.host = host
@@ -37,10 +37,10 @@ package final class YieldingListener: Sendable {
 
   package var isOpen: Bool { if case .closed = state.withLock({ $0.first }) { false } else { true } }
 
-  /// `HOST:PORT` of the first port while it is open, otherwise of the second.
+  /// The address as `HOST:PORT`: the default port while it is open, otherwise the fallback port.
   package var name: String { isOpen ? "\(host.isEmpty ? "*" : host):\(port.port)" : second.name }
 
-  /// - Parameter server: the listening channel of `second`. The first port closes with it.
+  /// - Parameter server: the channel that listens on `second`. When it closes, the default port is closed too.
   package func serve(through server: any Channel) {
     // Wait for the event loop's next turn, when the server's pipeline is complete.
     server.eventLoop.execute {
@@ -52,7 +52,7 @@ package final class YieldingListener: Sendable {
     }
   }
 
-  /// Listens on the first port, unless that is already open.
+  /// Listens on the default port. Does nothing if the port is already open.
   /// - Throws: `failedPrecondition` if another program listens there.
   package func open() throws {
     try state.withLock { state in
@@ -62,7 +62,7 @@ package final class YieldingListener: Sendable {
     }
   }
 
-  /// Closes the first port, and returns once it is free.
+  /// Closes the default port, and returns once the port is free.
   package func close() async { try? await beginClosing()?.get() }
 
   private func beginClosing() -> EventLoopFuture<Void>? {

@@ -5,7 +5,7 @@ import Glibc
 /// One reader's position in a container's log files.
 actor LogCursor {
   private static let chunk = 64 << 10
-  /// A line that is longer than this after joining its records is returned in parts.
+  /// The size limit for a line that is joined from several records. A longer line is returned in parts.
   private static let mostJoinedBytes = 1 << 20
 
   private let directory: String
@@ -54,7 +54,7 @@ actor LogCursor {
     }
   }
 
-  /// Seeks to the start of the requested tail. Without a tail, `openNext` begins with the oldest file.
+  /// Seeks to the last `query.tail` lines. If `tail` is nil, does nothing, and `openNext` starts at the oldest file.
   private func start() {
     guard let lines = query.tail, let position = LogTail.position(directory: directory, lines: lines) else { return }
     if open(position.inode) { lseek(descriptor, off_t(position.offset), SEEK_SET) }
@@ -96,7 +96,7 @@ actor LogCursor {
   private func join(_ record: LogRecord) -> LogLine? {
     var line = partial.removeValue(forKey: record.stream) ?? LogLine(at: record.at, stream: record.stream, bytes: [])
     line.bytes += record.bytes
-    // Use the time of the line's last record, so that a reader resuming from that time gets no line twice.
+    // A line gets the time of its last record, so that a reader that resumes from this time sees no line twice.
     line.at = record.at
     newest = record.at
     guard record.isComplete || line.bytes.count >= Self.mostJoinedBytes else {

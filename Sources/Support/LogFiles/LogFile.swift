@@ -1,8 +1,8 @@
 import CLinux
 import Glibc
 
-/// The file a container's output is appended to. Rotates by renaming: `container.log` is the current one,
-/// `container.log.1` the one before. A failure to write loses lines and never blocks the container.
+/// The file that a container's output is appended to. Rotation renames the current file, `container.log`, to
+/// `container.log.1`. A failed write loses lines, but never blocks the container.
 package struct LogFile {
   static func path(_ directory: String, _ index: Int) -> String {
     directory + "/container.log" + (index == 0 ? "" : ".\(index)")

@@ -11,7 +11,7 @@ package struct LogFraming {
 
   package init(stream: LogLine.Stream) { self.stream = stream }
 
-  /// Appends the records that `bytes` complete to `output`.
+  /// Splits `bytes` into records and appends them to `output`. An unfinished last line is kept for the next call.
   package mutating func append(_ bytes: ArraySlice<UInt8>, time: [UInt8], to output: inout [UInt8]) {
     var rest = bytes
     while !rest.isEmpty {
@@ -30,7 +30,7 @@ package struct LogFraming {
     }
   }
 
-  /// Writes the unterminated rest of a line, when the stream has ended or paused.
+  /// Writes the buffered, unfinished line as a record. Called when the stream has ended or paused.
   package mutating func flush(isComplete: Bool, time: [UInt8], to output: inout [UInt8]) {
     guard !partial.isEmpty else { return }
     write([], isComplete: isComplete, time: time, to: &output)

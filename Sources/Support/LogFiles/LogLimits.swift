@@ -1,4 +1,3 @@
-/// How much of a container's output is kept.
 package struct LogLimits: Hashable, Sendable {
   package var bytesPerFile = 10_000_000
   /// The number of files, including the current one; at least 1.

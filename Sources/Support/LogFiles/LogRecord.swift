@@ -1,8 +1,7 @@
 package import ClusterModel
 
-/// One line of a log file, in the format Kubernetes' tools read too:
-/// `2026-01-31T23:59:59.123456789Z stdout F text`, where `P` instead of `F` means that the line goes on in the next
-/// record.
+/// One line of a log file, in the format that Kubernetes' tools also read. For example: `2026-01-31T23:59:59.123456789Z
+/// stdout F text`. The tag `P` in place of `F` means that the container's line continues in the next record.
 package struct LogRecord: Hashable {
   static let headerLength = 40
   /// The offset of the `F` or `P` tag.

@@ -1,7 +1,7 @@
 import CLinux
 import Glibc
 
-/// Where to start reading a container's log files.
+/// Lists a container's log files, and finds where their last lines begin.
 enum LogTail {
   struct File: Equatable {
     /// The number in the file's name; 0 for the current file. Rotation changes it, so files are identified by inode.
@@ -18,7 +18,7 @@ enum LogTail {
 
   /// Returns a consistent list of the log files, oldest first.
   static func files(_ directory: String) -> [File] {
-    // A rotation can rename a file during a scan. Indexes only grow, so two equal scans prove that none was renamed.
+    // A rotation may rename files during a scan. It only raises their numbers, so two equal scans rule that out.
     var previous = scan(directory)
     while true {
       let current = scan(directory)
@@ -30,7 +30,7 @@ enum LogTail {
   private static func scan(_ directory: String) -> [File] {
     var result: [File] = []
     var index = 0
-    // Look past one missing index, because a rotation leaves a gap while it renames the files.
+    // Continue past a single missing file number, because a rotation leaves a gap while it renames the files.
     while index <= (result.last?.index ?? -1) + 2 {
       var file = clinux_file()
       if clinux_stat(LogFile.path(directory, index), &file) { result.append(File(index: index, inode: file.inode)) }
@@ -39,7 +39,7 @@ enum LogTail {
     return result
   }
 
-  /// Opens a file under its current name. Returns nil if a rotation has removed it.
+  /// Opens the log file with this inode, whatever its name is now. Returns nil if a rotation has removed it.
   static func open(_ directory: String, inode: UInt64) -> Int32? {
     while let file = files(directory).first(where: { $0.inode == inode }) {
       let descriptor = Glibc.open(LogFile.path(directory, file.index), O_RDONLY | O_CLOEXEC)
@@ -68,7 +68,7 @@ enum LogTail {
     return result
   }
 
-  /// Walks the records backwards until `missing` lines have been passed, and returns the offset of the earliest one.
+  /// Counts `missing` lines backwards from the end of the file, and returns the offset at which those lines begin.
   private static func offset(_ descriptor: Int32, size: Int, missing: inout Int) -> (offset: Int, isEnough: Bool) {
     var buffer = [UInt8](repeating: 0, count: chunk)
     var following = size

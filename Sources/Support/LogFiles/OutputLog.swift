@@ -1,14 +1,13 @@
 import CLinux
 package import ClusterModel
 
-/// Writes a log from within the daemon, in the log driver's format.
+/// Lets the daemon itself write a log in the same format as the containers' logs.
 package struct OutputLog {
   private var file: LogFile
   private var framings = [LogFraming(stream: .stdout), LogFraming(stream: .stderr)]
 
   package init(directory: String, limits: LogLimits) { file = LogFile(directory: directory, limits: limits) }
 
-  /// The current time in the format of a record.
   package static var time: [UInt8] { Timestamp(nanosecondsSinceEpoch: clinux_realtime()).logText }
 
   package mutating func append(_ bytes: [UInt8], to stream: LogLine.Stream) {

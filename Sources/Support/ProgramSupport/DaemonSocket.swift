@@ -2,7 +2,8 @@ import ClusterModel
 import FoundationEssentials
 import Glibc
 
-/// Finds the sockets of this host's daemons. Each daemon registers a link to its socket, named after its API address.
+/// Finds the sockets of the daemons on this host. Each daemon registers a symbolic link to its socket, and the link's
+/// name is the daemon's API address.
 package enum DaemonSocket {
   package static let defaultPath = "/run/warren/warren.sock"
   package static let registry = "/run/warren/by-address"
@@ -34,12 +35,11 @@ package enum DaemonSocket {
     ((try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []).sorted()
   }
 
-  /// Returns the target of a symbolic link.
   package static func target(of link: String) -> String? {
     try? FileManager.default.destinationOfSymbolicLink(atPath: link)
   }
 
-  /// Makes the daemon's socket findable by its API address; a link left by a daemon that died is replaced.
+  /// Creates a link to `socket` that is named after the API address. Replaces a link that a dead daemon left behind.
   package static func register(_ socket: String, address: String, registry: String = registry) {
     for directory in [String(registry[..<(registry.lastIndex(of: "/") ?? registry.startIndex)]), registry] {
       mkdir(directory, 0o755)

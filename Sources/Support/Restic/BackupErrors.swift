@@ -7,8 +7,8 @@ struct BackupErrors {
 
   /// The first few files that could not be read, not counting files that were deleted during the backup.
   private(set) var unread: [String] = []
-  /// Files that may have been saved despite their error. restic also reports an error when it stores a file again
-  /// because the parent snapshot is damaged, and 0.14 does not say which kind of error it reports.
+  /// Files that had an error but may still have been saved. When the parent snapshot is damaged, restic reports an
+  /// error and stores the file again. In restic 0.14, that error looks the same as a failure to read the file.
   private(set) var doubtful: Set<String> = []
   private(set) var hasVanishedFiles = false
   private let directory: String

@@ -1,9 +1,10 @@
 import Foundation
 
-/// A file that exists while restic may hold an exclusive lock on a repository, and that records the lock's host name.
+/// A file that exists while restic may hold an exclusive lock on a repository. It contains the lock's host name.
 ///
-/// Such a note from an earlier boot proves that the lock's owner is dead, which saves the usual 30-minute wait. Shared
-/// locks get no note: they block no backup, and a note could be copied into a disk image while a backup runs.
+/// A file left from an earlier boot proves that the lock's owner is dead, so the lock can be removed without the usual
+/// 30-minute wait. No file is written for a shared lock: such a lock blocks no backup, and the file could be copied
+/// into a disk image while a backup runs.
 enum ExclusiveLockNote {
   private static let commands: Set = ["prune", "forget", "rebuild-index", "repair", "tag", "check"]
 

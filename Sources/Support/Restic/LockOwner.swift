@@ -2,15 +2,15 @@ import Foundation
 
 /// Runs restic under a host name that is unique to this machine and this boot.
 ///
-/// `restic unlock` removes a lock that was not refreshed for 30 minutes. It also sends SIGHUP to the pid of each lock
-/// with its own host name, and removes the lock if there is no such process (`Lock.Stale` in restic's source). But
-/// cloned machines share a host name, and pids are reused.
+/// `restic unlock` removes a lock that was not refreshed for 30 minutes. If a lock has the local host name, restic also
+/// sends SIGHUP to the lock's pid, and removes the lock if no such process exists (`Lock.Stale` in restic's source).
+/// That is unsafe with the real host name: cloned machines share it, and pids are reused.
 enum LockOwner {
   private static let directory = "/run/warren/restic-owner"
   private static let suffixLength = 18
 
-  /// The shell code that defines the host name. The name ends in a random suffix, which is kept in /run so that no disk
-  /// image can copy it. Every restic holds a shared flock(2) on the suffix's directory.
+  /// Shell code that defines restic's host name. The name ends in a random suffix, stored in /run so that it is never
+  /// part of a disk image. Each running restic holds a shared flock(2) on the directory that stores the suffix.
   private static let setUp = """
     set -eu
     owner=\(directory)
@@ -48,9 +48,9 @@ enum LockOwner {
     return suffix.map { hostName.hasSuffix($0.prefix(suffixLength)) } ?? false
   }
 
-  /// Returns the arguments of `unshare` for `restic unlock`. restic runs in an empty PID namespace, so it can signal no
-  /// process, and treats every lock with its own host name as stale. It is therefore given this machine's host name
-  /// only while no other restic runs.
+  /// Returns the arguments of `unshare` for `restic unlock`. The command runs in an empty PID namespace, where it can
+  /// signal no process. It therefore removes every lock that has its own host name. So while another restic is running
+  /// on this machine, the command gets a random host name instead of the usual one.
   /// - Parameter earlierName: the name that this machine had in an earlier boot.
   static func unlocking(_ restic: [String], as earlierName: String? = nil) -> [String] {
     let script = """

@@ -5,7 +5,7 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
   /// The packs that exist, and fail restic's checks.
   private(set) var corruptPacks: Set<String> = []
   private(set) var missingPacks: Set<String> = []
-  /// The ID prefixes of the packs whose reading fails with a disk error.
+  /// The ID prefixes of the packs that cannot be read because of a disk error.
   private(set) var unreadablePacks: Set<String> = []
   /// The data blobs that a snapshot needs and the index lacks.
   private(set) var unindexedBlobs: Set<String> = []
@@ -36,8 +36,7 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
 
   package var description: String { firstLine ?? "" }
 
-  /// Whether the index and all packs other than `packs` are intact. Any remaining damage is then only data that some
-  /// snapshots lack.
+  /// Whether the index and all packs except `packs` are intact. Some snapshots may still lack data.
   func affectsNoFile(besides packs: Set<String>) -> Bool {
     corruptPacks.isSubset(of: packs) && missingPacks.isEmpty && !hasUnreadableIndex && !hasFailedDownload
   }

@@ -23,7 +23,7 @@ extension Restic {
     }
   }
 
-  /// Some files could not be read. The others were saved in a snapshot that restores skip.
+  /// Thrown when some files could not be read. The rest are in a snapshot tagged as incomplete, which restores skip.
   package struct Incomplete: Error {
     package var message: String
   }
@@ -109,7 +109,7 @@ extension Restic {
     struct Entry: Decodable { var path: String }
     if items.isEmpty { return [] }
     let real = URL(filePath: directory).resolvingSymlinksInPath().path
-    // Skip "/": an error with that path refers to the root of the parent snapshot.
+    // Ignore errors about "/". They concern the root of the parent snapshot, not a file of this backup.
     let state = Collected((lines: LineSplitter(), rest: items.subtracting(["/"])))
     try await run(["ls", "--json", "--no-lock", snapshot]) { piece in
       state.value.withLock { state in
@@ -129,8 +129,8 @@ extension Restic {
     return try await confirm(upload(files.write(bytes, as: name), as: snapshot, parent: .ignored))
   }
 
-  /// - Parameter name: an entry of the working directory. Backing up `.` instead would lose the directory's owner and
-  ///   attributes.
+  /// - Parameter name: the file or directory to save, inside restic's working directory. Backing up `.` from within the
+  ///   directory would lose that directory's owner and attributes.
   func backupArguments(_ name: String, as snapshot: BackupSnapshot) -> [String] {
     let staging = ".warren-restore-" + String(repeating: "?", count: VolumeID.randomLength)
     let options = ["--host=\(snapshot.name)", "--time=\(snapshot.time.resticText)", "--exclude=\(staging)"]
@@ -141,7 +141,7 @@ extension Restic {
   /// that this backup added to the index, and later backups would trust those index entries.
   private func discardUnlockedBackup(_ id: String?) async -> WarrenError {
     let problem = "the backup's lock on \(repository) was removed, so a prune may have deleted its data"
-    // Newer versions call "rebuild-index" "repair index", but still accept the old name.
+    // Newer versions of restic renamed this command to "repair index", but still accept "rebuild-index".
     let repairs = (id.map { [["forget", $0]] } ?? []) + [["rebuild-index"]]
     do {
       for command in repairs { try await run(command) }
@@ -152,7 +152,7 @@ extension Restic {
     return WarrenError(.conflict, "\(problem); it was discarded; compare the clocks of the machines, and back up again")
   }
 
-  /// - Returns: the latest status.
+  /// - Returns: the latest progress report from restic.
   private static func read(_ piece: [UInt8], into reading: Collected<Reading>) -> Line? {
     let decoder = JSONDecoder()
     decoder.keyDecodingStrategy = .convertFromSnakeCase

@@ -3,7 +3,7 @@ import ClusterModel
 
 /// Methods that find damage. An error about damage has a `RepositoryDamage` as its cause.
 extension Restic {
-  /// One of the groups into which restic divides the packs by their ids.
+  /// A fraction of the packs, chosen by pack id, for `restic check --read-data-subset=NUMBER/PARTS`.
   package struct Subset: Equatable, Sendable {
     package static let all = Subset(1, of: 1)
     package static let mostParts = 256
@@ -17,11 +17,11 @@ extension Restic {
     }
   }
 
-  /// The most snapshot ids on one command line.
+  /// The maximum number of snapshot ids on one command line.
   static let mostArguments = 1000
 
-  /// Checks the repository's structure. Damage that a repair has marked is not an error.
-  /// - Parameter subset: the packs whose data is read and verified too.
+  /// Checks the repository's structure. Ignores damage in snapshots that a repair has already marked as damaged.
+  /// - Parameter subset: the packs whose contents are also read and verified.
   package func check(reading subset: Subset?) async throws {
     guard let first = try await findDamage(reading: subset, locking: false), try await !isMarked(first.damage),
       let confirmed = try await findDamage(reading: subset), try await !isMarked(confirmed.damage)
@@ -43,7 +43,7 @@ extension Restic {
     }
   }
 
-  /// Checks that every pack in the index exists. This matters because a backup does not upload data that is indexed.
+  /// Checks that every pack in the index exists. A backup skips indexed data, so it would not replace a missing pack.
   package func requireIndexedPacks() async throws {
     let arguments = ["check", "--no-lock", "--with-cache"]
     var exit = try await runUnlocked(arguments, timeout: Self.longTimeout)
@@ -63,7 +63,7 @@ extension Restic {
     return ids.filter(damaged.contains)
   }
 
-  /// The snapshots that have a file with a blob in one of the packs.
+  /// Returns the snapshots among `ids` whose files have data in any of `packs`.
   func snapshots(among ids: [String], using packs: [String]) async throws -> Set<String> {
     struct Match: Decodable { var snapshot: String }
     if packs.isEmpty { return [] }

@@ -1,13 +1,12 @@
 package import ClusterModel
 
 extension Restic {
-  /// The snapshots of a repository.
   package struct Listing: Sendable {
     /// Warren's snapshots, oldest first.
     package var snapshots: [BackupSnapshot]
     /// The ids of the snapshots whose metadata file cannot be read. Nothing else is known about them.
     package var unreadable: [String] = []
-    /// The IDs of all readable snapshots, even those of other programs, except the snapshots that hold damage marks.
+    /// The IDs of all readable snapshots, including those of other programs, but not those that store damage marks.
     var readable: [String] = []
     var marks = DamageMarks()
 
@@ -23,7 +22,7 @@ extension Restic {
   package func listing() async throws -> Listing {
     var (listed, hasWarned) = try await listedSnapshots()
     var unreadable: [String] = []
-    // restic only warns of a snapshot that it cannot read, leaves it out, and exits with 0.
+    // If restic cannot read a snapshot, it prints a warning, omits the snapshot, and still exits with 0.
     if hasWarned {
       let files = try await ids(of: "snapshots")
       listed = try await listedSnapshots().listed

@@ -2,10 +2,10 @@ import ChildProcess
 import ClusterModel
 import Foundation
 
-/// Restores a snapshot whose blobs are partly missing from the index. restic alone would restore none of its files.
+/// Restores what is left of a snapshot that has lost blobs. Plain `restic restore` would restore no file at all.
 extension Restic {
   /// - Parameter lost: the plaintext length of each lost blob, by its id.
-  /// - Returns: the exit of the restore, and the paths of the files that it has left out.
+  /// - Returns: restic's exit status and messages, and the paths of the files that were not restored.
   func restore(
     _ id: String, into directory: String, without lost: [String: UInt32]
   ) async throws -> (exit: Exit, leftOut: Set<String>) {
@@ -15,9 +15,10 @@ extension Restic {
     return (try await restore(id, into: directory, excluding: patterns), paths)
   }
 
-  /// Copies the snapshot into a private repository that has a placeholder for each lost blob. `restic copy` skips those
-  /// blobs, and a restore from the copy fails only on them, so each file keeps its other parts.
-  /// - Returns: nil if the snapshot cannot be copied, as when it has also lost a directory.
+  /// Copies the snapshot into a temporary repository, and restores from there. That repository starts with a
+  /// placeholder for each lost blob, so `restic copy` does not try to read the lost blobs. The restore then fails only
+  /// on the placeholders, and recovers the rest of each file.
+  /// - Returns: nil if the snapshot cannot be copied, for example because a directory listing is lost too.
   private func restoreFromPrivateCopy(
     _ id: String, into directory: String, without lost: [String: UInt32]
   ) async throws -> Exit? {

@@ -59,15 +59,15 @@ extension Restic {
     return repository.hasPrefix("/") && device(of: repository).map { $0 == device(of: path) } == true
   }
 
-  /// Opens or creates both repositories of a destination, and adds the nodes' key to the volumes' repository.
-  /// Safe to repeat after an interruption.
-  /// - Parameter creating: false makes a missing repository an error.
-  /// - Returns: the nodes' password.
+  /// Opens or creates a destination's two repositories, `cluster` and `volumes`. Adds a key to `volumes` with a
+  /// separate password for the nodes. Safe to repeat after an interruption.
+  /// - Parameter creating: whether to create a missing repository. If false, a missing repository is an error.
+  /// - Returns: the password for the nodes.
   package static func prepare(_ owner: BackupAccess, creating: Bool) async throws -> String {
     try await requireSupportedVersion()
     let cluster = Restic(owner, .cluster)
     let volumes = Restic(owner, .volumes)
-    // The volumes' repository is opened first, so that a wrong password fails before the other one is created.
+    // Open `volumes` first, so that a wrong password is detected before the `cluster` repository is created.
     let isNew = try await volumes.open(creating: creating)
     _ = try await cluster.open(creating: creating)
     var node = owner
@@ -96,15 +96,15 @@ extension Restic {
     }
   }
 
-  /// Derives the nodes' password from the master key, so it reveals nothing about the owner's password. The password
-  /// must be stable, because restic tries at most 20 keys.
+  /// Returns the password for the nodes. It is derived from the master key, so it reveals nothing about the owner's
+  /// password. It must not change: each new password adds a key to the repository, and restic tries at most 20 keys.
   package func derivedPassword() async throws -> String {
     let key = try await masterKey()
     let code = HMAC<SHA256>.authenticationCode(for: Data("warren nodes".utf8), using: SymmetricKey(data: key.encrypt))
     return Data(code).base64EncodedString()
   }
 
-  /// Skips lines before the JSON, such as the progress that 0.19.0 prints.
+  /// Decodes restic's JSON output. Skips any lines before it, such as the progress that restic 0.19.0 prints.
   func decode<Value: Decodable>(_ output: [UInt8]) throws -> Value {
     let decoder = JSONDecoder()
     var rest = Data(output)

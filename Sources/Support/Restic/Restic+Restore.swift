@@ -4,7 +4,7 @@ import Foundation
 /// Restores take no lock, because they must work from a repository that is full, read-only or locked by a lost machine.
 /// If a prune removes data meanwhile, the command fails.
 extension Restic {
-  /// Whether restic restores the holes of sparse files, as it does from 0.15 on. Otherwise it fills them.
+  /// Whether restic can restore sparse files (0.15 and later). Older versions fill the holes with zeros.
   package func restoresHoles() async throws -> Bool {
     let help = try await output(of: ["help", "restore"], timeout: Self.shortTimeout)
     return String(decoding: help, as: UTF8.self).contains("--sparse")
@@ -21,8 +21,8 @@ extension Restic {
     var leftOut: Set<String> = []
     if exit.messages.damage.concernsIndex || !exit.messages.hasFinishedRestore {
       let marks = try await listing().marks
-      // Accept data loss only if a repair has marked the snapshot as damaged. Otherwise a repair may still recover the
-      // missing index entries.
+      // Accept the loss only if a repair has marked this snapshot as damaged. If none has, a repair may still recover
+      // the missing index entries.
       if marks.time(of: snapshot.id) == nil { throw error }
       if !exit.messages.hasFinishedRestore {
         (exit, leftOut) = try await restore(snapshot.id, into: directory, without: lostBlobs(knownFrom: marks))
@@ -42,7 +42,7 @@ extension Restic {
     return unrestored.map { String($0.trimmingPrefix("\(top)/")) }.sorted()
   }
 
-  /// - Returns: restic's exit, if it succeeded or reported only damage. Other failures are thrown.
+  /// - Returns: restic's status and messages, if it succeeded or reported only damage. Other failures are thrown.
   func restore(_ id: String, into directory: String, excluding patterns: [String] = []) async throws -> Exit {
     let options = (try await restoresHoles() ? ["--sparse"] : []) + patterns.map { "--exclude=\($0)" }
     let arguments = ["restore", "--no-lock", "--verify", "--target", directory] + options + ["--", id]

@@ -18,7 +18,8 @@ extension Restic {
     return String(decoding: name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
   }
 
-  /// The version of the installed restic if it is too old. Nil also if restic is missing, or prints no version.
+  /// Returns the installed restic's version if it is older than `oldest`. Otherwise nil, also if restic is missing or
+  /// prints no version.
   package static func outdatedVersion(needing oldest: String = oldestVersion) async -> String? {
     guard let program = SearchPath().find("restic") else { return nil }
     let exit = try? await ChildCommand(program, ["version"]).text(timeout: shortTimeout, limit: 4096)

@@ -5,13 +5,13 @@ import Synchronization
 
 /// Runs restic 0.14 or later on one repository. Every error is a `WarrenError`, or a cancellation.
 package struct Restic: Sendable {
-  /// A destination has two repositories, so that workers cannot read the cluster's keys and secrets.
+  /// One of a backup destination's two repositories. They are separate so that workers cannot read the cluster's keys
+  /// and secrets.
   package enum Part: String, Sendable, CaseIterable {
     case cluster, volumes
   }
 
   struct Exit: Sendable {
-    /// The exit status; nil if a signal ended restic.
     var status: Int32?
     var messages: ResticMessages
   }
@@ -29,7 +29,7 @@ package struct Restic: Sendable {
   package let repository: String
   /// The name of the destination, for advice in errors.
   package var destination: String?
-  /// The destination's ID, under which notes about the repository are kept in the cache directory.
+  /// The destination's ID, which names the files about this repository in the cache directory.
   package var destinationID: BackupDestination.ID?
   /// The local repository that `restic copy` writes to, which has the same password as this one.
   var copyTarget: String?
@@ -49,7 +49,7 @@ package struct Restic: Sendable {
     repository = access.repository + (access.repository.hasSuffix("/") ? "" : "/") + part.rawValue
   }
 
-  /// The same repository without the cache, which may hold an intact copy of a damaged file and so hide the damage.
+  /// A copy that bypasses restic's cache. The cache may hold an intact copy of a damaged file, and so hide the damage.
   var uncached: Restic {
     var restic = self
     restic.readsCache = false
@@ -64,7 +64,6 @@ package struct Restic: Sendable {
     if exit.status != 0 { throw exit.messages.error(status: exit.status, of: self) }
   }
 
-  /// The whole standard output of a command.
   package func output(of arguments: [String], timeout: Duration = longTimeout) async throws -> [UInt8] {
     try await outputAndMessages(of: arguments, timeout: timeout).output
   }
@@ -131,8 +130,8 @@ package struct Restic: Sendable {
     command.environment = environment
     command.directory = directory
     command.input = input.map { .stream($0) }
-    // Background priority also ends restic when the daemon ends. Otherwise restic could still be reading a copy of a
-    // volume while the next daemon changes that copy.
+    // `.background` also ends restic when the daemon exits. A leftover restic could be reading a copy of a volume while
+    // the restarted daemon changes that copy.
     command.priority = .background
     // restic 0.14 removes its lock only after SIGINT.
     command.needsCleanup = true
@@ -196,7 +195,6 @@ package struct Restic: Sendable {
     return options + ["-o", "sftp.command=\(ssh.joined(separator: " ")) \(host) -s sftp"]
   }
 
-  /// Returns the options that ssh and sftp have in common.
   func sshOptions(writing write: FileWriter) throws -> [String] {
     var options = ["BatchMode=yes", "StrictHostKeyChecking=yes", "ConnectTimeout=15", "ServerAliveInterval=15"]
       .flatMap { ["-o", $0] }

@@ -16,7 +16,7 @@ struct ResticMessages {
   private(set) var backupErrors: BackupErrors
   /// The paths in the snapshot that a restore has failed on.
   private(set) var unrestoredFiles: Set<String> = []
-  /// Whether another program removed restic's lock. restic notices on a refresh or release, but still exits with 0.
+  /// Whether another program removed restic's lock. restic reports this, but still exits with 0.
   private(set) var hasLostLock = false
   private(set) var damage = RepositoryDamage()
   private let repository: String
@@ -33,7 +33,7 @@ struct ResticMessages {
 
   var isEmpty: Bool { lines.isEmpty }
 
-  /// Whether a failed restore still processed the whole snapshot.
+  /// Whether a restore reached the end of the snapshot despite errors.
   var hasFinishedRestore: Bool { lines.contains { $0.text.wholeMatch(of: /fatal: there were \d+ errors/) != nil } }
 
   mutating func add(_ printed: String) {
@@ -60,7 +60,7 @@ struct ResticMessages {
     }
   }
 
-  /// Splits a restore's error about one file. Go puts the root cause last, and a file's name may contain ": " too.
+  /// Parses `ignoring error for FILE: ...: CAUSE`. Go puts the root cause last. The file name may also contain ": ".
   private static func fileError(in line: Substring) -> (file: Substring, cause: Substring)? {
     guard let match = line.wholeMatch(of: /ignoring error for (.*): (.*)/) else { return nil }
     let start = /: (decrypting|decompressing|StreamPack|ReadFull|UtimesNano|[Ll]?[Cc]h(own|mod)|[Ll]ink|open|xattr)\b/
@@ -68,7 +68,7 @@ struct ResticMessages {
     return (match.1[..<end], match.2)
   }
 
-  /// Removes the repository's location, quoted names and absolute paths, so that words in them match no error pattern.
+  /// Strips the repository's location, quoted names and absolute paths, so that their words cannot match error phrases.
   private func withoutNames(_ line: Substring) -> String {
     line.replacing(repository, with: "/").replacing(#/"(?:[^"\\]|\\.)*"| /\S*/#, with: "").lowercased()
   }
@@ -157,7 +157,7 @@ struct ResticMessages {
 }
 
 extension Restic {
-  /// Returns the error for this damage. If `destination` is not set, the caller has to add the advice.
+  /// Returns the error for this damage. It suggests a repair only if `destination` is set; otherwise the caller must.
   func damaged(_ damage: RepositoryDamage) -> WarrenError {
     let advice = destination.map { "; run 'warren backup repair \($0)'" } ?? ""
     return WarrenError(.dataLoss, "\(repository) is damaged\(advice)", cause: damage)

@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// A snapshot describes itself in restic's tags, so a repository can be listed and restored without the cluster.
+/// A snapshot's metadata is stored in restic's tags, so a repository can be listed and restored without the cluster.
 extension BackupSnapshot {
   /// An element of `restic snapshots --json`.
   struct Listed: Decodable {

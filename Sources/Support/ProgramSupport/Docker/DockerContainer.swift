@@ -43,7 +43,7 @@ package struct DockerContainer: Sendable {
   package var isPaused: Bool
   package var health: Health
   package var startedAt: String
-  /// `docker run --rm`: stopping the container deletes it, with its anonymous volumes.
+  /// Whether the container was started with `--rm`, so that stopping it deletes it and its anonymous volumes.
   package var isRemovedOnStop: Bool
   /// The ID or name of the container whose network namespace this one shares.
   package var networkOwner: String?
@@ -51,7 +51,7 @@ package struct DockerContainer: Sendable {
   package var links: [String]
   /// The restart policy, in the form that `docker update --restart` takes.
   package var restartPolicy: String
-  /// Nil if the container was read from `docker inspect`, because only the daemon's files record this.
+  /// Whether a user stopped the container. Nil if read from `docker inspect`, which does not report this.
   package var wasStoppedManually: Bool?
 
   /// The Compose project. Nil for a `docker run` container, even one whose image has Compose's labels.
@@ -83,10 +83,10 @@ package struct DockerContainer: Sendable {
     labels["com.docker.compose.\(label)", default: ""].split(separator: ",").map(String.init)
   }
 
-  /// Makes a path from a Compose label absolute. Compose 1 records paths as typed, but not the working directory. The
-  /// first Compose file is in the project's directory, so the working directory is derived from that directory and the
-  /// file's relative path. If the two are inconsistent, as with `--project-directory`, the working directory is assumed
-  /// to be the project's directory.
+  /// Makes a path from a Compose label absolute. Compose 1 records paths as the user typed them, but not the user's
+  /// working directory. That directory is inferred from the relative path of the first Compose file, which is normally
+  /// in the project directory. If the path does not match the project directory, as with `--project-directory`, the
+  /// project directory is used instead.
   private func resolve(_ path: String) -> String? {
     if path.hasPrefix("/") { return path }
     guard let project = projectDirectory, project.hasPrefix("/") else { return nil }
@@ -101,7 +101,8 @@ package struct DockerContainer: Sendable {
     return "/" + result.joined(separator: "/")
   }
 
-  /// Whether Docker starts the container at boot. `always` and `on-failure` do so even after `docker stop`.
+  /// Whether Docker starts the container at boot. With the restart policy `always` or `on-failure`, it does so even
+  /// after `docker stop`.
   package var startsAtBoot: Bool {
     if restartPolicy == "unless-stopped" { return !(wasStoppedManually ?? !isRunning) }
     return restartPolicy != "no"
@@ -156,7 +157,7 @@ package struct DockerContainer: Sendable {
   private static func health(of document: Document) -> Health {
     let state = document.State
     guard state.Running else { return .unknown }
-    // A crash-looping container is often seen running. Docker counts a start as successful after ten seconds.
+    // A crash loop often shows as running, so check the uptime. Docker deems a start successful after ten seconds.
     let age = (try? Date("\(state.StartedAt.prefix(19))Z", strategy: .iso8601)).map { -$0.timeIntervalSinceNow }
     let hasJustCrashed = document.RestartCount ?? 0 >= 3 && age ?? .infinity < 10
     let checked = Health(rawValue: state.Health?.Status ?? "") ?? .unknown

@@ -2,15 +2,15 @@ import ClusterModel
 import FoundationEssentials
 import Glibc
 
-/// Finds Docker on this machine without connecting to it. A connection would make systemd start a stopped daemon, and
-/// with it the containers.
+/// Finds Docker on this machine without connecting to it. A connection would make systemd start a stopped Docker
+/// daemon, which would then start its containers.
 package struct DockerInstallation: Sendable {
   /// The Docker daemon's socket; nil unless that daemon is running.
   package let socket: String?
   /// Docker's data directory, which `docker info` calls `DockerRootDir`.
   package let root: String
 
-  /// Returns each installation with a running daemon or a data directory: Debian's, the snap or a rootless one.
+  /// Returns the Docker installations (Debian's, the snap, rootless) that have a running daemon or a data directory.
   package static func all() -> [DockerInstallation] {
     let environment = ProcessInfo.processInfo.environment
     let snap = "/var/snap/docker"
@@ -33,8 +33,8 @@ package struct DockerInstallation: Sendable {
   /// Whether this user can read the daemon's files. Usually only root can.
   package var isReadable: Bool { access(root, R_OK | X_OK) == 0 }
 
-  /// All containers in the daemon's files. While the daemon is stopped, a container's `isRunning` is unreliable: it may
-  /// be stale after a power cut, or be correct because of `live-restore`.
+  /// All containers that Docker's files record. While the daemon is stopped, `isRunning` is unreliable: a container
+  /// marked as running may have died in a power cut, or may still run because of `live-restore`.
   package var storedContainers: [DockerContainer] { containers { _ in true } }
 
   /// The running containers; empty if the daemon is stopped. Stopped containers are skipped without being decoded,
@@ -59,7 +59,7 @@ package struct DockerInstallation: Sendable {
       .filter { access($0.mountpoint, F_OK) == 0 }
   }
 
-  /// Lists a subdirectory of the root, also below the extra level that `userns-remap` adds, such as `200000.200000`.
+  /// Lists `ROOT/section`, and also `ROOT/UID.GID/section`, which Docker uses with `userns-remap`.
   private func entries(of section: String) -> [(name: String, path: String)] {
     let remapped = Self.names(in: root).filter { $0.wholeMatch(of: /\d+\.\d+/) != nil }.map { "\(root)/\($0)" }
     return ([root] + remapped).flatMap { root in

@@ -8,7 +8,7 @@ package struct DockerVolume: Decodable, Sendable {
 
   package var name: String
   package var driver = "local"
-  /// The data's directory. A volume with options keeps its data at its `device` option instead.
+  /// The directory that holds the data. For a volume with options, the `device` option names that place instead.
   package var mountpoint: String
   package var labels: [String: String]?
   package var options: [String: String]?
@@ -18,7 +18,8 @@ package struct DockerVolume: Decodable, Sendable {
     self.mountpoint = mountpoint
   }
 
-  /// Whether the volume may hold data. Also true if this user cannot read the directory.
+  /// Whether the volume may hold data: its driver is not `local`, or it has no options and its directory is non-empty
+  /// or unreadable.
   package var mayHaveData: Bool {
     if driver != "local" { return true }
     return options?.isEmpty != false

@@ -2,9 +2,9 @@ import ClusterModel
 import Foundation
 import Synchronization
 
-/// Edits a repository on S3 only through restic, so that a repair works with every bucket that backups work with.
+/// Edits an S3 repository using only restic commands, so that any bucket that supports backups also supports repairs.
 struct BucketEditor: RepositoryEditor {
-  /// The first version whose `repair packs` also salvages a pack that is cut short.
+  /// The first restic version in which `repair packs` can salvage a truncated pack.
   private static let oldestVersion = "0.17"
 
   let restic: Restic
@@ -33,8 +33,8 @@ struct BucketEditor: RepositoryEditor {
     return true
   }
 
-  /// Runs `restic repair packs`, which deletes the packs even if it failed to download them. So a local copy of each
-  /// pack is kept until the index lists all its intact blobs again.
+  /// Runs `restic repair packs`. That command deletes a pack even if its download failed, so this method keeps a local
+  /// copy of each pack until the pack's intact blobs are in the index again.
   func salvage(_ packs: [DamagedPack]) async throws -> [String: Set<String>] {
     if packs.isEmpty { return [:] }
     let directory = "\(restic.cacheDirectory ?? NSTemporaryDirectory())/damaged-packs-\(UUID())"

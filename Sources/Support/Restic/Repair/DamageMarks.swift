@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// Records the damage that a repair could not heal. The marks are tags of a small separate snapshot, so they outlive
-/// the cluster, and no damaged snapshot has to be rewritten.
+/// Records which snapshots are still damaged after a repair. Each mark is a tag on a small, separate snapshot. So the
+/// marks survive the loss of the cluster, and the damaged snapshots need not be rewritten.
 struct DamageMarks: Sendable {
   private static let recordTag = "warren=damage"
-  /// The length of an ID prefix: long enough to be unique, and short enough for thousands of tags on one command line.
+  /// The length of the snapshot ID prefix in a tag. It is unique, yet thousands of tags fit on one command line.
   private static let idLength = 16
 
   /// The ids of the snapshots that hold the marks.

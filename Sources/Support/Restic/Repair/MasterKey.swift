@@ -28,7 +28,7 @@ struct MasterKey: Decodable, Sendable {
     return nonce + ciphertext + (try tag(of: ciphertext[...], nonce: nonce))
   }
 
-  /// Whether every byte of a sealed value is as it was written.
+  /// Whether the value's Poly1305-AES tag is valid, which means that the value is undamaged.
   func authenticates(_ sealed: ArraySlice<UInt8>) throws -> Bool {
     guard sealed.count >= Self.overheadBytes else { return false }
     let ciphertext = sealed.dropFirst(Self.blockBytes).dropLast(Self.blockBytes)
@@ -37,7 +37,7 @@ struct MasterKey: Decodable, Sendable {
   }
 
   private func tag(of ciphertext: ArraySlice<UInt8>, nonce: [UInt8]) throws -> [UInt8] {
-    // The first block of the key stream is the encrypted nonce.
+    // Poly1305-AES needs the nonce encrypted with AES. Encrypting a block of zeros in CTR mode yields exactly that.
     let s = try Self.counterMode([UInt8](repeating: 0, count: Self.blockBytes), key: mac.k, nonce: nonce)
     return Poly1305.tag(of: ciphertext, r: Array(mac.r), s: s)
   }

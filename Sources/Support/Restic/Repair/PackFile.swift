@@ -13,7 +13,7 @@ struct Blob: Decodable, Sendable {
     case uncompressedLength = "uncompressed_length"
   }
 
-  /// The size of a placeholder: one sealed byte. No real compressed blob is that short.
+  /// The size of a placeholder blob: one byte plus the encryption overhead. Real compressed blobs are always longer.
   static let placeholderBytes = MasterKey.overheadBytes + 1
 
   var id: String
@@ -55,8 +55,8 @@ struct PackFile: Sendable {
     id = Self.id(of: bytes)
   }
 
-  /// Creates packs that list data blobs, but whose contents fail authentication. Such packs belong only in a private
-  /// repository, because a backup would trust them and not upload those blobs.
+  /// Creates packs that list the given data blobs but hold invalid contents. Write them only to a private repository: a
+  /// backup would assume that the listed blobs are stored, and would not upload them.
   /// - Parameter lengths: the plaintext length of each blob, by its id.
   static func placeholders(for lengths: [String: UInt32], key: MasterKey) throws -> [PackFile] {
     let zeros = [UInt8](repeating: 0, count: Blob.placeholderBytes)[...]
@@ -66,7 +66,7 @@ struct PackFile: Sendable {
     }
   }
 
-  /// The name of a repository's file is the SHA-256 of its contents.
+  /// Returns the SHA-256 of `bytes`, which restic uses as the name of a file with those contents.
   static func id(of bytes: [UInt8]) -> String { SHA256.hash(data: bytes).map { String(format: "%02x", $0) }.joined() }
 
   private static func littleEndian(_ number: UInt32) -> [UInt8] {

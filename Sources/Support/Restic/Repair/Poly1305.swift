@@ -28,7 +28,7 @@ enum Poly1305 {
         let d3 = top * r1 + (d2 >> 64)
         low = d0.lowHalf | (d1 << 64)
         top = d2 & 3
-        // 2^130 is 5 modulo the prime.
+        // Reduce modulo the prime 2^130 - 5: the bits from 2^130 upward are multiplied by 5 and added back.
         add(((d2.lowHalf >> 2) | (d3 << 62)) * 5)
       }
     }

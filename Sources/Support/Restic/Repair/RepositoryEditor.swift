@@ -27,14 +27,14 @@ protocol RepositoryEditor: Sendable {
   func readPack(_ id: String) async throws -> [UInt8]
   /// Whether two separate reads both find the file damaged.
   func isCorrupt(_ kind: RepositoryFileKind, _ id: String) async throws -> Bool
-  /// Stores the intact blobs of the packs in new ones.
-  /// - Returns: the ids of the blobs that are not yet in the index, keyed by the id of their new pack.
+  /// Copies the intact blobs of the damaged packs into new packs.
+  /// - Returns: for each new pack's id, the ids of its blobs that are not yet in the index.
   func salvage(_ packs: [DamagedPack]) async throws -> [String: Set<String>]
   func delete(_ kind: RepositoryFileKind, _ id: String) async throws
 }
 
 extension RepositoryEditor {
-  /// Reads a pack again, and throws if it differs from what was examined.
+  /// Reads a pack again, and throws if its contents have changed since `pack.digest` was computed.
   func contents(of pack: DamagedPack, in restic: Restic) async throws -> [UInt8] {
     let contents = try await readPack(pack.id)
     guard PackFile.id(of: contents) == pack.digest else { throw restic.unstable("pack \(pack.id.prefix(8))") }

@@ -19,7 +19,7 @@ struct RepositoryFiles: RepositoryEditor {
 
   func tryOut() async throws { _ = try await read("config") }
 
-  /// Detects an append-only REST server, which refuses every deletion, even of a pack that does not exist.
+  /// Throws if the REST server is append-only. Such a server refuses to delete even a pack that does not exist.
   func requireDeletion(of packs: [String]) async throws {
     guard restic.repository.hasPrefix("rest:") else { return }
     let scratch = PrivateDirectory(for: "restic")
@@ -108,7 +108,8 @@ struct RepositoryFiles: RepositoryEditor {
     return exit.succeeded ? nil : exit.errors.trimmingCharacters(in: .whitespacesAndNewlines).clipped(toBytes: 200)
   }
 
-  /// Returns a command for the transfer. In a child process, a hanging network mount blocks no thread of the daemon.
+  /// Returns a command that does the transfer. A child process is used so that a hung network mount blocks no thread of
+  /// the daemon.
   private func localCommand(_ transfer: Transfer, on name: String) -> ChildCommand {
     let path = "\(restic.repository)/\(name)"
     switch transfer {

@@ -6,7 +6,7 @@ import Foundation
 /// 1. `init` reads all data, and changes nothing.
 /// 2. `dropDamage` takes the unreadable blobs out of the index. A damaged pack is deleted only after its other blobs
 ///    are in a new pack that has been read back and is in the index.
-/// 3. The caller backs up the live data, which uploads again any dropped blob that the live data still contains.
+/// 3. The caller backs up the live data. That backup uploads each dropped blob that the live data still contains.
 /// 4. `markRemainingDamage` marks the snapshots that stay damaged. No snapshot that can be read is removed.
 package struct RepositoryRepair: Sendable {
   private let restic: Restic
@@ -17,11 +17,12 @@ package struct RepositoryRepair: Sendable {
   /// Whether the readable blobs of every damaged pack have been saved, so that the index may be rebuilt.
   private var hasSalvaged = false
   package let listing: Restic.Listing
-  /// If set, unreadable snapshot files and their data are kept. The text gives the user the reason, with advice.
+  /// Why unreadable snapshot files and their data must be kept, as advice for the user. If nil, the files are deleted.
   package var reasonToKeepSnapshotFiles: String?
 
   /// Examines the repository, and returns nil if restic finds no damage.
-  /// - Parameter record: called with damage that is not marked yet, before anything else can fail.
+  /// - Parameter record: receives the finding if no earlier repair has marked this damage. It is called first, so that
+  ///   the finding is recorded even if a later step fails.
   package init?(_ repository: Restic, record: (WarrenError) async throws -> Void) async throws {
     let restic = repository.uncached
     guard let (finding, damage) = try await restic.findDamage(reading: .all) else { return nil }
@@ -42,9 +43,9 @@ package struct RepositoryRepair: Sendable {
     editor = restic.editor
   }
 
-  /// Performs the part of a repair that loses nothing, and so needs no confirmation: removes the placeholders of Warren
-  /// 0.5.0, and the marks of snapshots that later backups have healed.
-  /// - Returns: the listing afterwards.
+  /// Does the lossless part of a repair, which needs no confirmation. Removes the placeholder packs that Warren 0.5.0
+  /// wrote, and unmarks damaged snapshots whose missing data a later backup has uploaded.
+  /// - Returns: the updated listing.
   package static func tidy(_ restic: Restic) async throws -> Restic.Listing {
     var repair = RepositoryRepair(restic.uncached, listing: try await restic.listing())
     let listing = repair.listing
@@ -65,7 +66,7 @@ package struct RepositoryRepair: Sendable {
     return try await restic.listing()
   }
 
-  /// A text for the user that lists the unreadable snapshot files that are kept, and says why.
+  /// Tells the user which unreadable snapshot files are kept, and why.
   package var keptSnapshotFiles: String? {
     guard let reason = reasonToKeepSnapshotFiles, !corruptSnapshotFiles.isEmpty else { return nil }
     let names = corruptSnapshotFiles.prefix(5).map { "snapshots/\($0)" }.joined(separator: ", ")
@@ -125,8 +126,8 @@ package struct RepositoryRepair: Sendable {
   private var presentPacks: [DamagedPack] { packs.filter { $0.digest != nil } }
 
   private mutating func replaceDamagedPacks() async throws {
-    // Record the lost blobs and salvage the intact ones first, because rebuilding the index drops all blobs of a
-    // missing or truncated pack.
+    // Record the lost blobs and copy the intact blobs before rebuilding the index. The rebuild drops the index entries
+    // of every blob in a missing or truncated pack.
     let lost = Dictionary(packs.flatMap(\.lost).map { ($0.id, $0.plaintextLength) }) { first, _ in first }
     if !lost.isEmpty { try await restic.saveMarks(damaged: [], lostLengths: lost) }
     let salvaged = try await editor.salvage(presentPacks)

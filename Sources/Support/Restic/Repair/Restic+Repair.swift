@@ -2,7 +2,6 @@ import ChildProcess
 import ClusterModel
 import Foundation
 
-/// The commands that `RepositoryRepair` is made of.
 extension Restic {
   private struct IndexFile: Decodable {
     struct Pack: Decodable {
@@ -23,7 +22,7 @@ extension Restic {
 
   /// Adds unlisted packs to the index, and removes the entries of packs that no longer exist.
   func rebuildIndex() async throws {
-    // Newer versions call it "repair index", and still accept this name.
+    // Newer versions of restic renamed this command to "repair index", but still accept "rebuild-index".
     try await run(["rebuild-index"])
   }
 
@@ -32,10 +31,10 @@ extension Restic {
     packs.isEmpty ? [:] : try await index { packs.contains($0.id) }
   }
 
-  /// Returns the placeholder packs that a repair by Warren 0.5.0 has left, with their blobs. A backup would wrongly
-  /// assume that those blobs are stored.
+  /// Returns the placeholder packs left by repairs in Warren 0.5.0, with the blobs that they list. These packs hold no
+  /// real data, but a backup would assume that the listed blobs are stored.
   ///
-  /// The search reads every index file. Later versions write no placeholders, so an empty result is cached in a file.
+  /// The search reads every index file. An empty result is cached on disk, since newer versions add no such packs.
   func placeholderPacks(_ marks: DamageMarks) async throws -> [String: [Blob]] {
     let note = cacheDirectory.flatMap { cache in
       destinationID.map { URL(filePath: "\(cache)/no-placeholders/\($0)-\(part.rawValue)") }
@@ -69,8 +68,8 @@ extension Restic {
     if exit.status != 0 { throw exit.messages.error(status: exit.status, of: self) }
   }
 
-  /// The data blobs that snapshots need and the index lacks, with the lengths that `saveMarks` has stored. An unknown
-  /// length is given as 1, as when another program dropped the blob, or the stored lengths are damaged.
+  /// Returns the length of each data blob that a snapshot needs but the index lacks. The lengths are those that
+  /// `saveMarks` stored. An unknown length is 1: another program dropped the blob, or the stored lengths are damaged.
   func lostBlobs(knownFrom marks: DamageMarks) async throws -> [String: UInt32] {
     var lengths: [String: UInt32] = [:]
     for record in marks.records {
