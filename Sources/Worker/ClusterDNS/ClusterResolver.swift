@@ -13,9 +13,10 @@ package enum ClusterResolver {
   /// The subcommand that starts the resolver. `main` checks for it before any other setup, to keep the process small.
   package static let argument = "names"
   package static let domain = "warren.internal"
-  /// The resolver's address in each container: 127.0.0.11, as in Docker, because users' configurations hard-code it.
+  /// The resolver's address in each container. It is Docker's 127.0.0.11, which users hard-code in configuration files.
   package static let address = IPv4Address(rawValue: 0x7f00_000b)
-  /// The resolver's port, above the ephemeral ones. Port 53 is redirected here, so the container can still bind 53.
+  /// The resolver's port, above the ephemeral range. Queries to port 53 are redirected here, which leaves 53 free for
+  /// the container's own programs.
   package static let port: UInt16 = 61053
 
   private static let nobody: UInt32 = 65534

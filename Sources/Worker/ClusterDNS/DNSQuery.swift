@@ -21,12 +21,11 @@ struct DNSQuery {
     static let locatingHost: Set<UInt16> = [address, any, 5, 15, 28, 64, 65]
   }
 
-  /// The largest UDP reply, which fits every IPv6 path without fragments: https://www.dnsflagday.net/2020/
+  /// The largest UDP reply. This size needs no fragmentation on any IPv6 path: https://www.dnsflagday.net/2020/
   private static let maximumUDPSize: UInt16 = 1232
   private static let headerSize = 12
   private static let timeToLive: UInt8 = 5
 
-  /// The message as it arrived.
   let bytes: [UInt8]
   /// The queried name, in lower case and without the final dot.
   private(set) var name = ""
@@ -52,8 +51,8 @@ struct DNSQuery {
   /// The largest reply that the client takes over UDP.
   var udpLimit: Int { Int(min(max(advertisedSize ?? 0, 512), Self.maximumUDPSize)) }
 
-  /// Builds a reply with as many records as fit, marked as truncated if some do not. A truncated reply still carries
-  /// records, because musl uses it without retrying and would fail on an empty reply.
+  /// Builds a reply with as many records as fit in `limit`, and sets the truncation flag if some are left out. A
+  /// truncated reply must not be empty, because musl uses it as it is instead of retrying.
   func reply(_ code: ResponseCode, records: [Record] = [], limit: Int = 512) -> [UInt8] {
     let options: [UInt8] =
       advertisedSize == nil
@@ -86,7 +85,7 @@ struct DNSQuery {
       let end = offset + 1 + Int(bytes[offset])
       guard bytes[offset] < 64, end < bytes.count, end - Self.headerSize < 255 else { return false }
       if !text.isEmpty { text.append(UInt8(ascii: ".")) }
-      // A dot inside a label must not be mistaken for a separator.
+      // Lowercase the label. A dot inside it becomes a zero byte, so that it is not mistaken for a separator.
       for byte in bytes[offset + 1..<end] {
         text.append(byte == UInt8(ascii: ".") ? 0 : (65...90).contains(byte) ? byte + 32 : byte)
       }

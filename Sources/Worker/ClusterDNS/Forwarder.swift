@@ -3,13 +3,13 @@ import FoundationEssentials
 import Glibc
 import Sockets
 
-/// Forwards queries to the node's DNS servers from the node's network, or to a container's own servers from the
-/// container's network. Each query uses a random source port.
+/// Forwards queries upstream, each from a random source port. The node's DNS servers are queried from the node's
+/// network namespace. DNS servers that are configured for a container are queried from the container's namespace.
 struct Forwarder {
   /// How long to wait for a server, as in Docker.
   private static let timeoutSeconds = 4
-  /// How long to wait for a server before also asking the next one. Two silent servers then still leave time for a
-  /// reply within the 5 s that glibc and musl wait.
+  /// How long to wait for a server before also asking the next. If two servers do not respond, the third can still
+  /// answer within the 5 s timeout of glibc and musl.
   private static let headStartSeconds = 2
   /// The response codes SERVFAIL, NOTIMP and REFUSED, after which another server may still have the answer.
   private static let failures: Set<UInt8> = [2, 4, 5]
@@ -27,7 +27,7 @@ struct Forwarder {
     var pending: [Socket] = []
     defer { for socket in pending { pool?.add(socket) } }
     for (number, server) in servers.enumerated() {
-      // If the pool is empty, reuse this query's oldest socket, so that a silent server cannot tie up all sockets.
+      // If the pool is empty, reuse this query's oldest socket. Otherwise a dead server could tie up all the sockets.
       if let pool, pool.isEmpty, !pending.isEmpty { pool.add(pending.removeFirst()) }
       if let socket = send(query, to: server, overTCP: overTCP, from: pool) { pending.append(socket) }
       let isLast = number == servers.count - 1

@@ -4,7 +4,8 @@ import FoundationEssentials
 import Glibc
 package import Sockets
 
-/// The sockets on which one container's queries arrive. They are in its network namespace, so they identify the client.
+/// The sockets on which one container's queries arrive. They are inside the container's network namespace, so the
+/// socket shows which container is asking.
 package struct ResolverSockets: Sendable {
   package let udp: Socket
   package let tcp: Socket
@@ -29,7 +30,7 @@ package struct ResolverSockets: Sendable {
   }
 }
 
-/// The connection between the daemon and the resolver: frames of a length and a JSON message.
+/// The connection between the daemon and the resolver. Each frame is a length followed by a JSON message.
 package struct ResolverChannel: Sendable {
   /// A newer daemon sends `handOver` to an older resolver, and reads its `serve` and `handedOver` replies. So these
   /// three messages must never change.
@@ -40,9 +41,9 @@ package struct ResolverChannel: Sendable {
     /// Starts serving a container. The message carries the container's sockets.
     case serve(container: String, address: IPv4Address)
     case close(container: String)
-    /// Carries two unbound sockets from which to ask a container's own DNS servers. Sent repeatedly before `serve`.
+    /// Carries two unbound sockets for querying a container's own DNS servers. Sent several times before `serve`.
     case forward(container: String, servers: [String])
-    /// Asks the resolver to send all its sockets. It exits when this connection closes.
+    /// Asks the resolver to send all its sockets. The resolver then exits when this connection closes.
     case handOver
     case handedOver
     /// The number of queries since the previous `counts` message, by outcome.
@@ -66,7 +67,7 @@ package struct ResolverChannel: Sendable {
     try socket.send(body)
   }
 
-  /// - Returns: the next message, which is nil if this version does not know it, and any sockets that it carries.
+  /// - Returns: the next message and any sockets sent with it. The message is nil if its type is unknown.
   /// - Throws: when the connection has ended.
   package func receive() throws(SystemError) -> (message: Message?, sockets: ResolverSockets?) {
     var (length, descriptors): (UInt32, [Int32]) = (0, [-1, -1])

@@ -3,8 +3,8 @@ import Foundation
 import Sockets
 import Synchronization
 
-/// Answers the queries of a node's containers. One thread answers cluster names over UDP. A forwarded query or a TCP
-/// connection may have to wait, so it gets a thread of its own, up to a limit for each container.
+/// Answers the DNS queries of a node's containers. A single thread answers UDP queries for cluster names. Forwarded
+/// queries and TCP connections can block, so each gets its own thread. The threads per container are limited.
 final class ResolverServer: Sendable {
   struct Client: Sendable {
     var address: IPv4Address
@@ -16,7 +16,6 @@ final class ResolverServer: Sendable {
   struct State {
     var zone = Zone()
     var forwarder = Forwarder()
-    /// The clients by container id.
     var clients: [String: Client] = [:]
     /// The forwarders of containers whose `serve` message has not arrived yet.
     var newForwarders: [String: Forwarder] = [:]
@@ -119,8 +118,8 @@ final class ResolverServer: Sendable {
     let response = (client.forwarder ?? state.withLock { $0.forwarder }).ask(query, overTCP: overTCP)
     state.withLock { $0.counts[response == nil ? "failed" : "forwarded", default: 0] += 1 }
     guard let response else { return query.reply(.serverFailure) }
-    // If an upstream server returns NXDOMAIN for a cluster alias, send an empty answer instead. Otherwise caches would
-    // drop the alias's addresses too (RFC 2308, section 5).
+    // The upstream server may return NXDOMAIN for a name that is also a cluster alias. Send an empty answer instead,
+    // because NXDOMAIN makes caches drop the alias's addresses too (RFC 2308, section 5).
     let isDenied = response.count > 3 && UInt16(response[3] & 0x0F) == DNSQuery.ResponseCode.noSuchName.rawValue
     return isDenied && hasAddresses(query.name, for: client) ? query.reply(.noError) : response
   }

@@ -2,7 +2,7 @@ import Foundation
 import Sockets
 import Synchronization
 
-/// Unconnected sockets in a container's network namespace, which the unprivileged resolver cannot make itself.
+/// Unconnected sockets in a container's network namespace. The unprivileged resolver cannot create such sockets itself.
 final class SocketPool: Sendable {
   private let free = Mutex<[Socket]>([])
   private let available = DispatchSemaphore(value: 0)
@@ -13,10 +13,11 @@ final class SocketPool: Sendable {
     available.wait(timeout: .now() + .seconds(limit)) == .success ? free.withLock { $0.popLast() } : nil
   }
 
-  /// Returns a socket to the pool. Connecting to `AF_UNSPEC` frees its port for a new random one: connect(2).
+  /// Returns a socket to the pool. Connecting to `AF_UNSPEC` (see connect(2)) releases the socket's port, so that the
+  /// next query gets a new random port.
   func add(_ socket: Socket) {
     try? socket.connect(to: RawAddress(bytes: [UInt8](repeating: 0, count: MemoryLayout<sockaddr>.size)))
-    // Neither a pending error nor a late response may reach the next query.
+    // Discard any pending error and late responses, so that the next query does not see them.
     var scratch: Int32 = 0
     var size = socklen_t(MemoryLayout<Int32>.size)
     getsockopt(socket.descriptor, SOL_SOCKET, SO_ERROR, &scratch, &size)

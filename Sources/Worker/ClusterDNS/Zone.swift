@@ -3,8 +3,8 @@ import ClusterModel
 /// The cluster's DNS names. The answer for a name depends on the networks of the task that asks.
 struct Zone {
   enum Answer: Equatable {
-    /// The matching records. Empty if the name has only records of other types: answering NXDOMAIN would make musl drop
-    /// the name's addresses too.
+    /// The matching records. Empty if the name exists, but not with the requested type. NXDOMAIN would be wrong in that
+    /// case, because musl would then discard the name's addresses too.
     case records([DNSQuery.Record])
     case noSuchName
     case forward
@@ -16,7 +16,7 @@ struct Zone {
     case name(String)
     case address(IPv4Address)
 
-    /// The key of a container's name. Compose writes `shop-db-1`, and its first version wrote `shop_db_1`.
+    /// The key for a container name. It treats `shop-db-1` (Compose 2) and `shop_db_1` (Compose 1) as the same name.
     static func container(_ name: String) -> Key { .name(String(name.lowercased().map { $0 == "_" ? "-" : $0 })) }
   }
 
@@ -25,7 +25,6 @@ struct Zone {
   /// For each name or address, the ids of the services that have it.
   private var index: [Key: Set<String>] = [:]
 
-  /// Adds or replaces a service, or removes it if `service` is nil.
   mutating func set(_ id: String, to service: ZoneService?) {
     for key in services[id].map(Self.keys) ?? [] {
       index[key]?.remove(id)
@@ -35,13 +34,14 @@ struct Zone {
     for key in service.map(Self.keys) ?? [] { index[key, default: []].insert(id) }
   }
 
-  /// - Parameter hasOwnServers: whether the task has its own DNS servers. Such a task may always forward queries,
-  ///   because they leave from its own network namespace and so pass its firewall rules.
+  /// - Parameter hasOwnServers: whether the task has its own DNS servers. Its queries may always be forwarded, because
+  ///   they are sent from the task's network namespace, where the task's firewall rules apply.
   func answer(_ name: String, type: UInt16, from address: IPv4Address, hasOwnServers: Bool = false) -> Answer {
     let service = matches(.address(address)).first { $0.tasks.contains { $0.address == address } }
     let asker = service?.tasks.first { $0.address == address }
     let networks = asker?.networks ?? []
-    // An unknown client counts as internal, unless the node has lost its journal and so knows no tasks or range.
+    // An unknown client is treated as internal, so its queries are not forwarded. The exception is a node that has lost
+    // its journal: it knows no tasks at all, and `range` is nil.
     let isInternal = asker?.isInternal ?? (range != nil)
     let mayForward = hasOwnServers || !isInternal
     func asks(for wanted: UInt16) -> Bool { type == wanted || type == DNSQuery.RecordType.any }
@@ -59,10 +59,10 @@ struct Zone {
       let found = addresses(of: shortName, in: networks, for: asker, of: service)
         ?? addresses(ofQualified: shortName, for: asker, of: service)
     {
-      // An alias such as `example.com` overrides only address records, because ACME clients need the domain's real SOA.
+      // For an alias like `example.com`, forward queries that do not locate a host: ACME clients need the real SOA.
       let isDomainAlias = !isOurs && name.contains(".") && index[.name(name)] != nil
       if isDomainAlias, mayForward, !DNSQuery.RecordType.locatingHost.contains(type) { return .forward }
-      // Put the asker's own address first, because a program that binds to a name takes the first address.
+      // Put the client's own address first, because a program that binds to a name uses the first address.
       let addresses = Set(found).shuffled().sorted { $0 == asker.ownAddress && $1 != asker.ownAddress }
       return .records(asks(for: DNSQuery.RecordType.address) ? addresses.map(DNSQuery.Record.address) : [])
     }
@@ -71,7 +71,7 @@ struct Zone {
     return mayForward ? .forward : .blocked
   }
 
-  /// Resolves Docker's `NAME.NETWORK` for a stack's tasks.
+  /// Resolves a name of Docker's form `NAME.NETWORK`. Only tasks that belong to a stack can use this form.
   private func addresses(
     ofQualified name: String, for asker: ZoneService.Task, of home: ZoneService
   ) -> [IPv4Address]? {
@@ -83,7 +83,7 @@ struct Zone {
   private func addresses(
     of name: String, in networks: [String], for asker: ZoneService.Task, of home: ZoneService
   ) -> [IPv4Address]? {
-    // If two stacks on one network both have a `db`, prefer the asker's own: `shop_db` for `shop_web`.
+    // If two stacks on one network both have a `db`, prefer the client's stack: `shop_web` gets `shop_db`.
     func services(named name: String, _ networks: [String]) -> [ZoneService] {
       let all = self.services(named: name, networks)
       let own = all.filter {
@@ -97,7 +97,7 @@ struct Zone {
     }
     func addresses(of service: ZoneService) -> [IPv4Address] {
       if let own = asker.ownAddress, service.name == home.name {
-        // Include the other ready replicas of a round-robin service, because they use this name to find each other.
+        // For a round-robin service, add the other ready replicas, because replicas find each other by this name.
         return [own] + (service.isRoundRobin ? ready(service).filter { $0 != asker.address } : [])
       }
       if let fixed = service.fixedAddresses(in: networks).first { return [fixed] }
@@ -111,7 +111,7 @@ struct Zone {
     for service in matches(.container(name)) {
       tasks += service.tasks.filter { Self.containerKey(of: $0, in: service) == .container(name) }
     }
-    // Try every dot in `SERVICE.LABEL`, because an alias and a node's id may both contain dots.
+    // Try splitting `SERVICE.LABEL` at every dot, because both parts may contain dots (an alias, a node id).
     for dot in name.indices where name[dot] == "." {
       let label = name[dot...].dropFirst()
       tasks += services(named: String(name[..<dot]), networks).flatMap(\.tasks).filter {

@@ -10,12 +10,12 @@ package struct ZoneService: Hashable, Sendable, Codable {
     package var networks: [String]
     /// Whether this task is a backend of the service's virtual IP.
     package var isBackend = false
-    /// A slot's name resolves to its tasks of the highest rank. A task of rank 0 has no name.
+    /// Decides between tasks that share a DNS name: only the highest rank is returned. Rank 0 is never returned.
     package var rank = 1
-    /// Whether the task may not use the node's DNS servers: it has only internal networks, or its own servers.
+    /// Whether the node's DNS servers are off limits: the task has only internal networks, or has its own DNS servers.
     package var isInternal = false
     package var isInStack = false
-    /// The address that the task gets when it resolves its own names; nil to give it the same answer as other tasks.
+    /// The address returned when this task looks up itself or its service. If nil, it gets the usual answer.
     package var ownAddress: IPv4Address?
 
     package init(address: IPv4Address, label: String, hostname: String, networks: [String]) {

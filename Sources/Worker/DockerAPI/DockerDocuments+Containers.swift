@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// Each task of the cluster as a container, whichever node it is on.
+/// Presents each task in the cluster as a Docker container, including the tasks on other nodes.
 extension DockerDocuments {
-  /// The container's `container_name` or `--name`, or else the name that Swarm would give it. Only the first replica
-  /// has the stated name, and a replaced task falls back to its Swarm name once it has ended.
+  /// The container's `container_name` or `--name`, or else its Swarm-style name. Only the first replica gets the user's
+  /// name. A replaced task goes back to its Swarm-style name once it has ended.
   func name(of task: ClusterTask) -> String {
     if task.isOneOff { return task.spec.container.labels[ServiceSpec.containerNameLabel] ?? task.swarmName }
     guard task.slot == 1, task.isMeantToRun || !task.status.state.isTerminal else { return task.swarmName }
@@ -61,7 +61,7 @@ extension DockerDocuments {
         "Hostname": task.nodeID.map(task.hostname) ?? "",
         "ExposedPorts": Dictionary(ports.map { ("\($0.port)", [String: String]()) }) { $1 },
       ]
-      // List the networks even without an address, because a proxy reads its own networks before it is ready.
+      // Include networks where the task has no address yet: a proxy looks up its own networks before it is ready.
       var attached = endpoints(of: task, networks)
       for network in task.spec.memberships.compactMap({ networks[$0.name] }) where attached[network.name] == nil {
         attached[network.name] = ["NetworkID": network.id.rawValue, "IPAddress": ""]
@@ -123,7 +123,7 @@ extension DockerDocuments {
     catalog.task(TaskID(container.id)).flatMap { isRunning($0) ? $0.status.attempt : nil }
   }
 
-  /// A container's last exit. Only a node's catalog of its own containers records exits.
+  /// A container's last exit status. It is known only when the catalog is that of the node's local containers.
   private func lastExit(of container: DockerDocument) -> ExitStatus? {
     catalog.task(TaskID(container.id))?.status.lastExit
   }

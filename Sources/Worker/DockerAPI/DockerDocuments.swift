@@ -6,8 +6,8 @@ import Foundation
 struct DockerDocuments {
   let catalog: Catalog
 
-  /// Whether a task is shown as running. False if its node is down. Also false if its node is rebooting and its service
-  /// has another serving task, so that a proxy switches to that task in time.
+  /// Whether a task is shown as running. A task on a node that is down is not. A task on a rebooting node is shown as
+  /// stopped if another task of the service is serving, so that a proxy switches to the other task in time.
   func isRunning(_ task: ClusterTask) -> Bool {
     guard task.status.state == .running, let node = task.nodeID.flatMap(catalog.node), node.state == .ready else {
       return false
@@ -48,7 +48,7 @@ struct DockerDocuments {
     }
   }
 
-  /// Placeholders for the removed nodes that tasks still name.
+  /// Placeholders for nodes that were removed but that some tasks still refer to.
   var removedNodes: [ClusterNode] {
     Set(catalog.tasks.compactMap(\.nodeID)).filter { catalog.node($0) == nil }.map {
       ClusterNode(id: $0, roles: [.worker], description: NodeDescription(hostname: $0.rawValue))
@@ -144,7 +144,8 @@ struct DockerDocuments {
     Dictionary(catalog.networks.map { ($0.name.lowercased(), $0) }) { $1 }
   }
 
-  /// A task's labels, taken from its service's current spec: a proxy drops a route if two containers disagree on it.
+  /// A task's labels. They come from the service's current spec, because a proxy drops a route if two containers have
+  /// conflicting labels for that route.
   func labels(of task: ClusterTask) -> [String: String] {
     let own = catalog.service(task.serviceID)?.spec.labels ?? [:]
     let stack = own[ServiceSpec.stackLabel]

@@ -24,7 +24,7 @@ package struct DockerRoutes: Sendable {
     (self.cluster, self.node, self.version) = (cluster, node, version)
   }
 
-  /// - Parameter catalog: nil while the node has none.
+  /// - Parameter catalog: nil until the node has received a catalog from a manager.
   func answer(method: String, path: String, query: [String: String], catalog: Catalog?) -> Answer {
     guard method == "GET" || method == "HEAD" else {
       return .failure(status: 403, message: "Warren's Docker API is read-only; make changes with the warren command")

@@ -70,8 +70,7 @@ package struct DockerServer: Sendable {
     return Response(.forbidden, type: "application/json", text: Self.json(["message": message]))
   }
 
-  /// A request's method and path, without the API version and object names, so that similar requests get equal
-  /// summaries.
+  /// Returns a request's method and path without the API version or object names, so similar requests compare equal.
   static func summary(method: String, path: String) -> String {
     var parts = path.trimmingPrefix(/\/v[0-9.]+/).split(separator: "/")
     if parts.count > 2 { parts.replaceSubrange(1..<parts.count - 1, with: ["{id}"]) }

@@ -50,6 +50,6 @@ struct DockerDocument {
   let name: String
   let labels: [String: String]
   var attributes: [String: [String]] = [:]
-  /// Builds the JSON object, which is needed only for the documents that are sent.
+  /// Builds the JSON object. It is a closure so that only the documents that are sent get built.
   let body: () -> [String: Any]
 }

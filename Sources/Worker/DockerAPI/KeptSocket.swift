@@ -23,7 +23,7 @@ package struct KeptSocket: Sendable {
   package func create() async throws -> CInt {
     remove()
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-    // Any user in a container may connect. On the node, the directory's mode limits the socket to root.
+    // Any user in a container may connect to the socket. On the host, this mode on the directory admits only root.
     guard chmod(directory, 0o700) == 0 else {
       throw WarrenError(.internalError, "cannot protect \(directory); check its file system")
     }
@@ -58,7 +58,8 @@ package struct KeptSocket: Sendable {
     throw WarrenError(.internalError, "the process that holds \(path) did not start; check that /bin/sh works")
   }
 
-  /// The holder's pid and a copy of its socket. The pid may have been reused, so the socket's address must match.
+  /// Returns the pid of the process that holds the socket open, and a duplicate of its descriptor. The pid may have
+  /// been reused, so this checks the socket's address.
   private func holder() -> (pid: pid_t, descriptor: CInt)? {
     guard let pid = (try? String(contentsOfFile: pidFile, encoding: .utf8)).flatMap({ pid_t($0.dropLast()) }),
       case let descriptor = clinux_take_descriptor(pid, STDIN_FILENO), descriptor >= 0

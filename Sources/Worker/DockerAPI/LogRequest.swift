@@ -27,7 +27,7 @@ struct LogRequest: Sendable {
     return [line.stream.rawValue, 0, 0, 0] + withUnsafeBytes(of: UInt32(text.count).bigEndian, Array.init) + text
   }
 
-  /// Parses seconds since 1970, with an optional fraction. Nil for zero, and for Go's zero time, the year 1.
+  /// Parses seconds since 1970, with an optional fraction. Returns nil for 0 and for Go's zero time (the year 1).
   private static func time(_ key: String, in parameters: [String: String]) throws(Filters.Invalid) -> Timestamp? {
     guard let text = parameters[key], !text.isEmpty else { return nil }
     guard let match = text.wholeMatch(of: /(-?[0-9]{1,12})(?:\.([0-9]{1,9}))?/), let seconds = Int64(match.1) else {

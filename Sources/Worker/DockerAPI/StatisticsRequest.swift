@@ -15,7 +15,7 @@ struct StatisticsRequest: Sendable {
     isOneShot = parameters.flag("one-shot") == true
   }
 
-  /// - Parameter usage: nil for a container that does not run, whose figures are zero.
+  /// - Parameter usage: nil if the container is not running. Its usage is then reported as zero.
   static func document(
     of task: ClusterTask, named name: String, _ usage: ResourceUsage?, after earlier: ResourceUsage?,
     on node: ClusterNode?

@@ -6,8 +6,8 @@ import NIOCore
 
 /// Opens a TCP connection from inside a network namespace.
 ///
-/// A dedicated thread creates the socket inside the namespace, where the socket then stays. That thread also waits for
-/// the connection, because NIO can adopt only connected sockets.
+/// A dedicated thread creates the socket inside the namespace, and the socket keeps that namespace afterwards. The same
+/// thread waits until the socket is connected, because NIO can adopt only connected sockets.
 final class Dial: Sendable {
   private struct State {
     /// The socket, while it is being connected.

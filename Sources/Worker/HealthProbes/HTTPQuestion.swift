@@ -3,7 +3,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 
-/// One HTTP GET, without redirects. The body is ignored on success, and its beginning is kept on failure.
+/// Sends one HTTP GET and follows no redirects. Keeps the start of the response body only if the probe fails.
 final class HTTPQuestion: ChannelInboundHandler {
   typealias InboundIn = HTTPClientResponsePart
   typealias OutboundOut = HTTPClientRequestPart

@@ -1,7 +1,7 @@
 import SwiftProtobuf
 
 /// Encodes the request and decodes the response of `grpc.health.v1.Health/Check`. A gRPC frame is a compression flag
-/// (0), a length and a protobuf message. Both messages have one field, so protobuf's wrapper types can stand in.
+/// (0), a length and a protobuf message. Each message has one field, so it is coded as a protobuf wrapper type.
 enum HealthMessage {
   /// A health status, printed as the protocol names it.
   struct Status: Hashable, CustomStringConvertible {
@@ -19,7 +19,7 @@ enum HealthMessage {
     return [0] + length(message.count) + message
   }
 
-  /// Parses a response; nil if it is malformed. A status that is left out is 0, as always in protobuf.
+  /// Parses a response; nil if it is malformed. An omitted status field is read as 0, the protobuf default.
   static func status(in framed: [UInt8]) -> Status? {
     let rest = Array(framed.dropFirst(5))
     guard framed.count >= 5, framed[0] == 0, Array(framed[1..<5]) == length(rest.count) else { return nil }

@@ -1,4 +1,4 @@
-/// Why a probe got no valid answer, as the text of its outcome.
+/// The reason why a probe got no valid response. The description becomes the probe's output.
 struct ProbeError: Error, CustomStringConvertible {
   let description: String
 

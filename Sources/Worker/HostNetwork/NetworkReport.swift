@@ -4,9 +4,9 @@ import Foundation
 /// The daemon's network status, written to /run so that `warren doctor` can read it without a manager.
 package struct NetworkReport: Codable, Equatable, Sendable {
   package var range: String?
-  /// Whether the node has a block of the range.
+  /// Whether the node has been assigned an address block from the cluster's range.
   package var isMember = false
-  /// WireGuard's port; nil while the node is alone.
+  /// The WireGuard port; nil while the cluster has no other node.
   package var port: UInt16?
   /// Why the mesh is down although the node needs it.
   package var problem: String?

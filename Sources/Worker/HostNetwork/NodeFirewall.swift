@@ -2,7 +2,7 @@ package import ClusterModel
 import Foundation
 import Logging
 
-/// Writes a node's two nftables tables, the published ports and the cluster network, and keeps them in place.
+/// Maintains a node's two nftables tables: one for published ports and one for the cluster network.
 package actor NodeFirewall {
   private let configuration: NetworkConfiguration
   private let portRules: PortRules
@@ -11,7 +11,7 @@ package actor NodeFirewall {
   private var forwardingRules = ""
   /// The local tasks that serve on published ports, by container id.
   private var published: [String: PublishedTask] = [:]
-  /// The backends of mesh ports that are on other nodes.
+  /// The tasks on other nodes that serve routing-mesh ports, by service.
   private var remote: [ServiceID: [PublishedTask]] = [:]
   /// The local tasks that are not ready, but still serve published ports because their service has no ready task.
   private var unready: [ServiceID: [PublishedTask]] = [:]
@@ -19,9 +19,9 @@ package actor NodeFirewall {
   private var portUsers: [String: ClusterTask] = [:]
   private var reservations = PortReservations()
   private var cluster: ClusterRules
-  /// Whether the table of ports has to be written.
+  /// Whether the nftables table for published ports needs to be rewritten.
   private var havePortsChanged = false
-  /// Transactions of this process that `watch` has not seen yet.
+  /// The number of nftables transactions that this process has made and `watch` has not yet been notified of.
   private var ownTransactions = 0
   /// Whether another program has changed one of Warren's tables since the last write.
   private var isStale = false
@@ -50,8 +50,7 @@ package actor NodeFirewall {
   package func reservePorts(of task: ClusterTask?, for id: String) async {
     let new = task.flatMap { $0.spec.ports.isEmpty && $0.spec.network != .host ? nil : $0 }
     if exchange(&portUsers[id], with: new) != nil || new != nil { updateReservations() }
-    // A host-network task may bind ports that the IPv6 relay held for the previous task, so wait for the relay to close
-    // them.
+    // Wait for the IPv6 relay to close the previous task's ports, which a host-network task may need to bind.
     if new?.spec.network == .host { await lastRelayUpdate?.value }
   }
 
@@ -63,8 +62,8 @@ package actor NodeFirewall {
   /// Enables the IPv6 relay. `program` is the path of Warren's binary, which also runs as the relay.
   package func relayIPv6(with program: String) { relay = RelaySupervisor(configuration, program: program) }
 
-  /// The services with a host-network task. Such a task binds ports itself, and may need the ports that its predecessor
-  /// published.
+  /// The services that have a host-network task. Their ports are neither reserved nor relayed, because that task binds
+  /// its own ports, and may need the ones that the service's previous task published.
   private var hostNetworkServices: Set<ServiceID> {
     Set(portUsers.values.filter { $0.spec.network == .host }.map(\.serviceID))
   }
@@ -76,7 +75,7 @@ package actor NodeFirewall {
     let local = tasks.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task) } }
     let remotePorts = remote.filter { !exempt.contains($0.key) }.values.joined().flatMap(\.ports)
     let meshed = remotePorts.compactMap { RelayedPort($0, of: nil) }
-    // Prefer ports without a PROXY header: during an update of the proxy, its old task may not understand the header.
+    // If two tasks share a port, prefer no PROXY header: during a proxy update, the old task may not understand it.
     let ports = Set(
       (local.sorted { !$0.sendsHeader && $1.sendsHeader } + meshed).distinct { "\($0.address) \($0.port) \($0.isUDP)" })
     lastRelayUpdate = Task { [previous = lastRelayUpdate, logger, isRemoved] in
@@ -121,7 +120,7 @@ package actor NodeFirewall {
     let known = udpPorts
     let before = published.updateValue(PublishedTask(address: address, ports: ports), forKey: id)
     do { try await write(ports: true) } catch {
-      // Roll back, or this task's unwritable rules would make every later write fail.
+      // Forget the task again. Otherwise its rules, which could not be written, would make every later write fail.
       published[id] = before
       throw error
     }
@@ -164,7 +163,7 @@ package actor NodeFirewall {
   /// Resets the connections to and from the tasks of dead nodes. Remove those tasks from the rules first.
   package func resetConnections(of blocks: [IPv4Subnet]) async { await recover { FlowRecovery($0, lost: blocks) } }
 
-  /// Checks the connections to and from these blocks, and resets any that the other end no longer knows.
+  /// Probes the TCP connections to and from these subnets, so that any that one end has lost are reset.
   package func checkConnections(of blocks: [IPv4Subnet]) async {
     if !blocks.isEmpty { await recover { FlowRecovery($0, suspect: blocks) } }
   }
@@ -261,8 +260,8 @@ package actor NodeFirewall {
     try await openIPTables()
   }
 
-  /// Restores Warren's rules after another firewall has removed them by starting or reloading, and lets containers'
-  /// packets through that firewall. Writes nothing if all rules are in place.
+  /// Restores Warren's rules if another firewall removed them when it started or reloaded. Also lets container traffic
+  /// through that firewall. Writes nothing if all rules are in place.
   ///
   /// Call it only after `restore`, which sets the published ports.
   package func reopen() async throws {
@@ -278,7 +277,7 @@ package actor NodeFirewall {
     try await IPTables.change { ForwardPolicy(links).commands(opening: $0) + PeerPort(links).commands(opening: $0) }
   }
 
-  /// Whether another program's rules drop the packets of containers. The rules are listed only after a change.
+  /// Whether another program's rules drop container traffic. The result is cached until those rules change.
   package func isBlocked(hasPeers: Bool) async -> Bool {
     guard isRestored else { return false }
     if exchange(&haveForeignRulesChanged, with: false) {

@@ -7,14 +7,14 @@ extension NodeNetwork {
   package struct Inventory: Sendable {
     /// The ids of the containers that have a namespace or an address.
     package var ids: Set<String>
-    /// Names of the bridge's virtual links.
+    /// The names of the veth interfaces on the bridge.
     var links: Set<String>
-    /// The addresses that have a routed link.
+    /// The addresses of containers on the cluster network that have a veth pair.
     var routed: [IPv4Address]
   }
 
   package func inventory() -> Inventory {
-    // List links first. Namespaces are created before their links, so a listed link without a namespace is a stray.
+    // List links before namespaces. A namespace is created before its link, so any link without one is a leftover.
     let links = directoryNames(in: "/sys/class/net/\(configuration.bridge)/brif")
     let all = directoryNames(in: "/sys/class/net")
     let routed = all.compactMap(configuration.links.address(ofTaskLink:))
@@ -33,8 +33,8 @@ extension NodeNetwork {
     var id: Int?
   }
 
-  /// Removes links whose other end is in a namespace that was deleted while a process still held it. Links that other
-  /// programs put on the bridge end in named namespaces, and are kept.
+  /// Removes leftover veth pairs, whose namespace was deleted while a process still held it open. A veth that another
+  /// program attached to the bridge is kept, because its peer is in a namespace that still has a name.
   func removeStrayLinks(of found: Inventory) async throws {
     let reserved = Set(reservations.all.map(\.address))
     for address in found.routed where !reserved.contains(address) {

@@ -26,7 +26,7 @@ package final class NodeNetwork: Sendable {
   /// Path of a task's network namespace, whether it exists or not.
   package func namespacePath(_ id: String) -> String { "\(NetworkNamespace.folder)/\(namespaceName(id))" }
 
-  // The bridge's name keeps the namespaces of two daemons on one machine apart.
+  // The bridge name is a prefix, so that two daemons on one machine use different namespace names.
   private func namespaceName(_ id: String) -> String { "\(configuration.bridge)-\(id)" }
 
   /// Creates the namespace, with its loopback up. First removes any leftovers of an interrupted attempt.
@@ -89,7 +89,7 @@ package final class NodeNetwork: Sendable {
     let prefix = "\(configuration.bridge)-"
     let names = directoryNames(in: NetworkNamespace.folder)
     let ids = names.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
-    // An id is `<task>-<attempt>`. A further hyphen means another bridge with a longer name, such as warren0-b.
+    // An id is `<task>-<attempt>`. With more hyphens, the namespace belongs to another bridge, such as warren0-b.
     return Set(ids.filter { id in id.count { $0 == "-" } <= 1 })
   }
 
@@ -98,9 +98,9 @@ package final class NodeNetwork: Sendable {
     Dictionary(reservations.all.filter { !$0.id.isEmpty }.map { ($0.id, $0.address) }) { _, last in last }
   }
 
-  /// Brings the network to a known state after the daemon starts, before anything is attached. Publishes exactly these
-  /// tasks (those without ports may be left out), frees the addresses that a power cut left without an owner, and turns
-  /// forwarding on.
+  /// Resets the network to a known state. Call it at daemon startup, before attaching any container. It publishes the
+  /// ports of exactly these tasks, frees the addresses that a power cut left without an owner, and turns forwarding on.
+  /// Tasks without ports may be omitted.
   package func restore(published tasks: [String: PublishedTask]) async throws {
     for (address, id) in reservations.all where id.isEmpty {
       reservations.release(address)
@@ -109,7 +109,7 @@ package final class NodeNetwork: Sendable {
     try await firewall.restore(published: tasks, hasContainers: !namespaces().isEmpty)
   }
 
-  /// Detaches the containers of `found` that are not in `keeping`, and rewrites the rules in case others changed them.
+  /// Detaches the containers in `found` but not in `keeping`. Rewrites the rules, in case another program changed them.
   package func sweep(_ found: Inventory, keeping: Set<String>) async throws {
     let orphans = found.ids.subtracting(keeping)
     for id in orphans.sorted() {

@@ -89,7 +89,6 @@ package final class Socket: Sendable {
     return poll(&source, 1, limit) > 0
   }
 
-  /// Sends all of the bytes.
   package func send(_ bytes: [UInt8]) throws(SystemError) {
     var done = 0
     while done < bytes.count {
@@ -124,7 +123,7 @@ package final class Socket: Sendable {
     return (bytes, RawAddress(bytes: withUnsafeBytes(of: from) { Array($0.prefix(Int(size))) }))
   }
 
-  /// - Throws: `ECONNRESET` when the stream ends first.
+  /// - Throws: `ECONNRESET` if the stream ends before `count` bytes arrive.
   package func receive(exactly count: Int) throws(SystemError) -> [UInt8] {
     var bytes: [UInt8] = []
     while bytes.count < count {

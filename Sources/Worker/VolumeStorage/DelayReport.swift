@@ -1,6 +1,6 @@
 /// Runs `work`, and reports `reason` if it takes longer than a second. Quick work reports nothing, because each report
-/// is a write to the cluster's log.
-/// - Parameter progress: gets the reason, and then an empty text when the work has succeeded.
+/// is a write to the Raft log.
+/// - Parameter progress: called with `reason`, and again with an empty string once the work succeeds.
 package func reportingDelay<Value>(
   _ reason: String, to progress: @escaping @Sendable (String) -> Void, _ work: () async throws -> Value
 ) async throws -> Value {

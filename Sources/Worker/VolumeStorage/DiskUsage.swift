@@ -6,7 +6,7 @@ package enum DiskUsage {
     return Int64(text.prefix(while: \.isNumber))
   }
 
-  /// Whether the path is an empty file, or a tree of nothing but directories.
+  /// Whether the path is an empty file, or a directory tree that contains no files.
   package static func isEmpty(_ path: String) async throws -> Bool {
     let isContent = ["!", "-type", "d", "!", "(", "-samefile", path, "-empty", ")"]
     let arguments = [path, "-ignore_readdir_race"] + isContent + ["-print", "-quit"]

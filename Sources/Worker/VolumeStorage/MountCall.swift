@@ -26,7 +26,7 @@ struct MountCall: Equatable, Sendable {
   init(_ options: VolumeOptions, resolve: (String) throws -> String) rethrows {
     (device, type) = (options.device, options.type)
     shownDevice = options.withoutPasswords.device
-    // Keep empty fields: a doubled comma is an escaped comma in a CIFS password.
+    // Keep empty fields, because `,,` stands for a literal comma in a CIFS password.
     for option in options.values["o"]?.fields(separator: ",").map(String.init) ?? [] {
       if let known = Self.flagNames[option] {
         flags = known.isOn ? flags | known.flag : flags & ~known.flag

@@ -4,7 +4,7 @@ import Foundation
 /// Remembers which host paths have held data on this node, so that no task starts on such a path after its data has
 /// gone missing.
 package struct PathGuard: Sendable {
-  /// The maximum number of paths in a survey, because each path takes a thread.
+  /// The maximum number of paths that `survey` inspects, because each path takes a thread.
   private static let mostSurveyedPaths = 1024
   private static let mostMeasuredEntries = 2000
   private static let mostHashedBytes = 1 << 20
@@ -68,14 +68,14 @@ package struct PathGuard: Sendable {
 
   package func hasNote(of binding: VolumeBinding) -> Bool { notes.contains(binding.dataID) }
 
-  /// Reports the paths that this node has mounted, and the current state of `paths`. The host directory of a volume
-  /// with `o=bind` is listed only if its record has a key, because without one it would look like an ordinary path.
+  /// Reports the paths that this node has mounted, and the current state of `paths`. The host directory of an `o=bind`
+  /// volume is listed only if its record has `keys`. Otherwise it would be mistaken for an ordinary bind mount.
   package func survey(_ paths: [String]) async -> NodeData {
     let all = notes.all()
     var data = NodeData()
     data.copies = all.filter { $0.value.isDevice != true || $0.value.keys != nil }.map { $1.copy($0) }.sorted(
       on: \.dataID)
-    // A path that was recreated has several notes. Use the latest.
+    // A path that was recreated has several stored records. Use the most recent one.
     var lastMountPoints: [String: String] = [:]
     for note in all.values.sorted(by: { $0.usedAt ?? 0 < $1.usedAt ?? 0 }) {
       if let path = note.path { lastMountPoints[path] = note.mountPoint }
@@ -145,7 +145,7 @@ package struct PathGuard: Sendable {
       return try firstNames(2, in: path).allSatisfy { $0 == "lost+found" } ? .empty : .hasContent
     } catch {
       if error.code == .ENOENT { return .missing }
-      // The path can still be mounted if it is a file, or a directory that root may not read, as on NFS.
+      // Neither error prevents a bind mount: the path may be a file, or a directory that root cannot read (as on NFS).
       if [.ENOTDIR, .EACCES].contains(error.code) {
         if access(path, F_OK) == 0 { return .hasContent }
         if errno != EACCES { return .missing }

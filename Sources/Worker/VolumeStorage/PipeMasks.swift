@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// Hides the pipes and sockets below the bind mounts of a restore drill, because a container could still write to them
-/// through a read-only mount.
+/// Hides the named pipes and sockets inside the bind mounts of a test restore (drill). A read-only mount would not stop
+/// the test container from writing to them.
 package enum PipeMasks {
   private static let mostMasks = 100
 

@@ -45,7 +45,7 @@ enum Program {
     try await run("rm", ["--recursive", "--force", "--one-file-system", path], to: "delete \(path)")
   }
 
-  /// Forwards output in large pieces, because each piece becomes a message.
+  /// Forwards output in large chunks, because each chunk is sent as a separate message.
   private static func forward(_ stream: ChildCommand.Output, to output: ArchiveWriter) async throws {
     var piece: [UInt8] = []
     for try await buffer in stream {

@@ -4,12 +4,11 @@ import SystemPackage
 
 /// An absolute path whose symbolic links were followed one name at a time, as far as the path exists.
 struct ResolvedPath {
-  /// The kernel's limit; see path_resolution(7).
+  /// The number of symbolic links that the kernel follows in one path; see path_resolution(7).
   private static let mostLinks = 40
 
   /// The result, without links, `.` or `..`.
   private(set) var path = FilePath("/")
-  /// The links that were followed, in order.
   private(set) var links: [FilePath] = []
   /// Every path in which a name was looked up. A process that can write to one of them can change the result.
   private(set) var searched: [FilePath] = []
@@ -39,7 +38,7 @@ struct ResolvedPath {
     let count = link.withPlatformString { readlink($0, &buffer, Int(PATH_MAX)) }
     guard count > 0 else { return nil }
     var target = Array(buffer.prefix(count))
-    // `FilePath` would drop a trailing slash, which requires the target to be a directory.
+    // A trailing slash means that the target must be a directory. `FilePath` would drop the slash, so append ".".
     if honoursTrailingSlash, target.last == UInt8(ascii: "/") { target.append(UInt8(ascii: ".")) }
     return FilePath(platformString: target.cString)
   }

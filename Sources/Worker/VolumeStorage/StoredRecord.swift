@@ -45,9 +45,9 @@ struct StoredRecord: Codable, Equatable, Sendable {
   var deletedAt: Int64?
   /// The mount point of the file system that held `path` at its last use.
   var mountPoint: String?
-  /// Whether `path` is the device of a volume with `o=bind`.
+  /// Whether `path` is the `device` option of a volume that is declared with `o=bind`.
   var isDevice: Bool?
-  /// The keys under which tasks have mounted the data.
+  /// Each `DataKey` under which a task has mounted the data, with the service and slot of that task.
   var keys: [Note]?
 
   private var notes: [KeyNote] { keys?.compactMap(KeyNote.init) ?? [] }

@@ -8,11 +8,10 @@ import SystemPackage
 /// (CVE-2017-1002101). So the path is opened in a way that cannot leave the volume, and the resulting descriptor is
 /// mounted. All methods block.
 ///
-/// Links are resolved first, and the result is opened one name at a time without following any. Unlike openat2(2) with
-/// RESOLVE_BENEATH, that works on every kernel, and accepts an absolute link that stays inside the volume.
+/// Links are resolved first. The resolved path is then opened one component at a time, without following links. Unlike
+/// openat2(2) with RESOLVE_BENEATH, this works on every kernel, and accepts absolute links that stay inside the volume.
 struct Subpath: Sendable {
   let path: String
-  /// The volume's directory.
   let root: String
   /// The volume or node that the path belongs to, as named in error messages, such as `volume data`.
   private let owner: String
@@ -23,14 +22,14 @@ struct Subpath: Sendable {
     owner = "volume \(volume)"
   }
 
-  /// Refers to a path of the node whose links have been resolved.
+  /// Creates a `Subpath` for a host path whose symbolic links are already resolved.
   init(resolved path: String) {
     self.path = path
     root = "/"
     owner = "this node"
   }
 
-  /// Runs `body` with an O_PATH descriptor of the path. Fails if one of its names is a link.
+  /// Runs `body` with an O_PATH descriptor of the path. Fails if any component of the path is a symbolic link.
   func withDescriptor(_ body: (Int32) throws -> Void) throws {
     let descriptor = try open(Self.names(in: path.utf8))
     defer { close(descriptor) }
@@ -84,11 +83,11 @@ struct Subpath: Sendable {
       let parent = try open(try resolve(Array(names[..<index])))
       defer { close(parent) }
       guard mkdirat(parent, name.cString, 0o755) == 0 else {
-        // If the existing entry is a link out of the volume, the next step refuses it.
+        // If the existing entry is a symbolic link that leads out of the volume, `resolve` refuses it later.
         if errno == EEXIST { continue }
         throw failure("make", advice: "create it there first")
       }
-      // The daemon's umask must not lock the container's user out.
+      // Set the mode explicitly, because the daemon's umask could deny access to the container's user.
       let made = openat(parent, name.cString, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
       guard made >= 0 else { throw refusal }
       fchmod(made, 0o755)
@@ -110,7 +109,7 @@ struct Subpath: Sendable {
     Array(path).split(separator: UInt8(ascii: "/")).map(Array.init)
   }
 
-  /// The names from `/` to the target of `names`. As with realpath(3), every step must exist, or the result is nil.
+  /// Resolves `names` below `root` as realpath(3) does, and returns the result's components. Nil if any is missing.
   private func realNames(_ names: [[UInt8]]) -> [[UInt8]]? {
     let bytes = Array(root.utf8) + names.flatMap { [UInt8(ascii: "/")] + $0 }
     let path = FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(platformString: bytes.cString))

@@ -4,7 +4,7 @@ import ClusterModel
 enum Tar {
   static let exact = ["--numeric-owner", "--xattrs", "--xattrs-include=*", "--blocking-factor=128"]
 
-  /// - Parameter mayChange: files may change while they are read, for which tar exits with 1.
+  /// - Parameter mayChange: whether to accept tar's exit status 1, which means that a file changed while it was read.
   static func archive(_ directory: String, mayChange: Bool, to write: ArchiveWriter) async throws {
     try await Program.run(
       "tar", ["--create", "--file=-", "--format=posix", "--sparse", "--directory", directory] + exact + ["."],

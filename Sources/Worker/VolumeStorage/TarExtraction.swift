@@ -6,15 +6,15 @@ import Synchronization
 extension Tar {
   private static let magicBytes = 4
 
-  /// Unpacks into a directory, which must be new. Then nothing is written outside it: tar refuses names with `..`,
-  /// makes absolute names relative, and delays creating links that point outside until the end.
+  /// Unpacks an archive into a directory, which must be new. In a new directory tar cannot write outside: it refuses
+  /// names with `..`, makes absolute names relative, and creates links that point outside only at the end.
   /// https://www.gnu.org/software/tar/manual/html_node/Integrity.html
-  /// - Throws: `invalidArgument` unless the archive is whole.
+  /// - Throws: `invalidArgument` if the archive is incomplete.
   static func extract(_ archive: @escaping ArchiveSource, into directory: String) async throws -> TarScanner.Summary {
     try await decompressing(archive, for: .volumeImport) { try await unpack($0, into: directory) }
   }
 
-  /// Runs `body` with the plain form of an archive that may be compressed.
+  /// Runs `body` with the archive, which is decompressed first if it is in gzip or zstd format.
   static func decompressing<Result>(
     _ archive: @escaping ArchiveSource, for use: ArchiveUse, _ body: (@escaping ArchiveSource) async throws -> Result
   ) async throws -> Result {
@@ -46,12 +46,12 @@ extension Tar {
 
   private static func decompressor(for head: [UInt8]) -> String? {
     if head.starts(with: [0x1f, 0x8b]) { return "gzip" }
-    // pzstd begins with a skippable frame.
+    // The second magic number marks a zstd skippable frame, with which the output of pzstd begins.
     let isZstd = head.starts(with: [0x28, 0xb5, 0x2f, 0xfd]) || head.starts(with: [0x50, 0x2a, 0x4d, 0x18])
     return isZstd ? "zstd" : nil
   }
 
-  /// Decompresses outside tar, because the scanner needs the uncompressed stream.
+  /// Decompresses in a separate process instead of in tar, because `TarScanner` needs the uncompressed stream.
   private static func decompressed(
     _ archive: @escaping ArchiveSource, by program: String, for use: ArchiveUse
   ) -> ArchiveSource {

@@ -23,7 +23,7 @@ actor TimedCalls {
       return try await withDeadline(timeout) { try await onOwnThread(abandoned: late, work) }
     } catch is DeadlineExceeded {
       hanging.insert(key)
-      // Also unblock the key after a delay, in case the call returned just before the key was inserted.
+      // If the call returned just before the insert above, nothing else would remove the key. So remove it later.
       Task {
         try? await Task.sleep(for: timeout * 10)
         returned(key)

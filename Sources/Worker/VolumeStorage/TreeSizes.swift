@@ -23,7 +23,7 @@ package enum TreeSizes {
   package static func measure(_ trees: [Tree], within limit: Duration) async -> [DiskItem] {
     let progress = Progress(trees.map(\.item))
     let deadline = ContinuousClock.now + limit
-    // A single directory with millions of entries can hold the thread beyond its deadline.
+    // `walk` can miss its deadline in a directory with millions of entries, so the wait has its own time limit.
     try? await withDeadline(limit + .seconds(1)) {
       try await onOwnThread(priority: .background) { walk(trees, until: deadline, progress) }
     }
@@ -79,7 +79,7 @@ package enum TreeSizes {
 
     deinit { if let stream { fts_close(stream) } }
 
-    /// - Parameter linked: the files with several links that have been counted.
+    /// - Parameter linked: the hard-linked files that have already been counted.
     func read(_ count: Int, linked: inout Set<File>) {
       for _ in 0..<count {
         guard let stream, let entry = fts_read(stream)?.pointee else { return item.isPartial = false }

@@ -23,7 +23,7 @@ struct UnpackedArchive {
     if !hasTop { try copyOwnerAndMode(from: replaced) }
     guard let name = names.first else { return ["the archive holds no files, so the volume is empty"] }
     guard names.count == 1, name != "lost+found", Self.isDirectory("\(directory)/\(name)") else { return [] }
-    // The volume being replaced has a directory of the same name, so the archive is probably its export. Do not warn.
+    // Do not warn if the replaced volume has this directory too: the archive is probably an export of that volume.
     if hasTop, let replaced, Self.isDirectory("\(replaced)/\(name)") { return [] }
     let chain = try enclosingDirectories()
     if chain.isEmpty { return [] }
@@ -33,8 +33,8 @@ struct UnpackedArchive {
     ]
   }
 
-  /// The names of the nested single directories that enclose all of the archive's files. An empty directory is not
-  /// included, because it cannot be stripped.
+  /// The chain of directories that contains everything in the archive: `["a", "b"]` if all files are under `a/b`. An
+  /// empty directory is left out, because it cannot be stripped.
   private func enclosingDirectories() throws -> [String] {
     var chain: [String] = []
     var path = directory

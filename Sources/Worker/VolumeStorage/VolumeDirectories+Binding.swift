@@ -1,8 +1,8 @@
 import ClusterModel
 
 extension VolumeDirectories {
-  /// Makes the directory of a volume that has had no data yet, and notes the use.
-  /// - Throws: `dataLoss` when the volume had data and its directory is not there.
+  /// Creates a volume's directory on its first use, and records the task's use in `record.json`.
+  /// - Throws: `dataLoss` if the volume has held data before, but its directory is missing.
   func provide(_ binding: VolumeBinding, for task: ClusterTask) async throws {
     if !exists(binding.dataID) {
       try requireUnused(binding, by: task)
@@ -27,8 +27,8 @@ extension VolumeDirectories {
         "the data of volume \(binding.name) is in this node's trash; "
           + "'warren volume undelete \(binding.dataID)' brings it back")
     }
-    // A missing anonymous volume is lost only if this task has mounted it. After a restart, the image name may refer to
-    // a new image that declares another `VOLUME`.
+    // An anonymous volume counts as lost only if this task has mounted it before. A restart may pull a newer image that
+    // declares a different `VOLUME`, which never had data.
     let wasMounted =
       task.status.hasMountedVolumes && (!binding.isAnonymous || task.status.anonymousVolumes.contains(binding.target))
     if binding.isNew, !wasMounted { return }

@@ -5,7 +5,7 @@ extension VolumeDirectories {
   /// Time-limited lookups, because a path may be on a network file system whose server is gone.
   private static let pathLookups = TimedCalls(timeout: .seconds(1))
 
-  /// The volumes, their copies and the trash, to be measured.
+  /// The directories whose disk usage is measured: the volumes, their copies and the trash.
   package var trees: [TreeSizes.Tree] {
     Self.names(in: root).sorted().map { entry in
       let id = String(entry.prefix { $0 != "." })
@@ -18,8 +18,8 @@ extension VolumeDirectories {
     }
   }
 
-  /// The host paths that tasks have mounted, each with its device. A path inside another is left out.
-  /// - Parameter excluded: no path may overlap these directories.
+  /// The host paths that tasks have mounted, with their device numbers. Omits a path that is inside another such path.
+  /// - Parameter excluded: paths that overlap these directories are omitted too.
   package func pathTrees(excluding excluded: [String]) async -> [(tree: TreeSizes.Tree, device: UInt64)] {
     let noted = PathNotes(directories: self).all().compactMapValues(\.path)
     let paths = noted.filter { !excluded.contains(where: $0.value.overlaps) }

@@ -2,22 +2,21 @@ import CLinux
 package import ClusterModel
 import Foundation
 
-/// The data of a node's volumes:
+/// The directories that hold a node's volumes:
 ///
-///     ID/name         the volume's name, for when the cluster no longer knows it
-///     ID/record.json  a `StoredRecord`; 0.2.0 wrote none
-///     ID/data/        what containers mount
-///     ID.partial/     being made
-///     ID.trash/       `ID/` in the trash, where the file `age` counts its seconds there
-///     ID.deleted/     being deleted
-///     ID.copy/        a point-in-time copy, and ID.dump/ a dump; see `CopyStore`
-///     GROUP.replica/  a standby of other nodes' volumes, GROUP.sent and GROUP.verified; see `ReplicaStore`
-///     ID.filling      its copy of an image's files is not complete
+///     ID/name         the volume's name, in case the cluster loses its record
+///     ID/record.json  a `StoredRecord`; absent if Warren 0.2.0 created the volume
+///     ID/data/        the directory that containers mount
+///     ID.partial/     a volume that is being created
+///     ID.trash/       a volume in the trash; its file `age` counts the seconds that it has spent there
+///     ID.deleted/     a volume that is being deleted
+///     ID.copy/        a point-in-time copy; ID.dump/ holds a dump. See `CopyStore`
+///     GROUP.replica/  a standby of another node's volumes. See `ReplicaStore`, also for GROUP.sent and GROUP.verified
+///     ID.filling      a marker that exists while an image's files are being copied into the volume
 ///
-/// `ID/` appears and disappears by one rename. 0.2.0 ignores the names that it does not know.
+/// `ID/` is created and removed by a single rename. Warren 0.2.0 ignores the names that it does not know.
 package struct VolumeDirectories: Sendable {
   let root: String
-  /// The directory of `PathNotes`.
   let notesRoot: String
   /// The unfinished directories that a crash left. They are listed once, before any new work begins.
   private let leftovers: [String]
@@ -70,18 +69,18 @@ package struct VolumeDirectories: Sendable {
     return StoredRecord(name: name.clipped(toBytes: 256))
   }
 
-  /// Changes a volume's record. Failure is ignored: on a full disk, tasks must still start and volumes be deleted.
+  /// Changes a volume's record. Ignores write errors, so that a full disk blocks neither task starts nor deletions.
   func update(_ id: String, _ change: (inout StoredRecord) -> Void) async {
     guard let path = try? path(id) else { return }
     var record = Self.record(id, at: path)
     change(&record)
     let file = "\(path)/record.json"
     guard record != StoredRecord.read(file) else { return }
-    // A separate task, so that a cancelled update cannot overlap the next.
+    // Write in an unstructured task, so that a cancelled caller still waits and two writes never overlap.
     await Task { [record] in try? await onOwnThread { try record.write(to: file) } }.value
   }
 
-  /// Returns the copies with their sizes, unless measuring takes too long. Their directory names end in `suffix`.
+  /// Returns `copies` with `sizeBytes` set, unless measuring times out. Each copy's directory is its id plus `suffix`.
   func measure(_ copies: [VolumeCopy], suffix: String = "") async -> [VolumeCopy] {
     if copies.isEmpty { return [] }
     let paths = copies.map { "\(root)/\($0.dataID)\(suffix)/data" }
@@ -102,7 +101,7 @@ package struct VolumeDirectories: Sendable {
     }
   }
 
-  /// Creates a volume's directory atomically and durably. `fill` gets the path of its `data`.
+  /// Creates a volume's directory atomically and durably. `fill` receives the path of the `data` subdirectory.
   func make(_ id: String, name: String, fill: (String) async throws -> Void = { _ in }) async throws {
     let partial = "\(root)/\(VolumeID.random()).partial"
     let final = try path(id)
@@ -154,7 +153,7 @@ package struct VolumeDirectories: Sendable {
 
   package func checksum(_ id: String) async throws -> String { try await Tar.checksum(of: try existing(id)) }
 
-  /// Deletes a volume's data, whether it is live or in the trash, and the notes of a path with that id.
+  /// Deletes the data with this id, even from the trash. If the id is that of a host path, deletes its `PathNotes`.
   package func delete(_ id: String) async throws {
     let path = try path(id)
     unlink("\(path).filling")
@@ -165,7 +164,7 @@ package struct VolumeDirectories: Sendable {
     try await discard(try trash.path(id))
   }
 
-  /// Renames a directory aside and deletes it. Returns false if it did not exist.
+  /// Renames a directory to a temporary name, and then deletes it. Returns false if the directory did not exist.
   @discardableResult
   func discard(_ path: String) async throws -> Bool {
     let aside = "\(root)/\(VolumeID.random()).deleted"

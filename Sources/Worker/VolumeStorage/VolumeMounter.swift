@@ -11,7 +11,7 @@ package actor VolumeMounter {
   static let mountTimeout = Duration.seconds(30)
 
   package nonisolated let directories: VolumeDirectories
-  /// The directory for mount points. It is outside the data directory, so `rm -r` there cannot wipe a file server.
+  /// Where volumes are mounted. It is outside the data directory, so deleting that directory cannot wipe a file server.
   private let runDirectory: String
   private let calls: TimedCalls
   /// The volumes that are being prepared, each with the callers that wait for their turn.
@@ -23,7 +23,7 @@ package actor VolumeMounter {
     calls = TimedCalls(timeout: timeout ?? Self.mountTimeout)
     // Unmount the leftovers of a daemon that was killed while creating a container.
     for name in VolumeDirectories.names(in: runDirectory) where name.contains(".") {
-      // A separate thread, because unmounting hangs if the server is gone.
+      // Unmount on a separate thread, because unmounting a network volume hangs if its server is gone.
       Thread.detachNewThread { Self.detach("\(runDirectory)/\(name)") }
     }
   }
@@ -41,7 +41,7 @@ package actor VolumeMounter {
       for binding in bindings {
         let path = try path(of: binding)
         if !binding.options.isEmpty, binding.options.type != "tmpfs" { temporary.append(path) }
-        // The dot marks the mount point as temporary, so that the next daemon removes it after a crash.
+        // A dot in the name marks a mount point as temporary. After a crash, the initializer removes such points.
         let subpathPoint = "\(runDirectory)/\(binding.dataID).\(VolumeID.random())"
         if task.spec.container.mount(at: binding.target)?.subpath.isEmpty == false { temporary.append(subpathPoint) }
         let reason = "\(binding.options.isEmpty ? "preparing" : "waiting for the server of") volume \(binding.name)"
@@ -65,11 +65,11 @@ package actor VolumeMounter {
     try await calls.run(path, "the file system of \(path)") { [writable] in try writable.add(path) }
   }
 
-  /// Runs `create` with a safe mount point for each bind source inside a container-writable directory. A container
-  /// could replace such a source with a symbolic link, which the runtime would follow. So the source is opened here,
-  /// and its descriptor is mounted.
+  /// Runs `create` with a safe mount point for each bind source that lies in a directory that containers can write to.
+  /// A container could replace such a source with a symbolic link, which the runtime would follow. So the source is
+  /// opened here, and its descriptor is mounted.
   /// - Parameter written: additional writable paths that `noteWritable` could not record, for example on a full disk.
-  /// - Throws: `failedPrecondition` for a source with a link that leads out of that directory.
+  /// - Throws: `failedPrecondition` if a link in a source's path leads out of the writable directory.
   package nonisolated func withPinned<Result>(
     _ sources: [String], written: [String] = [], _ create: ([String: String]) async throws -> Result
   ) async throws -> Result {
@@ -77,7 +77,7 @@ package actor VolumeMounter {
     let outcome: Swift.Result<Result, any Error>
     do {
       for source in Set(sources) {
-        // The dot marks the mount point as temporary, so that the next daemon removes it after a crash.
+        // A dot in the name marks a mount point as temporary. After a crash, the initializer removes such points.
         let point = "\(runDirectory)/path.\(VolumeID.random())"
         if try await pin(source, on: point, written: written) { points[source] = point }
       }
@@ -89,7 +89,7 @@ package actor VolumeMounter {
     return try outcome.get()
   }
 
-  /// Mounts the source on `point` if a container could redirect the source's path. Returns whether it mounted.
+  /// Mounts `source` on `point` if a container could plant a link in its path. Returns whether it mounted the source.
   private func pin(_ source: String, on point: String, written: [String]) async throws -> Bool {
     try await calls.run(source, "the file system of \(source)", abandoned: { Self.detach(point) }) { [writable] in
       let found = try writable.resolve(source, to: "mount", alsoWritable: written)
@@ -121,12 +121,12 @@ package actor VolumeMounter {
         throw WarrenError(
           .failedPrecondition, "cannot make \(path) on this node; \(error.localizedDescription); create it by hand")
       }
-      // Sync, or a power cut could lose the directory but keep its `PathNotes` file, and its data would count as lost.
+      // Without a sync, a power cut could lose the directory but keep its `PathNotes`, which would look like data loss.
       try? VolumeDirectories.syncBlocking([path, "\(path)/.."])
     }
   }
 
-  /// The node's path of a volume. A tmpfs has a fixed mount point and stays mounted, so that tasks share it.
+  /// The host path of a volume. A tmpfs volume has a fixed mount point and stays mounted, so that tasks share it.
   private nonisolated func path(of binding: VolumeBinding) throws -> String {
     let data = try directories.data(binding.dataID)
     if binding.options.isEmpty { return data }

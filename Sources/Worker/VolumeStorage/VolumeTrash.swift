@@ -1,7 +1,7 @@
 package import ClusterModel
 import Foundation
 
-/// The deleted volumes of a node. `ID/` becomes `ID.trash/` by one rename, and comes back by another.
+/// A node's deleted volumes. Deleting a volume renames `ID/` to `ID.trash/`, and restoring it renames it back.
 package struct VolumeTrash: Sendable {
   package struct Entry: Equatable, Sendable {
     package var volume: VolumeCopy
@@ -29,7 +29,7 @@ package struct VolumeTrash: Sendable {
     guard contains(id), let path = try? path(id) else { return nil }
     var entry = Entry(VolumeDirectories.describe(id, at: path), age: Self.age(at: path) ?? .zero)
     if entry.volume.deletedAt == nil {
-      // The record is damaged, or the disk was full. Estimate the time from when the age was last written.
+      // The deletion time is missing (damaged record or full disk). Estimate it as the directory's mtime minus the age.
       let changed = (try? FileManager.default.attributesOfItem(atPath: path))?[.modificationDate] as? Date
       entry.volume.deletedAt = Timestamp(seconds: Int64((changed ?? .now).timeIntervalSince1970)) + (.zero - entry.age)
     }
@@ -74,12 +74,12 @@ package struct VolumeTrash: Sendable {
   package func purge(_ id: String) async throws {
     guard try await directories.discard(try path(id)) else { return }
     unlink("\(try directories.path(id)).filling")
-    // Sync, because XFS and Btrfs free blocks in the background, and the caller checks the free space before purging
-    // more.
+    // XFS and Btrfs free blocks in the background. Sync, so that the caller sees the freed space when it decides
+    // whether to purge more.
     try await VolumeDirectories.syncFileSystem(of: root)
   }
 
-  /// Adds running time to the entries' ages. A new entry starts at zero, because it was added during that time.
+  /// Adds `elapsed` to each entry's age. An entry without an age was trashed during that interval, and gets age zero.
   package func advanceAges(by elapsed: Duration) async {
     for path in ids.compactMap({ try? path($0) }) {
       let age = Self.age(at: path).map { $0 + elapsed } ?? .zero

@@ -3,7 +3,7 @@ import Foundation
 import Synchronization
 import SystemPackage
 
-/// The directories of the node that containers have been able to write to. All calls block.
+/// The host directories that containers have ever had write access to. All calls block.
 ///
 /// A container may have put a symbolic link anywhere in such a directory (CVE-2017-1002101), and the link outlasts the
 /// container. So the list is stored in a file, and a link inside a listed directory is followed only if its target is
@@ -12,12 +12,12 @@ struct WritablePaths: Sendable {
   private struct Stored: Codable, Equatable {
     /// The writable directories with their links resolved, the oldest first.
     var directories: [String] = []
-    /// The resolved target of each mount source that contains links, recorded before any container could have created
-    /// those links. The target stays allowed even if a directory that contains the link later becomes writable.
+    /// Maps each mount source that contains links to its resolved path, as recorded before any container could have
+    /// made the links. That path stays allowed even if containers later get write access to a link's directory.
     var targets: [String: String] = [:]
   }
 
-  /// The limit of `directories`, and of `targets`. Only an administrator can add an entry.
+  /// The maximum number of entries in `directories` and in `targets`. Only an administrator can add an entry.
   private static let mostEntries = 4096
   /// Directories that are never listed as writable. They contain system links that point elsewhere, and a container
   /// that can write to them effectively has root on the node anyway.
@@ -77,7 +77,7 @@ struct WritablePaths: Sendable {
     let roots = (stored.directories + others).map { FilePath($0) }
     let isExposed = resolved.searched.contains { directory in roots.contains(where: directory.starts(with:)) }
     let target = resolved.path
-    // Refuse a target that is not UTF-8: converted to a `String`, it would name another, unchecked file.
+    // Refuse a path that is not UTF-8. Converting it to a `String` would change it into a path that was not checked.
     if isExposed, String(validating: target) == nil {
       throw WarrenError(
         .failedPrecondition, "cannot \(verb) \(path); it leads to a name that is not UTF-8; rename that")

@@ -4,8 +4,8 @@ import Glibc
 
 /// The cgroups of the containers of one containerd namespace: `/<namespace>/<id>` in each hierarchy.
 ///
-/// The runtime normally removes them with the container. They remain if the runtime was killed before it recorded them,
-/// or if the kernel still reported one as busy on the fifth try.
+/// The OCI runtime normally removes the cgroups with the container. They are left behind if the runtime was killed
+/// before it recorded them, or if it gave up on a busy cgroup after five tries.
 struct ContainerCgroups: Sendable {
   let namespace: String
   var root = "/sys/fs/cgroup"
@@ -19,10 +19,10 @@ struct ContainerCgroups: Sendable {
     hierarchies().map { Self.remove("\($0)/\(namespace)/\(id)", killing: killing) }.allSatisfy { $0 }
   }
 
-  /// Kills a process group of the container and its whole session, because shells and timeout(1) start new groups.
-  ///
-  /// - Parameter group: the pid of the group's leader. Once the group has ended, a process outside the container may
-  ///   have that number.
+  /// Kills a process group in the container, and all other processes of its session. The session is included because
+  /// shells and timeout(1) put their children in new groups.
+  /// - Parameter group: the pid of the group's leader. If the group has ended, a process outside the container may have
+  ///   reused the pid, so only the container's processes are considered.
   func endGroup(_ group: Int32, of id: String) {
     guard group > 1 else { return }
     let members = members(of: id)
@@ -42,7 +42,7 @@ struct ContainerCgroups: Sendable {
     hierarchies().contains { Self.processes("\($0)/\(namespace)/\(id)").contains(pid) }
   }
 
-  /// The mount points: one for cgroup v2 alone, or one for each v1 controller, plus v2's on a hybrid machine.
+  /// The mount points of the cgroup hierarchies: one with cgroup v2, one per controller with v1, or both if hybrid.
   private func hierarchies() -> [String] {
     if access("\(root)/cgroup.controllers", F_OK) == 0 { return [root] }
     return Self.folders(root).map { "\(root)/\($0)" }.filter { access("\($0)/cgroup.procs", F_OK) == 0 }
@@ -62,8 +62,8 @@ struct ContainerCgroups: Sendable {
     kernelText("\(path)/cgroup.procs").split(separator: "\n").compactMap { Int32($0) }.filter { $0 > 1 }
   }
 
-  /// Thaws a cgroup, because no signal ends a frozen process under cgroup v1. A runtime freezes a container to signal
-  /// all its processes, and the container stays frozen if the runtime is killed meanwhile.
+  /// Thaws a cgroup, because cgroup v1 cannot kill a frozen process. The OCI runtime freezes a container while it
+  /// signals all its processes. If the runtime is killed at that moment, the container stays frozen.
   /// https://docs.kernel.org/admin-guide/cgroup-v1/freezer-subsystem.html
   private static func thaw(_ path: String) {
     guard let state = FileHandle(forWritingAtPath: "\(path)/freezer.state") else { return }

@@ -84,7 +84,7 @@ package struct UsageReader: Sendable {
     }
   }
 
-  /// Sums the named rows of a file of `name number` rows, without making strings of the many other rows.
+  /// Sums the counters `names` in a file of `name number` rows. Parses bytes, to avoid making a `String` per row.
   private func counters(_ names: [String], in path: String) -> Int64 {
     Array(read(path).utf8).split(separator: UInt8(ascii: "\n")).reduce(0) { sum, row in
       let name = row.prefix { $0 != UInt8(ascii: " ") }

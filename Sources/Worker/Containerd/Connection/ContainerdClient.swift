@@ -17,7 +17,7 @@ package final class ContainerdClient: Sendable {
   package let namespace: String
   package let socketPath: String
   package let logger: Logger
-  /// The connection for generated clients: `Containerd_Services_Tasks_V1_Tasks.Client(wrapping: client.grpc)`.
+  /// The gRPC client to pass to generated stubs, as in `Containerd_Services_Tasks_V1_Tasks.Client(wrapping: grpc)`.
   package let grpc: GRPCClient<Transport>
 
   /// containerd's limit on the size of a message, in either direction.
@@ -48,13 +48,13 @@ package final class ContainerdClient: Sendable {
 
   /// Maintains the connection until the task is cancelled. Calls to containerd wait until `run` has started.
   package func run() async {
-    // A separate task, because a call can hang on cancelled connections; see `GRPCClient.whileConnected`.
+    // Use a separate task: cancelling the connections along with a call can hang it. See `GRPCClient.whileConnected`.
     let connections = Task { try? await grpc.runConnections() }
     await withTaskCancellationHandler {
       await connections.value
     } onCancel: {
       grpc.beginGracefulShutdown()
-      // Cancel after a grace period: a graceful shutdown has no deadline, and could hold up a stop or a role change.
+      // A graceful shutdown has no deadline and could delay the node's stop or role change, so cancel it after a while.
       Task {
         try await Task.sleep(for: Self.shutdownGrace)
         connections.cancel()
@@ -109,8 +109,8 @@ package final class ContainerdClient: Sendable {
     }
   }
 
-  /// Makes a call that creates an object in containerd. If the caller is cancelled, it still waits a while for the
-  /// answer, because containerd could otherwise create the object after the caller has cleaned up.
+  /// Makes a call that creates an object in containerd. After a cancellation, this method still waits a few seconds for
+  /// the response. Otherwise containerd could create the object after the caller has cleaned up.
   /// - Throws: the errors of `call`. After a `CancellationError`, the object may exist.
   @discardableResult
   func making<Request: Message, Response>(
@@ -122,7 +122,8 @@ package final class ContainerdClient: Sendable {
     return result
   }
 
-  /// Runs `work`, and delays its cancellation by `patience`. The delay is bounded because containerd may be gone.
+  /// Runs `work`. If the caller is cancelled, `work` gets `patience` more time to finish. That time is limited because
+  /// containerd may be down.
   static func finishing<Result: Sendable>(
     patience: Duration = .seconds(5), _ work: @escaping @Sendable () async throws -> Result
   ) async throws -> Result {
@@ -152,7 +153,7 @@ package final class ContainerdClient: Sendable {
     return try await unary("tell its version", timeout: timeout, service.version).version
   }
 
-  /// Runs `body` without a time limit, but cancels it if containerd stops answering requests for its version.
+  /// Runs `body` without a time limit. Meanwhile polls containerd's version, and cancels `body` if a poll fails.
   /// - Throws: `WarrenError(.deadlineExceeded)` or `.unavailable` if containerd hangs, and what `body` throws.
   package func whileAnswering<Result: Sendable>(
     first: Duration = .seconds(5), every interval: Duration = .seconds(5), within limit: Duration = .seconds(20),
@@ -162,7 +163,6 @@ package final class ContainerdClient: Sendable {
     return try await withCancellation(
       when: {
         while true {
-          // Only polling can detect a containerd that hangs.
           try await Task.sleep(for: interval)
           _ = try await self.version(timeout: limit)
         }

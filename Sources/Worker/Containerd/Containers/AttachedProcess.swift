@@ -22,7 +22,7 @@ package final class AttachedProcess: Sendable {
   private let delivered = AsyncStream<Never>.makeStream()
 
   /// Creates the container.
-  /// - Parameter isLogged: the output also goes to the recipe's log.
+  /// - Parameter isLogged: whether the output is also written to `recipe.logDirectory`.
   package init(_ recipe: ContainerRecipe, isLogged: Bool, in containers: Containers) async throws {
     let prepared = try await containers.prepare(recipe)
     let fifos = try ExecFIFOs(
@@ -66,7 +66,7 @@ package final class AttachedProcess: Sendable {
     try Task.checkCancellation()
   }
 
-  /// Waits until the client has all output. Call it before removing the container, which drops unread output.
+  /// Waits until the client has received all output. Call this first, as removing the container drops unread output.
   package func waitForDelivery() async { for await _ in delivered.stream {} }
 
   /// Releases the pipes and the log. Call it when the container is gone.
@@ -104,7 +104,7 @@ package final class AttachedProcess: Sendable {
       switch event {
       case .stdin(let bytes): try? await streams.stdin.writeAndFlush(ByteBuffer(bytes: bytes))
       case .resize(let size): try? await process.resize(size)
-      // Leave a terminal's stdin open, because containerd would close its output too.
+      // With a terminal, leave stdin open: closing it would make containerd close the terminal's output too.
       case .stdinClosed: if !process.hasTerminal { try? await closeInput() }
       }
     }

@@ -1,11 +1,10 @@
 package import LogFiles
 
-/// How containers are made on this node.
 package struct ContainerConfiguration: Sendable {
   /// Absolute path of the program that writes containers' output: Warren itself (see `LogDriver`).
   package var logDriver: String
   package var logLimits = LogLimits()
-  /// A directory on a tmpfs for the FIFOs of exec. It is created when missing; `Containers.cleanUp` clears leftovers.
+  /// A tmpfs directory for the FIFOs of exec commands, created if missing. `Containers.cleanUp` removes stale FIFOs.
   package var runDirectory: String
   package var runtime = "io.containerd.runc.v2"
   /// The OCI runtime's program, such as `crun`; nil means runc.

@@ -17,7 +17,7 @@ extension ContainerInfo {
       guard let id = snapshot.labels[Containers.containerLabel], result[id] == nil else { continue }
       result[id] = ContainerInfo(id: id, labels: snapshot.labels, state: .leftover)
     }
-    // A task's process carries the container's id in `id`; 1.6 leaves `container_id` empty.
+    // Use `id` as the container's id, because containerd 1.6 leaves `container_id` empty.
     for task in tasks { result[task.id, default: ContainerInfo(id: task.id, state: .lost)].take(task) }
     return result.values.sorted(on: \.id)
   }

@@ -6,7 +6,8 @@ package struct ContainerInfo: Hashable, Sendable, Identifiable {
     case running
     case paused
     case stopped
-    /// The container has a record but no process or exit code: creation was interrupted, or its machine or shim died.
+    /// containerd has the container's record, but no process or exit code. Either creation was interrupted, or the
+    /// machine or the shim died.
     case lost
     /// The container's shim did not answer containerd in time.
     case unknown
@@ -17,7 +18,7 @@ package struct ContainerInfo: Hashable, Sendable, Identifiable {
   package var id: String
   package var labels: [String: String] = [:]
   package var image = ""
-  /// The data stored as `ContainerRecipe.memo`; empty when only a snapshot or a process is left.
+  /// The caller's data from `ContainerRecipe.memo`. Empty if the container's record is gone.
   package var memo: [UInt8] = []
   package var state: State
   /// The first process's pid; 0 unless the container is created, running or paused.

@@ -8,8 +8,8 @@ extension Containers {
 
   private static let attempts = 10
 
-  /// The ids of the containers that have cgroups, even if nothing else is left of them. Call this before `list`: a
-  /// container is recorded before it gets a cgroup, so an id that `list` then lacks belongs to a deleted container.
+  /// The ids of all containers that have cgroups, including deleted containers. Call this before `list`. A container's
+  /// record is created before its cgroup, so an id that the later `list` lacks must belong to a deleted container.
   package func cgroups() -> Set<String> { ContainerCgroups(namespace: client.namespace).ids() }
 
   /// Removes the cgroups of a container that is gone, except those in which a process still runs.

@@ -5,7 +5,7 @@ import OCI
 import SwiftProtobuf
 
 extension Containers {
-  /// A container that is recorded, with its files prepared, but without a process.
+  /// A container whose containerd record and files exist, but which has no process yet.
   package struct Prepared: Sendable {
     package let id: String
     let rootfs: [Containerd_Types_Mount]
@@ -13,8 +13,8 @@ extension Containers {
     let hasTerminal: Bool
   }
 
-  /// Checks that the sources of bind mounts exist. The check can hang on an unreachable file server, so call it before
-  /// `prepare`: until then, a delay holds up no other task.
+  /// Checks that the sources of bind mounts exist. The check can hang on an unreachable file server. Call it before
+  /// `prepare`, because at that stage a delay does not block other tasks.
   /// - Throws: `WarrenError(.failedPrecondition)` naming the source that is missing or does not respond.
   package func checkMounts(_ spec: ContainerSpec) async throws {
     for mount in spec.mounts where mount.kind == .bind {
@@ -150,7 +150,7 @@ extension Containers {
   }
 }
 
-/// containerd's names for JSON documents inside `Any`.
+/// The type URLs that containerd expects for JSON documents in a protobuf `Any`.
 enum SpecType {
   static let container = "types.containerd.io/opencontainers/runtime-spec/1/Spec"
   static let process = "types.containerd.io/opencontainers/runtime-spec/1/Process"

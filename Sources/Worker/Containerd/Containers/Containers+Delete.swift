@@ -8,7 +8,7 @@ extension Containers {
   private static let removeAttempts = 5
 
   /// Removes whatever is left of the container's processes, record, snapshot and cgroups. Safe to repeat.
-  /// - Returns: the container's exit, if this call deleted a task that had been started; otherwise nil.
+  /// - Returns: the exit status, if this call deleted a process that had been started; otherwise nil.
   @discardableResult
   package func delete(_ id: String) async throws -> ExitStatus? {
     try await freezer.whileThawed(id) {}
@@ -54,15 +54,15 @@ extension Containers {
     return nil
   }
 
-  /// Kills a shim that containerd has lost track of, because containerd died just after starting the shim or just
-  /// before ending it.
+  /// Kills a shim that containerd has lost track of. That happens when containerd dies just after starting the shim, or
+  /// just before ending it.
   private func endShim(_ id: String) async throws {
     for attempt in 1...Self.removeAttempts {
       let processes = Shim.processes(of: id, namespace: client.namespace)
       if processes.isEmpty { return }
       for pid in processes { Glibc.kill(pid, SIGKILL) }
       logger.info("container.shim-ended", metadata: ["container": "\(id)", "pids": "\(processes)"])
-      // Look again: a killed launcher may already have started the real shim.
+      // Check again, because the killed process may have been a launcher that had already started the real shim.
       try await Task.sleep(for: .milliseconds(10) * attempt)
     }
     logger.warning("container.shim-stays", metadata: ["container": "\(id)"])

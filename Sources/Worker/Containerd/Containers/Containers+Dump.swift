@@ -1,11 +1,11 @@
 package import ClusterModel
 
 extension Containers {
-  /// The exec id of a dump. It is fixed, so that a restarted daemon can find the command.
+  /// The exec id of every database dump command. It is fixed, so that a restarted daemon can find a running dump.
   static let dumpID = "dump"
 
-  /// Runs a command whose output must be complete. Only one at a time may run in a container.
-  /// - Returns: nil when the container does not run.
+  /// Runs a dump command, whose output must not be truncated. A container can run only one dump at a time.
+  /// - Returns: nil if the container is not running.
   package func dump(in id: String, _ arguments: [String]) async throws -> AsyncThrowingStream<ExecOutput, any Error>? {
     guard try await process(id)?.status == .running else { return nil }
     await endDump(in: id)

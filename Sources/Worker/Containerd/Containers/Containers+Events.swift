@@ -26,7 +26,7 @@ extension Containers {
   }
 
   /// Subscribes to events, and then lists the containers. containerd does not confirm a subscription, so this method
-  /// publishes a marker event until it receives the marker back. From then on no event is missed.
+  /// publishes a marker event repeatedly until the marker arrives on the subscription. No later event is missed.
   private func subscribe(_ continuation: AsyncStream<[ContainerInfo]>.Continuation) async throws {
     let mark = UInt64.random(in: .min ... .max)
     try await withThrowingTaskGroup(of: Void.self) { group in

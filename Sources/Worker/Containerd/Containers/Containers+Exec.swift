@@ -6,13 +6,12 @@ import SwiftProtobuf
 
 extension Containers {
   /// Runs a command in a running container.
-  ///
   /// - Parameter input: the command's stdin, which closes at `.stdinClosed` or at the stream's end.
   /// - Parameter leavesNoZombies: whether an aborted command is killed with `ProcessTree`, children first. That leaves
   ///   no zombies, but a script may run one more step before it dies.
-  /// - Returns: the output as it comes. `.exit` is last, with 127 when there is no such program and 126 when it cannot
-  ///   be run. A reader that stops early ends the command, and what it has started, with SIGKILL.
-  /// - Throws: `WarrenError` when the container does not run, or has no such user.
+  /// - Returns: a stream of the output that ends with `.exit`. The code is 127 if the program is missing, and 126 if it
+  ///   cannot be run. If the caller stops reading early, the command and its children are killed with SIGKILL.
+  /// - Throws: `WarrenError` if the container is not running, or the command's user does not exist in it.
   package func exec(
     in id: String, _ command: ExecCommand, input: AsyncStream<ExecInput>, leavesNoZombies: Bool = false,
     isPrivileged: Bool = false, isDump: Bool = false
@@ -31,8 +30,8 @@ extension Containers {
       leavesNoZombies: leavesNoZombies,
       fifos: try ExecFIFOs(directory: "\(configuration.runDirectory)/exec/\(execID)", hasErrorStream: !command.tty))
     do {
-      // Cancellation must not interrupt the start: a starting command whose output is not read blocks every other
-      // request to its container.
+      // Delay cancellation until the command has started. If nobody reads a starting command's output, all other
+      // requests to the container block.
       let streams = try await freezer.whileThawed(id) { [process] in
         try await ContainerdClient.finishing { try await exec.start(process, size: command.size) }
       }

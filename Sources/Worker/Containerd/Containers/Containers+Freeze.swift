@@ -1,10 +1,10 @@
 import ClusterModel
 
 extension Containers {
-  /// Runs `work` while the containers are frozen. Starts, signals and commands wait meanwhile.
+  /// Runs `work` while the containers are frozen. Requests to start, signal or exec in them wait until they thaw.
   /// - Parameter work: is cancelled when `limit` expires, and must then return at once.
   /// - Returns: how long the containers were frozen.
-  /// - Throws: `DeadlineExceeded` at the limit.
+  /// - Throws: `DeadlineExceeded` if `limit` expires.
   package func whileFrozen(
     _ ids: Set<String>, limit: Duration, _ work: @escaping @Sendable () async throws -> Void
   ) async throws -> Duration {
@@ -16,7 +16,7 @@ extension Containers {
     return try await freezer.whileFrozen(ids, limit: limit, work)
   }
 
-  /// Waits up to `grace` for the container to exit. Time in a freeze does not count.
+  /// Waits up to `grace` for the container to exit. Time that the container spends frozen does not count.
   /// - Returns: nil when the container still runs.
   func wait(_ id: String, grace: Duration) async throws -> ExitStatus? {
     var left = grace

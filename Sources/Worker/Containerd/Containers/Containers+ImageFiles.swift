@@ -2,9 +2,9 @@ import ClusterModel
 import Foundation
 
 extension Containers {
-  /// Runs `body` with the host path of a directory in the recipe's image, or with nil if there is no such directory.
-  /// Call this method before `prepare`. The image is mounted from the container's own snapshot, so `delete` can clean
-  /// up after a crash.
+  /// Mounts the recipe's image, and calls `body` with the host path of the image's directory `path`, or nil if there is
+  /// none. Call this before `prepare`. The mount uses a snapshot with the container's id, so `delete` removes that
+  /// snapshot after a crash.
   package func withImageDirectory(_ path: String, of recipe: ContainerRecipe, _ body: (String?) async throws -> Void)
     async throws
   {
@@ -22,7 +22,7 @@ extension Containers {
 
   private func withMounted(_ layers: [String], at root: String, _ body: (String) async throws -> Void) async throws {
     guard layers.count > 1 else { return try await body(layers.first ?? root) }
-    // Mount options must fit into one page, which the full paths of many layers would not.
+    // Name the layers by descriptor: mount options must fit in one memory page, and the full paths may be too long.
     let descriptors = layers.map { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
     defer { for descriptor in descriptors { close(descriptor) } }
     let options = "lowerdir=" + descriptors.map { "/proc/self/fd/\($0)" }.joined(separator: ":")

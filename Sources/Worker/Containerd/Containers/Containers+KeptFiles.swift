@@ -3,8 +3,8 @@ import SwiftProtobuf
 
 /// Writable layers that outlive their container, so that the next container starts with the same files.
 extension Containers {
-  /// The label of a kept snapshot. It differs from `containerLabel`, which would make the snapshot look like a leftover
-  /// once its container is deleted.
+  /// The label of a snapshot that outlives its container. With `containerLabel`, the snapshot would be listed as a
+  /// `.leftover` once the container is deleted.
   static let keptFilesLabel = "warren.kept-files"
 
   /// The labels of each kept snapshot, by its name (`ContainerRecipe.keptFiles`).
@@ -25,7 +25,7 @@ extension Containers {
     return nil
   }
 
-  /// Deletes a kept snapshot, which no container may be using. Safe to repeat.
+  /// Deletes a kept snapshot. The snapshot must not be in use by a container. Safe to repeat.
   package func deleteKeptFiles(_ name: String) async throws { try await deleteSnapshot(name) }
 
   func writableLayer(_ recipe: ContainerRecipe) async throws -> [Containerd_Types_Mount] {
@@ -37,7 +37,8 @@ extension Containers {
       }.info
     }
     if kept?.parent == recipe.image.chainID { return try await mounts(of: name, in: recipe.image.snapshotter) }
-    // Before 0.6.0 a task's image could change. Files from the old image must not run with the new image's settings.
+    // Before Warren 0.6.0, a task's image could change. Discard a layer from the old image, because its files must not
+    // run with the new image's settings.
     if kept != nil { try await deleteSnapshot(name) }
     return try await prepareSnapshot(recipe, named: name, label: Self.keptFilesLabel)
   }

@@ -6,16 +6,16 @@ extension Containers {
   package func listeningPorts(of id: String) -> Set<UInt16> {
     let pids = ContainerCgroups(namespace: client.namespace).members(of: id)
     guard let first = pids.min() else { return [] }
-    // The tables also list the sockets of other processes in the same network namespace.
+    // /proc/PID/net lists every socket in the network namespace, so keep only those that the container has open.
     let files = Set(pids.flatMap(Self.descriptors).compactMap(Self.target))
     let rows = ["tcp", "tcp6"].flatMap { kernelText("/proc/\(first)/net/\($0)").split(separator: "\n") }
     let listeners = rows.compactMap(TCPListener.init(row:))
     return Set(listeners.filter { $0.isFixedAndReachable && files.contains("socket:[\($0.inode)]") }.map(\.port))
   }
 
-  /// The bytes, by device, of deleted files that the container still has open. Blocks while reading /proc.
-  /// - Parameter rootDevice: the device that holds the container's own files. Files on the container's overlay report a
-  ///   different device number, and are counted under this device.
+  /// Returns the size of the deleted files that the container still has open, by device. Blocks while reading /proc.
+  /// - Parameter rootDevice: the device that stores the container's writable layer. Files in that layer report the
+  ///   overlay's device number, but are counted under `rootDevice`.
   package func deletedOpenBytes(of id: String, rootDevice: UInt64) -> [UInt64: Int64] {
     let pids = ContainerCgroups(namespace: client.namespace).members(of: id)
     var root = stat()

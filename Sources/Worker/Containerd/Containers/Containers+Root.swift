@@ -6,9 +6,9 @@ package import OCI
 import SwiftProtobuf
 
 extension Containers {
-  /// Runs `body` with a descriptor of the root directory of a created or running container, including its mounts.
-  /// `body` must close the descriptor.
-  /// - Throws: an error if the container ends while `body` runs, because its volumes then disappear from that root.
+  /// Calls `body` with a descriptor of the container's root directory, through which its mounts are visible too. The
+  /// container must be created or running. `body` must close the descriptor.
+  /// - Throws: if the container ends while `body` runs, because its volumes then disappear from that directory.
   package func withRoot(of id: String, _ body: (Int32) async throws -> Void) async throws {
     let root = clinux_open_namespace_root(try await livePID(id))
     do {

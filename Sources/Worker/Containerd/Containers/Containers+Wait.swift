@@ -3,11 +3,10 @@ import Logging
 import SwiftProtobuf
 
 extension Containers {
-  /// Waits until the container's first process has ended, across restarts of containerd.
+  /// Waits until the container's first process has ended, even if containerd restarts meanwhile.
   ///
-  /// Call this before `start`, so that an early exit is not missed. A container that had ended already answers at once.
-  /// - Throws: `WarrenError(.notFound)` when the container does not exist, or its exit code was lost when its shim
-  ///   died.
+  /// Call this before `start`, so that an early exit is not missed. Returns at once if the process has already ended.
+  /// - Throws: `WarrenError(.notFound)` if the container does not exist, or if its shim died and the exit code is lost.
   package func wait(_ id: String) async throws -> ExitStatus {
     var backoff = ExponentialBackoff(.milliseconds(50)...(.seconds(1)))
     while true {
@@ -36,7 +35,7 @@ extension Containers {
     }
   }
 
-  /// - Returns: nil when containerd answers before the container has ended, or the shim cannot be asked.
+  /// Waits through the shim while containerd is down. Returns nil if containerd comes back first, or the shim fails.
   private func wait(_ id: String, askingUntilContainerdIsBack shim: Shim) async throws -> ExitStatus? {
     let ended: (code: Int32, at: Timestamp)? = try await firstToEnd(
       {

@@ -6,8 +6,8 @@ import SwiftProtobuf
 
 /// The containers of one containerd namespace.
 ///
-/// containerd and the labels that Warren writes are the only record, so every method also works on containers that an
-/// earlier process made.
+/// All state is kept in containerd, partly in labels. So every method also works on containers that were created before
+/// the daemon restarted.
 package struct Containers: Sendable {
   let client: ContainerdClient
   let configuration: ContainerConfiguration
@@ -15,11 +15,10 @@ package struct Containers: Sendable {
   let appArmor = AppArmor()
   package let freezer: ContainerFreezer
 
-  /// The label that holds the container id of a snapshot, so that the snapshot can be found after the container is
-  /// gone.
+  /// The snapshot label that holds the container's id, so the snapshot can be found after the container is gone.
   static let containerLabel = "warren.container"
   static let stopSignalLabel = "warren.stop-signal"
-  /// The key of the memo among a container's extensions, which containerd stores unchanged.
+  /// The name of the containerd extension that stores `ContainerRecipe.memo`. containerd does not interpret the data.
   static let memoKey = "warren.memo"
   /// The snapshotters that images may be unpacked with (see `PreparedImage.snapshotter`).
   static let snapshotters = ["overlayfs", "native"]
@@ -59,7 +58,7 @@ package struct Containers: Sendable {
     return Int(response.pid)
   }
 
-  /// Sends the stop signal, and SIGKILL to everything in the container when it still runs after `grace`.
+  /// Sends the stop signal. If the container is still running after `grace`, sends SIGKILL to all its processes.
   ///
   /// - Parameter signal: nil for the container's configured stop signal.
   /// - Returns: the container's exit; nil when there was nothing to stop.

@@ -30,7 +30,7 @@ struct ExecFIFOs {
     return descriptor
   }
 
-  /// Opens stdin in read-write mode, because a write-only pipe counts as broken until it has a reader.
+  /// Opens the stdin FIFO for reading and writing. A write-only FIFO counts as a broken pipe until it has a reader.
   func openForWriting() throws -> Int32 {
     let descriptor = open(stdin, O_RDWR | O_NONBLOCK | O_CLOEXEC)
     guard descriptor >= 0 else { throw Self.failure("open", stdin) }

@@ -40,7 +40,6 @@ extension ExecProcess {
     return process.status == .created ? nil : Int32(clamping: process.pid)
   }
 
-  /// - Returns: the exit code.
   func wait() async throws -> Int32 {
     while true {
       do {
@@ -65,7 +64,7 @@ extension ExecProcess {
     }
   }
 
-  /// Kills the command if it still runs, and cleans up after it. Cancellation does not interrupt this.
+  /// Kills the command if it is still running, and cleans up. Runs to completion even if the task is cancelled.
   func remove() async {
     await Task {
       _ = try? await call("kill the command", timeout: .seconds(5), client.tasks.kill) {

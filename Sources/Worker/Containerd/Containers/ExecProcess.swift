@@ -17,8 +17,7 @@ struct ExecProcess: Sendable {
     var stdout: Reader
     /// Nil with a terminal, which has one stream only.
     var stderr: Reader?
-    /// The command's pid on the node. The runtime starts it with setsid(2), so this is also the id of its session and
-    /// process group.
+    /// The command's pid on the node. The runtime calls setsid(2), so this is also the id of its process group.
     var pid: Int32 = 0
 
     func close() { for channel in [stdin, stdout.channel, stderr?.channel] { channel?.close(promise: nil) } }
@@ -31,7 +30,7 @@ struct ExecProcess: Sendable {
   let leavesNoZombies: Bool
   let fifos: ExecFIFOs
 
-  /// How long to wait for output from processes that the command left behind.
+  /// How long to keep reading after the command exits, since its background processes may keep the output open.
   private static let drainLimit = Duration.seconds(2)
   /// An upper bound on the chunks of output that pipes and channels can buffer.
   private static let mostLeft = 64
@@ -72,8 +71,8 @@ struct ExecProcess: Sendable {
     do {
       return try await startPrepared()
     } catch let error as WarrenError where error.code == .unavailable {
-      // containerd ended during the call, and the shim may have started the command. Never retry the start: a second
-      // start after a failed one makes the shim panic, which ends the container (`execProcess.start` in containerd's
+      // containerd went down during the call, so check whether the shim started the command. Never retry: a second
+      // start after a failed start panics the shim, which ends the container (`execProcess.start` in containerd's
       // pkg/process/exec.go closes a channel twice).
       guard let pid = try await startedPID() else { throw error }
       return pid
@@ -102,7 +101,7 @@ struct ExecProcess: Sendable {
   }
 
   func abort(_ pid: Int32) async {
-    // A frozen process neither dies nor reaps its children. Wait in a new task, as the current one may be cancelled.
+    // Wait for a thaw: a frozen process neither dies nor reaps children. Use a new task, as this task may be cancelled.
     await Task { try? await containers.freezer.whileThawed(containerID) {} }.value
     // containerd signals only the command itself, not its descendants.
     let cgroups = ContainerCgroups(namespace: containers.client.namespace)
@@ -132,7 +131,6 @@ struct ExecProcess: Sendable {
     }
   }
 
-  /// - Returns: the exit code.
   private func copy(_ streams: Streams, input: AsyncStream<ExecInput>, to outputs: Outputs) async throws -> Int32 {
     let flow = NIOLockedValueBox((untaken: 0, taken: 0))
     let send = { @Sendable (output: ExecOutput) in
@@ -153,7 +151,7 @@ struct ExecProcess: Sendable {
       // The command has ended, so a pending write to its stdin would wait for ever.
       streams.stdin.close(promise: nil)
       if execID == Containers.dumpID, result == 0 {
-        // A truncated dump must not be reported as complete.
+        // Read a dump's output to the end, with no time limit. A truncated dump must not be reported as complete.
         try await drained
         return result
       }
@@ -174,14 +172,14 @@ struct ExecProcess: Sendable {
   private func feed(_ input: AsyncStream<ExecInput>, to stdin: any Channel) async throws {
     events: for await event in input {
       switch event {
-      // Wait until the bytes are in the pipe: closing it would drop unwritten ones.
+      // Wait until the bytes are in the pipe, because closing stdin would drop any that are still buffered.
       case .stdin(let bytes): try? await stdin.writeAndFlush(ByteBuffer(bytes: bytes))
       case .resize(let size): try? await resize(size)
       case .stdinClosed: break events
       }
     }
     try? await stdin.close()
-    // This task is cancelled when the command has ended.
+    // A cancellation means that the command has ended, so containerd need not close its input.
     try Task.checkCancellation()
     try await call("close the command's input", client.tasks.closeIO) {
       $0.containerID = containerID

@@ -1,14 +1,14 @@
 import ClusterModel
 
-/// The runtime's refusal to run a command in a working container. As with a shell or `docker exec`, it is reported as
-/// an exit code and a message on standard error.
+/// The OCI runtime could not run a command, although the container is working. As in a shell or `docker exec`, this
+/// failure is reported as an exit code and a message on standard error.
 struct ExecRefusal: Error, Equatable {
   /// 127: there is no such program; 126: it cannot be run.
   /// https://pubs.opengroup.org/onlinepubs/9799919799/utilities/V3_chap02.html#tag_19_08_02
   let exitCode: Int32
   let words: String
 
-  /// Parses an error message. Returns nil unless the error lies with the command, not the container or the runtime.
+  /// Parses an error message. Returns nil if the container or the runtime is at fault rather than the command.
   ///
   /// - Parameter words: containerd's message, which includes the message of runc or crun: `OCI runtime exec failed:
   ///   exec failed: …: exec: "x": executable file not found in $PATH: unknown`.

@@ -3,15 +3,15 @@ import Foundation
 import Glibc
 import NIOConcurrencyHelpers
 
-/// Checks whether paths that a user named exist on the node.
+/// Checks whether user-supplied paths exist on the node.
 ///
-/// A file system whose server is gone may block a thread for ever. So each check gets its own thread, instead of a
-/// thread from Swift's small shared pool.
+/// A check can block for ever on a network file system whose server is down. So each check runs on its own thread, not
+/// on Swift's small shared pool.
 enum NodePath {
   /// The number of threads that are checking each path.
   private static let asking = NIOLockedValueBox<[String: Int]>([:])
-  /// The maximum number of threads for one path. The worker runs fewer concurrent checks than this, so reaching the
-  /// limit means that the file system hangs.
+  /// The maximum number of threads for one path. The worker never starts this many checks at once, so the limit is
+  /// reached only when earlier checks are stuck on a hung file system.
   private static let mostAsking = 64
 
   /// - Parameter look: access(2), except in tests.

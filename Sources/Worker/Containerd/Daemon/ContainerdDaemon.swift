@@ -2,23 +2,21 @@ import ClusterModel
 import FoundationEssentials
 package import Logging
 
-/// The containerd that this node uses: the system's instance if it answers, or else a private instance that Warren
-/// starts.
+/// The containerd that this node uses: the system's instance if it answers, or else one that Warren starts itself.
 ///
-/// The private instance runs in a separate session, so it survives if Warren is killed, and the next daemon adopts it.
-/// Containers belong to their shims, so they outlive both Warren and containerd. Under systemd, Warren's unit needs
-/// `KillMode=process`.
+/// Warren's own containerd runs in a separate session. It survives if the Warren daemon is killed, and the restarted
+/// daemon adopts it. Containers belong to their shims, so they outlive both Warren and containerd. Under systemd,
+/// Warren's unit needs `KillMode=process`.
 package struct ContainerdDaemon: Sendable {
   package struct Configuration: Sendable {
     /// A socket to use unconditionally. With nil, `systemSocket` is tried first, and then Warren's own containerd.
     package var socketPath: String?
     package var systemSocket = "/run/containerd/containerd.sock"
-    /// Holds the files of Warren's own containerd, and the record of which containerd this node uses.
+    /// The directory for Warren's own containerd, and for the file that records which containerd this node uses.
     package var directory: String
-    /// A directory in memory for the runtime state of Warren's own containerd, so that commands can start in containers
-    /// while the disk is full. Nil keeps that state in `directory`.
+    /// A tmpfs directory for the runtime state of Warren's own containerd, so that exec works in containers while the
+    /// disk is full. If nil, the state is kept in `directory`.
     package var runDirectory: String?
-    /// Where programs are looked for.
     package var searchPath: [String]
     /// Further plugins to disable in Warren's own containerd, such as `io.containerd.snapshotter.v1.overlayfs`.
     package var withoutPlugins: [String] = []
@@ -38,7 +36,7 @@ package struct ContainerdDaemon: Sendable {
   package let choice: Choice
   private let own: OwnContainerd?
 
-  /// Decides which containerd to use. The choice is permanent, because the node's containers live there.
+  /// Decides which containerd to use. The choice is permanent, because that containerd holds the node's containers.
   ///
   /// - Throws: `WarrenError` when no containerd is running and none can be started.
   package static func find(_ configuration: Configuration, logger: Logger) async throws -> ContainerdDaemon {
@@ -50,7 +48,7 @@ package struct ContainerdDaemon: Sendable {
     let system = ContainerdDaemon(socketPath: configuration.systemSocket, choice: .system, own: nil)
     let chosen: ContainerdDaemon
     switch earlier {
-    // The node's containers are in the system's containerd, even if it is down now. The worker reports that and waits.
+    // Keep the system's containerd even if it is down: it holds the containers. The worker reports an outage and waits.
     case .system: chosen = system
     case .own: chosen = try makeOwn(configuration, logger: logger)
     case nil:

@@ -1,8 +1,6 @@
 import Logging
 
-/// Asks whether a containerd answers on a socket.
 package enum ContainerdProbe {
-  /// - Parameter limit: how long to wait for an answer.
   package static func answers(_ socketPath: String, within limit: Duration) async -> Bool {
     (try? await version(socketPath, within: limit)) != nil
   }
@@ -11,7 +9,7 @@ package enum ContainerdProbe {
     try await withClient(socketPath) { try await $0.version(timeout: limit) }
   }
 
-  /// The memos that Warren has stored with its containers.
+  /// Returns the data that Warren has stored with each of its containers (`ContainerRecipe.memo`).
   package static func memos(_ socketPath: String) async throws -> [[UInt8]] {
     try await withClient(socketPath) { client in
       try await client.containerRecords().compactMap { $0.extensions[Containers.memoKey] }.map { Array($0.value) }

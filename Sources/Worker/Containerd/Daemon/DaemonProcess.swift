@@ -1,7 +1,7 @@
 import ClusterModel
 import Glibc
 
-/// A process that outlives this one. It was either started in a separate session or found running.
+/// A background process that outlives Warren. Warren either started it in a separate session, or adopted it by pid.
 struct DaemonProcess: Sendable {
   let pid: Int32
 
@@ -20,12 +20,12 @@ struct DaemonProcess: Sendable {
     }
   }
 
-  /// Whether the process runs. Reading this reaps an ended child, which would otherwise stay as a zombie.
+  /// Whether the process is running. If it is a child that has ended, this call also reaps it.
   var isRunning: Bool {
     var status: Int32 = 0
     let ended = waitpid(pid, &status, WNOHANG)
-    // An adopted process is still a child if it was started before this process called execv(2). For any other adopted
-    // process `waitpid` fails, so probe it with signal 0.
+    // `waitpid` fails unless the process is a child, so fall back to signal 0. An adopted process can still be a child,
+    // if this process started it and then called execv(2).
     return ended == 0 || (ended < 0 && kill(pid, 0) == 0)
   }
 

@@ -17,8 +17,8 @@ struct OwnContainerd: Sendable {
 
   private static let longestSocketPath = 107
   private static let watchInterval = Duration.milliseconds(500)
-  /// How long containerd may take to start listening. It first reconnects to each shim in turn, and gives each a
-  /// minute.
+  /// How long containerd may take to start listening. Before it listens, it reconnects to the shims one by one, with a
+  /// timeout of one minute each.
   private static let loadLimit = Duration.seconds(120)
   private static let answerLimit = Duration.seconds(20)
   private static let stopLimit = Duration.seconds(10)
@@ -78,7 +78,7 @@ struct OwnContainerd: Sendable {
     let begun = ContinuousClock.now
     while process.isRunning {
       let answers = await ContainerdProbe.answers(socketPath, within: .seconds(10))
-      // After a cancellation, return the process too, so that `watch` stops it.
+      // Return the process after a cancellation too, so that `watch` stops containerd.
       if answers || Task.isCancelled {
         logger.info("containerd.adopted", metadata: ["pid": "\(pid)"])
         return process
@@ -89,7 +89,7 @@ struct OwnContainerd: Sendable {
         await process.stop(within: Self.stopLimit)
         return nil
       }
-      // containerd does not signal that it has loaded, so poll. Pause, because the probe can fail immediately.
+      // containerd does not announce that it is ready, so poll. Sleep, because the probe can fail immediately.
       try? await Task.sleep(for: Self.watchInterval)
     }
     return nil
@@ -121,8 +121,8 @@ struct OwnContainerd: Sendable {
     return process
   }
 
-  /// The state directory. Earlier versions kept it on disk. A tmpfs is used instead as soon as no shim uses the
-  /// directory on disk, for example after a reboot.
+  /// containerd's state directory, normally on a tmpfs. Earlier versions of Warren kept it on disk. That old directory
+  /// stays in use until no shim runs in it, for example after a reboot.
   private var stateDirectory: String {
     let onDisk = directory + "/state"
     guard let runDirectory else { return onDisk }
@@ -170,7 +170,7 @@ struct OwnContainerd: Sendable {
     do {
       while process.isRunning {
         shortenLog()
-        // Retry the pid file, which the next daemon needs: the disk may have been full at the launch.
+        // Write the pid file again, in case the disk was full at launch. A restarted daemon needs this file.
         if !isPIDKept { isPIDKept = (try? Self.keep("\(process.pid)", in: pidFile)) != nil }
         try await clock.tick(every: Self.watchInterval)
       }
@@ -182,9 +182,9 @@ struct OwnContainerd: Sendable {
     }
   }
 
-  /// containerd's `config.toml`, in version 2, which 1.6, 1.7 and 2.x read. It disables Kubernetes' plugins and the
-  /// snapshotters that need set-up. It also extends the shim timeout: 5 s is too short on a busy machine, and when
-  /// containerd starts, it kills any container whose shim times out.
+  /// Returns containerd's `config.toml` in format version 2, which containerd 1.6, 1.7 and 2.x all read. It disables
+  /// the Kubernetes plugins and the snapshotters that need set-up. It also raises the shim timeout, because 5 s is too
+  /// short on a busy machine, and containerd kills a container whose shim times out during startup.
   private func configuration(state: String, address: String) -> String {
     """
     # Written by Warren at each start.

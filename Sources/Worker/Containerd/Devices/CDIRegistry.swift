@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Yams
 
-/// The devices that a node's CDI files define at one moment. A file that cannot be used does not affect the others.
+/// The devices that the node's Container Device Interface (CDI) files define. An unusable file is skipped.
 struct CDIRegistry {
   private struct Entry {
     let file: String
@@ -43,7 +43,7 @@ struct CDIRegistry {
     }
   }
 
-  /// The changes to a container that has these devices, in the order in which they apply.
+  /// Returns the changes that these devices require in a container's spec, in the order in which to apply them.
   func edits(for names: [String]) throws(WarrenError) -> [CDISpec.Edits] {
     var edits: [CDISpec.Edits?] = []
     var files: Set<String> = []

@@ -1,7 +1,7 @@
 import OCI
 
-/// One file of the Container Device Interface, which a vendor's tool writes. containerd applies such files only for
-/// Kubernetes, so other clients, such as Warren, must apply them themselves.
+/// A Container Device Interface (CDI) file, as written by a device vendor's tool. containerd applies these files only
+/// for Kubernetes, so Warren applies them itself.
 ///
 /// https://github.com/cncf-tags/container-device-interface/blob/main/SPEC.md
 struct CDISpec: Decodable, Sendable {
@@ -64,6 +64,6 @@ struct CDISpec: Decodable, Sendable {
   /// `VENDOR/CLASS`.
   var kind: String
   var devices: [Device]
-  /// Edits that apply once to a container that has any of this file's devices.
+  /// Edits for any container that uses a device from this file. They apply once, however many devices it uses.
   var containerEdits: Edits?
 }

@@ -7,7 +7,7 @@ package actor DeviceInventory {
   private static let mostProblems = 5
 
   private var devices = NodeDevices()
-  /// The change time of each path that `devices` was read from; nil for a path that must be read again.
+  /// The ctime of each path that `devices` was read from. Nil forces the path to be read again.
   private var stamps: [String: Int?] = ["/dev": nil]
 
   package init() {}
@@ -36,7 +36,7 @@ package actor DeviceInventory {
       guard stat(path, &status) == 0 else { return [] }
       switch status.st_mode & S_IFMT {
       case S_IFCHR, S_IFBLK: return [path]
-      // A link to a directory is not followed, because it may lead anywhere.
+      // This is a link to a directory. It could lead anywhere, so list it as a wildcard instead of following it.
       case S_IFDIR: return ["\(path)/*"]
       default: return []
       }
@@ -45,7 +45,7 @@ package actor DeviceInventory {
 
   private func watch(_ path: String) {
     let changed = Self.changeTime(of: path)
-    // The ctime has a resolution of one second, so do not cache a recent value: a second change might leave it equal.
+    // Do not cache a very recent ctime. It is in whole seconds, so another change in the same second would be missed.
     stamps.updateValue(abs(time(nil) - changed) < 2 ? nil : changed, forKey: path)
   }
 

@@ -1,8 +1,8 @@
 import Glibc
 
-/// The freezer of one container's cgroup, of version 1 or 2.
+/// Freezes and thaws one container through its cgroup (v1 or v2).
 ///
-/// containerd's own pause is not used: only containerd could undo it, and it may be down when the limit is reached.
+/// containerd's pause is not used, because only containerd can undo it, and containerd may be down when a thaw is due.
 struct CgroupFreezer: Sendable {
   enum State {
     case running, frozen, missing

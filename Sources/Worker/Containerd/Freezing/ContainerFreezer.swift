@@ -1,9 +1,9 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Freezes containers for a bounded time, and holds back runtime calls to them meanwhile.
+/// Freezes containers for a limited time, and delays runtime calls to them until they thaw.
 ///
-/// runc refuses to start a process in a frozen container, and thaws one in order to kill it.
+/// The calls must wait because runc refuses to start a process in a frozen container, and thaws a container to kill it.
 package struct ContainerFreezer: Sendable {
   private struct Entry {
     var isClosed = false
@@ -64,7 +64,7 @@ package struct ContainerFreezer: Sendable {
     }
   }
 
-  /// Thaws a container that stayed frozen because its daemon and watchdog were killed together.
+  /// Thaws a container that stayed frozen because both the daemon and its `ThawWatchdog` were killed.
   package func thaw(_ id: String) { CgroupFreezer(of: id, in: cgroups).thaw() }
 
   func canFreeze(_ id: String) -> Bool { CgroupFreezer(of: id, in: cgroups).state != .missing }

@@ -2,10 +2,10 @@ import ChildProcess
 import ClusterModel
 import Foundation
 
-/// A process that thaws cgroups when the daemon dies, or stalls beyond the limit of a freeze.
+/// A helper process that thaws frozen cgroups if the daemon dies, or hangs past the freeze's time limit.
 struct ThawWatchdog {
-  /// The watchdog's script. Its stdin ends when the daemon dies. The script thaws the cgroups twice, because a stalled
-  /// daemon may still freeze one after the first thaw.
+  /// The watchdog's script. It thaws the cgroups when its stdin closes (as when the daemon dies) or the limit expires.
+  /// It thaws them again once stdin has closed, because a hung daemon may resume and freeze a cgroup in between.
   private static let script = """
     trap '' HUP INT TERM
     limit=$1 word=$2

@@ -1,4 +1,4 @@
-/// The cause of an error when containerd refused to store a download, for example on a full disk.
+/// Marks an error as containerd's refusal to store a download, for example because the disk is full.
 struct ContentRefused: Error, CustomStringConvertible {
   var description: String { "containerd did not take the download" }
 }

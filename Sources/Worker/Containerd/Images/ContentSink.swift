@@ -2,16 +2,15 @@ import ClusterModel
 import NIOCore
 import OCI
 
-/// Writes a download into containerd. An unfinished download has no lease, so that the next pull can resume it. The
-/// caller adds the digest to a lease beforehand, which protects the finished blob.
+/// Writes a downloaded blob into containerd. The partial data is not tied to a lease, so a later pull can resume it. To
+/// protect the finished blob from garbage collection, the caller first adds its digest to a lease.
 struct ContentSink: BlobSink {
   typealias Body = @Sendable (_ offset: Int64, _ write: @escaping Write) async throws -> Void
 
   let content: ContentStore
   let descriptor: Descriptor
-  /// The labels that the finished blob gets.
   let labels: [String: String]
-  /// Serialises the writers of each blob. All downloads into this containerd share it.
+  /// Allows one writer per blob at a time. All downloads into the same containerd share this object.
   let turns: DownloadTurns
 
   /// - Throws: the errors of `body`, or `WarrenError(.dataLoss)` after discarding a blob that does not match its
@@ -20,7 +19,7 @@ struct ContentSink: BlobSink {
     try await turns.enter(descriptor.digest)
     defer { turns.leave(descriptor.digest) }
     do { try await receive(body) } catch let error as WarrenError where error.code == .dataLoss {
-      // The bytes kept from an earlier attempt may be the damaged ones, so retry once from the start.
+      // The damage may be in the bytes that an earlier attempt downloaded, so retry once from the start.
       try await receive(body)
     }
   }
@@ -35,7 +34,7 @@ struct ContentSink: BlobSink {
           // Wrap the download's error, so that the handlers below do not mistake it for a containerd error.
           throw RegistryFailure(error: error, isTransient: false)
         }
-        // Commit on the same stream: on a new one, containerd would reread the blob and block other changes meanwhile.
+        // Commit on the same stream. A new stream would make containerd reread the blob, which blocks other changes.
         _ = try await session.commit(labels: labels)
       }
     } catch let error as WarrenError where error.code == .alreadyExists {

@@ -2,20 +2,20 @@ import ClusterModel
 import NIOConcurrencyHelpers
 import OCI
 
-/// Lets one download at a time write a blob. Later downloads wait without a time limit, and then find the blob complete
-/// or resume it.
+/// A lock per blob, so that only one download writes a blob at a time. Other downloads wait without a time limit. By
+/// their turn, the blob is either complete or can be resumed.
 ///
-/// containerd refuses a second writer at once, and retrying in a loop would starve its other work.
+/// Without the lock, containerd would reject the second writer, and a retry loop would starve containerd's other work.
 final class DownloadTurns: Sendable {
   private struct Turn {
-    /// The gate at which later downloads wait. Its limit is 0, because the first download bypasses it.
+    /// The semaphore on which other downloads wait. Its limit is 0, because the first download never enters it.
     let gate = Gate(limit: 0)
     /// The number of downloads that write the blob or wait for it.
     var users = 1
   }
   private let turns = NIOLockedValueBox<[Digest: Turn]>([:])
 
-  /// Waits for the caller's turn to write the blob. A cancelled caller gets no turn, and must not call `leave`.
+  /// Waits for the blob's lock. After a cancellation the caller does not hold the lock, and must not call `leave`.
   func enter(_ blob: Digest) async throws {
     let gate: Gate? = turns.withLockedValue { turns in
       turns[blob]?.users += 1
@@ -29,7 +29,7 @@ final class DownloadTurns: Sendable {
     }
   }
 
-  /// Takes the turn only if no other download writes the blob, and returns whether it did.
+  /// Takes the blob's lock if it is free. Returns whether the lock was taken.
   func enterIfFree(_ blob: Digest) -> Bool {
     turns.withLockedValue { turns in
       if turns[blob] != nil { return false }

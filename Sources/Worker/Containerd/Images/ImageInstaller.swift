@@ -10,9 +10,9 @@ struct ImageInstaller: Sendable {
 
   var content: ContentStore { ContentStore(client: client) }
 
-  /// The parts of one image that run on this node.
+  /// The manifest and configuration of an image for this node's platform.
   struct Parts: Sendable {
-    /// The indexes between the named target and the manifest: often one, sometimes none.
+    /// The OCI indexes on the path from the image's name to its manifest. There is usually one, or none.
     var indexes: [Digest] = []
     var manifestDescriptor: Descriptor
     var manifest: Manifest

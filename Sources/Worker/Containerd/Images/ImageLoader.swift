@@ -34,7 +34,7 @@ struct ImageLoader: Sendable {
     }
   }
 
-  /// Looks up a local image by digest, because the archive from `docker tag` has no media type or size for it.
+  /// Returns the descriptor of a stored image. An archive from `docker tag` gives a digest, but no media type or size.
   private func storedTarget(_ digest: Digest) async throws -> Descriptor {
     let targets = try await ImageNames(client: installer.client).all().map(\.target)
     if let target = targets.first(where: { $0.digest == digest }) { return target }

@@ -11,7 +11,7 @@ struct ImageNames: Sendable {
     var name: String
     var target: Descriptor
     var createdAt: Timestamp
-    /// When the image was last pulled, or last ceased to be used.
+    /// When the image was last pulled, or when it last stopped being used.
     var usedAt: Timestamp
     /// Where the image came from; nil if it was stored by an earlier version of Warren or by another program.
     var source: Source?
@@ -29,7 +29,7 @@ struct ImageNames: Sendable {
     return labels?.keys.contains { $0.hasPrefix("containerd.io/distribution.source.") } ?? false
   }
 
-  /// Sets `usedAt` to now: containerd stamps every update.
+  /// Sets `usedAt` to now by making a dummy update, because containerd records the time of every update.
   func touch(_ name: String) async throws {
     try await client.unary("note the use of image \(name)", client.images.update) {
       $0.image.name = name
@@ -68,8 +68,8 @@ struct ImageNames: Sendable {
     }
   }
 
-  /// Before a tag moves to another image, keeps its previous image under the name `name@digest`. Running revisions and
-  /// rollbacks are pinned to that digest.
+  /// Call before moving a tag to another image. Keeps the tag's old image under the name `name@digest`, because running
+  /// service revisions and rollbacks are pinned to that digest.
   func keepPrevious(_ name: String, unless digest: Digest, lease: String) async throws {
     guard !name.contains("@"), let previous = try await entry(name), previous.target.digest != digest else { return }
     try await copy(previous, to: "\(name)@\(previous.target.digest)", lease: lease)

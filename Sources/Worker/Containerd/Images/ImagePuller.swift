@@ -85,8 +85,8 @@ struct ImagePuller: Sendable {
         while try await group.next() != nil { next() }
       }
     } catch let error as WarrenError where error.cause is ContentRefused {
-      // Discard the partial layers, which would otherwise occupy a full disk for as long as the pull is retried. Keep
-      // any layer that another pull began or is now writing.
+      // Discard the partial layers, or they would keep the disk full for as long as the pull is retried. Leave alone
+      // any layer that another pull started or is writing now.
       let ours = begun.withLockedValue { $0 }
       for layer in layers where ours.contains(layer.digest) && turns.enterIfFree(layer.digest) {
         await content.abort(Ingest.reference(for: layer))

@@ -4,7 +4,7 @@ import Logging
 
 // Removing images under disk pressure.
 extension ImageStore {
-  /// Records when images stop being used, which decides their removal order. Writes nothing while the set is unchanged.
+  /// Records the time at which each image drops out of `references`. `collect` removes images in that order.
   package func noteUse(of references: Set<String>) async {
     let before = used
     used = Self.normalize(references)

@@ -30,6 +30,6 @@ extension ImageStore {
     return items
   }
 
-  /// Makes containerd delete the files of removed snapshots now, and waits. Otherwise it deletes them a little later.
+  /// Runs containerd's garbage collection and waits for it. Otherwise a removed snapshot's files are deleted later.
   package func collectGarbage() async throws { try await leases.with(collect: true) { _ in } }
 }

@@ -12,7 +12,7 @@ package actor ImageStore {
   let leases: Leases
   /// The snapshotter, once chosen: overlayfs, or native where overlayfs does not work.
   private var snapshotter: String?
-  /// A cache of prepared images by name, which saves rereading their documents while the name has the same digest.
+  /// Prepared images by name. An entry saves rereading the manifest and configuration while the digest is unchanged.
   private var known: [String: PreparedImage] = [:]
   private static let mostKnown = 256
   /// The names that were in use at the last `noteUse`, or have been requested since.
@@ -28,18 +28,17 @@ package actor ImageStore {
     self.logger = logger
   }
 
-  /// Removes the leases of past pulls and loads whose process was killed, or whose clean-up did not reach containerd.
+  /// Removes leases left by earlier pulls and loads, because the process was killed or containerd was unreachable.
   package func removeLeftovers() async throws { try await leases.removeLeftovers() }
 
-  /// Returns the image from this node if it is here, and otherwise from its registry. Callers that ask for the same
-  /// image share one pull, which goes on if one of them is cancelled.
+  /// Returns the image, and pulls it if this node lacks it. Concurrent callers share one pull of an image, which
+  /// continues if one caller is cancelled.
   /// - Parameters:
   ///   - digest: the digest that the tag is pinned to; empty if it is not pinned.
-  ///   - refresh: whether to ask the registry for an unpinned tag's current digest. Without an answer, this node's copy
-  ///     is used.
-  ///   - fromPeer: copies the image from a node that loaded it from an archive, and returns whether this node's loaded
-  ///     image may now be used. Peers are tried before the registry, which may have a different image under the same
-  ///     name.
+  ///   - refresh: whether to ask the registry for an unpinned tag's current digest. If the registry does not answer,
+  ///     the local image is used.
+  ///   - fromPeer: copies the image from another node that loaded it from an archive, and returns whether the local
+  ///     copy is now usable. It is tried before the registry, which may have a different image under the same name.
   package func ensure(
     _ reference: String, digest: String = "", refresh: Bool = false, mayPull: Bool = true, login: RegistryLogin? = nil,
     progress: @escaping @Sendable (PullProgress) -> Void = { _ in },
@@ -67,7 +66,7 @@ package actor ImageStore {
         "no node that can be reached has the image \(reference) on record, and its pull policy is never; "
           + "use 'warren image load', or build it again")
     }
-    // Podman and buildah name local builds `localhost/…`. Do not pull: the node's port 80 may be routed to any task.
+    // Podman and buildah name local builds `localhost/…`. Never pull these: any task may be serving the node's port 80.
     if copy == nil, reference.registry == "localhost", reference.digest == nil {
       throw WarrenError(
         .notFound,
@@ -79,7 +78,7 @@ package actor ImageStore {
     }
     guard let copy else { return try await pull(reference, login: login, progress: progress) }
     guard refresh else { return copy }
-    // Concurrent callers share one refresh, because registries count requests for manifests.
+    // Concurrent callers share one refresh, because manifest requests count against a registry's rate limit.
     return try await pulls.run("refresh \(reference)", progress: progress) { progress in
       guard let current = await self.resolve(reference, login: login), current != copy.digest else { return copy }
       return try await self.pull(reference, login: login, progress: progress)
@@ -144,14 +143,14 @@ package actor ImageStore {
     }
   }
 
-  /// See `UpdateOperations.lookUpTag`.
+  /// Looks up a tag in the registry, without pulling the image.
   package func lookUp(_ query: TagQuery, login: RegistryLogin?) async throws -> TagAnswer {
     let reference = try Self.parse(query.reference)
     if !query.includesLoaded, try await loadedEntry(reference) != nil { return TagAnswer() }
     return try await lookUp(reference, login: login) { try await $0.answer(query) }
   }
 
-  /// See `NodeOperations.hasPlatform`.
+  /// Whether the image exists for this node's platform. Does not pull the image.
   package func hasPlatform(of reference: String, login: RegistryLogin?) async throws -> Bool {
     let reference = try Self.parse(reference)
     do {
@@ -169,7 +168,7 @@ package actor ImageStore {
   ) async throws -> Answer {
     let installer = try await installer()
     var registry = configuration(with: login)
-    // Retry only a few times, because a user may be waiting for the answers about many images.
+    // Retry only a few times, because a user may be waiting while many images are looked up.
     registry.retry.attempts = 3
     registry.retry.longestRetryAfter = .seconds(10)
     return try await RegistryClient.withClient(for: reference.registry, registry) { @Sendable client in
@@ -177,8 +176,8 @@ package actor ImageStore {
     }
   }
 
-  /// See `UpdateOperations.moveTag`. If this node lacks the new image, it removes the tag, so that the next request for
-  /// the tag goes to the registry.
+  /// Points the local tag at the digest in `pinned` (`NAME:TAG@DIGEST`). If this node lacks that image, the tag is
+  /// removed instead, so that the next request for it goes to the registry.
   package func moveTag(to pinned: String) async throws {
     let reference = try Self.parse(pinned)
     guard let tag = reference.tag, let digest = reference.digest else { return }
@@ -200,7 +199,7 @@ package actor ImageStore {
     return registry
   }
 
-  /// Pulls the image as its registry has it now.
+  /// Pulls the registry's current version of the image.
   package func pull(
     _ reference: String, login: RegistryLogin? = nil, progress: @escaping @Sendable (PullProgress) -> Void = { _ in }
   ) async throws -> PreparedImage {
@@ -237,7 +236,7 @@ package actor ImageStore {
     return images
   }
 
-  /// - Throws: `WarrenError` `.notFound`.
+  /// - Throws: `WarrenError(.notFound)` if this node has no such image.
   package func remove(_ reference: String) async throws {
     let reference = try Self.parse(reference)
     guard try await names.remove("\(reference)") else {
@@ -320,7 +319,7 @@ package actor ImageStore {
     return image
   }
 
-  /// Unpacks an image whose content is here, but which has no snapshots in this snapshotter.
+  /// Unpacks an image whose blobs are stored, but whose layers are not unpacked in the current snapshotter.
   private func unpackAgain(_ entry: ImageNames.Entry, _ installer: ImageInstaller) async throws -> PreparedImage {
     let parts = try await installer.parts(of: entry.target, name: entry.name)
     return try await leases.with(collect: false) { lease in
@@ -339,7 +338,7 @@ package actor ImageStore {
     do { return try ImageReference(reference) } catch { throw WarrenError(.invalidArgument, "\(error).") }
   }
 
-  /// Converts references to containerd's names. A pinned reference also yields the tag that it pins.
+  /// Converts references to containerd's image names. For `NAME:TAG@DIGEST`, the result also includes `NAME:TAG`.
   static func normalize(_ references: Set<String>) -> Set<String> {
     Set(references.compactMap { try? ImageReference($0) }.flatMap(\.storedNames))
   }

@@ -16,10 +16,10 @@ struct Ingest: Sendable {
   /// The blob's size; 0 if it is not known yet.
   var total: Int64 = 0
   var expected: Digest?
-  /// An unfinished blob is deleted with this lease. Without a lease, containerd keeps it for a day.
+  /// If set, deleting this lease also deletes an unfinished blob. If nil, containerd keeps such a blob for a day.
   var lease: String?
 
-  /// The `ref` of a blob. containerd's own clients use the same name, so they can share a download with Warren.
+  /// Returns the `ref` for writing a blob. containerd's own clients use the same name, so downloads can be shared.
   static func reference(for descriptor: Descriptor) -> String {
     let kind =
       if MediaType.isIndex(descriptor.mediaType) { "index" } else if MediaType.isManifest(descriptor.mediaType) {
@@ -29,8 +29,8 @@ struct Ingest: Sendable {
   }
 
   /// Opens the blob for writing and runs `body`. Errors from `body` are rethrown unchanged.
-  /// - Throws: `WarrenError`: `.alreadyExists` if the content is there, `.unavailable` if another writer holds `ref`
-  ///   for long.
+  /// - Throws: `WarrenError`: `.alreadyExists` if containerd has the blob, `.unavailable` if another writer keeps `ref`
+  ///   locked for a minute.
   @discardableResult
   func run<R: Sendable>(_ body: @escaping @Sendable (IngestSession) async throws -> R) async throws -> R {
     var waited = Duration.zero
@@ -82,8 +82,8 @@ struct Ingest: Sendable {
           })
       } catch {
         feed.finish(throwing: error)
-        // Report the body's own error. The exception is a cancellation caused by the end of the stream rather than by
-        // this task: in that case the stream's error says more.
+        // Prefer the error from `body`. But if `body` was cancelled only because the stream ended, report the stream's
+        // error, which explains why.
         if case .failure(let original)? = outcome.withLockedValue({ $0 }),
           !(original is CancellationError) || Task.isCancelled
         {

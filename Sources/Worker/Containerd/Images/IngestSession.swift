@@ -4,9 +4,9 @@ import GRPCCore
 import NIOCore
 import OCI
 
-/// One open `Write` stream: each message is answered before the next is sent, so containerd's disk sets the pace.
+/// An open `Write` stream. It waits for the reply to each message, so it never sends faster than containerd can write.
 actor IngestSession {
-  /// The bytes in one message: enough to make the replies cheap, and far below containerd's limit of 16 MiB.
+  /// The size of a message: large enough that replies add little overhead, and far below containerd's 16 MiB limit.
   private static let messageSize = 1 << 20
 
   private let ingest: Ingest
@@ -28,8 +28,8 @@ actor IngestSession {
     bytesToSkip = offset
   }
 
-  /// Writes from a source that starts at the blob's first byte. Skips the bytes that containerd already has. If another
-  /// namespace, such as `moby`, has the blob, all bytes are skipped.
+  /// Writes the next chunk of a source that starts at the blob's first byte, skipping the bytes that containerd already
+  /// has. If another containerd namespace, such as Docker's `moby`, has the blob, every byte is skipped.
   func writeSkippingStored(_ chunk: ByteBuffer) async throws {
     var rest = chunk
     let skipped = min(bytesToSkip, Int64(rest.readableBytes))
@@ -48,7 +48,7 @@ actor IngestSession {
     while pending.readableBytes > 0 { try await send(min(pending.readableBytes, Self.messageSize)) }
   }
 
-  /// Completes the blob and returns its digest. containerd checks the size and digest against what was announced.
+  /// Completes the blob and returns its digest. containerd verifies it against `Ingest.total` and `Ingest.expected`.
   func commit(labels: [String: String]) async throws -> Digest {
     try await flush()
     let reply = try await exchange(.commit) { $0.labels = labels }

@@ -7,9 +7,9 @@ import SwiftProtobuf
 /// Leases protect the content of an unfinished pull or load from containerd's garbage collection.
 struct Leases: Sendable {
   let client: ContainerdClient
-  /// The owner label of these leases. It is needed because several nodes may share a containerd.
+  /// The label value that marks these leases as this node's, because several nodes may share one containerd.
   let owner: String
-  /// The leases in use. Any other lease of this owner in containerd is a leftover.
+  /// The leases in use. Any other lease in containerd with the same `owner` is stale.
   private let active = NIOLockedValueBox<Set<String>>([])
 
   private static let purposeLabel = "warren.purpose"
@@ -52,7 +52,7 @@ struct Leases: Sendable {
     let ours = leases.filter {
       $0.labels[Self.purposeLabel] == Self.purpose && $0.labels[Self.ownerLabel, default: ""] == owner
     }
-    // Read `active` after the list: a lease is marked active before it is created, so no new one is deleted.
+    // Read `active` after listing. A lease is added to `active` before it is created, so new leases are never deleted.
     for id in Set(ours.map(\.id)).subtracting(active.withLockedValue { $0 }) { await delete(id, collect: true) }
   }
 

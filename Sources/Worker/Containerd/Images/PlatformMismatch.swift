@@ -1,4 +1,4 @@
-/// The cause of errors about images that are built for another platform.
+/// Marks an error as being about an image that was built for another platform.
 package struct PlatformMismatch: Error, CustomStringConvertible {
   package init() {}
 

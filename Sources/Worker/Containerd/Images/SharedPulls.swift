@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Lets all callers that want the same image share one pull. The pull is cancelled only when all its callers are.
+/// Lets all callers that want the same image share one pull. The pull is cancelled only if every caller cancels.
 actor SharedPulls {
   typealias Progress = @Sendable (PullProgress) -> Void
 
@@ -19,7 +19,6 @@ actor SharedPulls {
   private var pulls: [String: Pull] = [:]
   private var lastID: UInt64 = 0
 
-  /// References being pulled now.
   var references: Set<String> { Set(pulls.keys) }
 
   /// Runs `pull`, or joins the pull of `reference` that is already under way.

@@ -17,10 +17,10 @@ struct TagLookup: Sendable {
     var config: Descriptor?
   }
 
-  /// How many newer major versions are examined. Each costs requests, which registries count.
+  /// The maximum number of newer major versions to examine. Each costs requests against the registry's rate limit.
   private static let mostMajors = 4
-  /// The number of months by which a newer tag's image may be older than the running image. Some tolerance is needed,
-  /// because maintained versions are rebuilt at different times.
+  /// A tag with a higher version is skipped if its image was built more than this many months before the running image.
+  /// Some tolerance is needed, because maintained versions are rebuilt at different times.
   private static let toleratedMonths = 3
 
   let reference: ImageReference
@@ -51,8 +51,8 @@ struct TagLookup: Sendable {
     return answer
   }
 
-  /// Returns the `digests` whose image differs from that of `digest`. Only the configuration identifies an image: an
-  /// index changes when any platform is rebuilt, and `docker save` writes its own manifest.
+  /// Returns the `digests` that name a different image than `digest` does. Images are compared by their configuration,
+  /// because the index changes whenever any platform is rebuilt, and `docker save` rewrites the manifest.
   private func differing(_ digests: [String], from digest: Digest) async throws -> [String] {
     let others = digests.filter { $0 != digest.description }
     if others.isEmpty { return [] }
@@ -101,7 +101,7 @@ struct TagLookup: Sendable {
     return answer
   }
 
-  /// The build date in months since year 0. Nil without a real date; reproducible builds give 1970 or 1980.
+  /// The build date, in months since year 0. Nil if it is missing or fake: reproducible builds use 1970 or 1980.
   private func monthBuilt(_ digest: Digest) async throws -> Int? {
     let descriptor = try await config(of: try await image(of: digest))
     let config: ImageConfig

@@ -11,8 +11,8 @@ struct Unpacker: Sendable {
   let client: ContainerdClient
   let snapshotter: String
 
-  /// Chooses overlayfs where it works, and otherwise native. Returns nil if the trial mount cannot run now, for example
-  /// on a full disk.
+  /// Returns the snapshotter to use: overlayfs if a test mount works, otherwise native. Returns nil if the test cannot
+  /// run now, for example on a full disk.
   static func choose(_ client: ContainerdClient, leases: Leases) async throws -> String? {
     let overlay = Unpacker(client: client, snapshotter: "overlayfs")
     if try await overlay.isLoaded() {
@@ -36,8 +36,8 @@ struct Unpacker: Sendable {
     return true
   }
 
-  /// Tries an overlay mount. containerd loads the snapshotter even on a file system that cannot hold an overlay's upper
-  /// directory, such as overlayfs itself.
+  /// Tests whether overlay mounts work. containerd loads its overlayfs snapshotter even where they do not: on a file
+  /// system that cannot hold an upper directory, such as overlayfs itself.
   private func canMount(lease: String) async throws -> Bool {
     let mounts = try await client.unary("prepare a trial snapshot", lease: lease, client.snapshots.prepare) {
       $0.snapshotter = snapshotter
@@ -68,7 +68,7 @@ struct Unpacker: Sendable {
   }
 
   /// Unpacks the missing layers, under `lease`.
-  /// - Returns: the top of the chain.
+  /// - Returns: the chain ID of the top layer.
   func unpack(_ manifest: Manifest, _ config: ImageConfig, lease: String, progress: (_ layer: Int) -> Void) async throws
     -> Digest
   {
@@ -90,7 +90,7 @@ struct Unpacker: Sendable {
     return top
   }
 
-  /// Returns whether a snapshot exists. Leases it first, so that it cannot be collected after the check.
+  /// Returns whether the snapshot exists. Adds it to `lease` first, so garbage collection cannot remove it afterwards.
   private func keepExisting(_ name: Digest, _ lease: String) async throws -> Bool {
     try await Leases.add(resource: "\(name)", type: "snapshots/\(snapshotter)", to: lease, client: client)
     return try await exists("\(name)")
@@ -100,7 +100,7 @@ struct Unpacker: Sendable {
     let key = "extract-\(String(UInt64.random(in: .min ... .max), radix: 36)) \(name)"
     let mounts: [Containerd_Types_Mount]
     do {
-      // No timeout: without overlayfs, containerd copies all the layers below.
+      // No timeout, because the native snapshotter copies all the lower layers.
       mounts = try await client.whileAnswering(first: .seconds(30)) {
         try await client.unary(
           "prepare a snapshot for layer \(layer.digest)", timeout: nil, lease: lease, client.snapshots.prepare

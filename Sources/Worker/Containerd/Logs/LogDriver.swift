@@ -6,8 +6,8 @@ package enum LogDriver {
   /// Where the driver sends lines if it is given journal fields.
   package static let journalSocketPath = "/run/systemd/journal/socket"
 
-  /// The URI that containerd gets as a task's stdout. All settings share one query key, because the shim passes
-  /// multiple keys in no fixed order.
+  /// The `binary://` URI that tells containerd to send a task's output to this driver. All settings are packed into one
+  /// query value, because the shim would pass several values in no fixed order.
   static func uri(program: String, directory: String, limits: LogLimits, journalFields: [String] = []) -> String {
     let value = (["\(limits.bytesPerFile),\(limits.files),\(directory)"] + journalFields).joined(separator: "\n")
     return "binary://\(program.percentEncoded(keeping: "/,"))?warren-log-driver=\(value.percentEncoded(keeping: "/,"))"

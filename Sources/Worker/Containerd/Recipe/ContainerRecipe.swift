@@ -18,7 +18,7 @@ package struct ContainerRecipe: Sendable {
   package var spec: ContainerSpec
   package var limits = Resources()
   package var reservations = Resources()
-  /// The limit of processes; 0 means the default, 4096.
+  /// The maximum number of processes; 0 means the default, 4096.
   package var pidsLimit = 0
   package var hostname: String
   package var network: Network

@@ -7,7 +7,7 @@ package struct PreparedImage: Sendable, Hashable {
   /// The image's digest as a registry reports it: the digest of the index, or of the manifest if there is no index.
   package var digest: String
   package var config: ImageConfig
-  /// The snapshot to prepare a container's file system on.
+  /// The name of the top layer's snapshot, which becomes the parent of each container's writable layer.
   package var chainID: String
   /// `overlayfs`, or `native` where the kernel or the file system does not support overlays.
   package var snapshotter: String

@@ -23,7 +23,7 @@ package struct DockerCredentials: Sendable {
     var Secret: String
   }
 
-  /// Docker Hub's names: in image references, in Docker's configuration, and as a server.
+  /// Docker Hub's host names, as used in image references, in Docker's `config.json`, and for registry requests.
   private static let hubNames = ["docker.io", "index.docker.io", "registry-1.docker.io"]
 
   private let path: String?
@@ -64,8 +64,8 @@ package struct DockerCredentials: Sendable {
     return nil
   }
 
-  /// Finds the login of a registry. Keys are hosts, or URLs such as `https://index.docker.io/v1/`. Longer URLs are
-  /// ignored: a browser login stores tokens at `…/v1/access-token` and `…/v1/refresh-token`.
+  /// Finds a registry's login. The keys are hosts, or URLs such as `https://index.docker.io/v1/`. URLs with longer
+  /// paths are skipped, because a browser login uses `…/v1/access-token` and `…/v1/refresh-token` for its tokens.
   private static func entry(in entries: [String: File.Entry], for registry: String) -> File.Entry? {
     let names = registry == "docker.io" ? hubNames : [registry]
     // Sorted, so that every process picks the same entry.

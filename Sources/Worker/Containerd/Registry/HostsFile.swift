@@ -1,7 +1,7 @@
 import ClusterModel
 import TOMLKit
 
-/// containerd's `hosts.toml`: which servers to ask, in which order, for the images of one registry.
+/// Parses containerd's `hosts.toml`, which lists the servers to try, in order, for one registry's images.
 /// https://github.com/containerd/containerd/blob/main/docs/hosts.md
 enum HostsFile {
   /// - Parameters:
@@ -41,9 +41,9 @@ enum HostsFile {
     return endpoints
   }
 
-  /// Sorts hosts in the order of their definitions in the file, because parsed TOML tables have no order. To find a
-  /// host's definition, this parses the file up to each line that mentions the host. The definition is the first line
-  /// at which the parsed text contains the host, or fails to parse because it ends inside a value.
+  /// Sorts hosts into file order, which the TOML parser does not preserve. A host's position is the first mention that
+  /// defines it. To test a mention, the file is parsed up to the end of that line: the mention counts if the result
+  /// contains the host, or if parsing fails because the line ends inside a value.
   private static func inWrittenOrder(_ hosts: [String], _ text: String) -> [String] {
     func place(_ host: String) -> String.Index {
       let definition = text.ranges(of: host).first { mention in

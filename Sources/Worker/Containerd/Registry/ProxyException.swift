@@ -44,7 +44,7 @@ struct ProxyException: Sendable, Hashable {
     }
   }
 
-  /// - Parameter address: the host's bytes when it is an address.
+  /// - Parameter address: the 4 or 16 bytes of `host` if it is an IP address; otherwise nil.
   func matches(host: String, address: [UInt8]?, port: Int) -> Bool {
     if let own = self.port, own != port { return false }
     switch pattern {

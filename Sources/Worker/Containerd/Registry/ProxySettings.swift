@@ -21,7 +21,6 @@ package struct ProxySettings: Sendable, Hashable {
   private var https: Setting?
   private var exceptions: [ProxyException] = []
 
-  /// No proxy for anything.
   package init() {}
 
   /// - Parameter environment: a variable's value; nil or empty when it is not set.

@@ -4,7 +4,7 @@ import FoundationEssentials
 import NIOCore
 import NIOHTTP1
 
-/// Answers registries' challenges and remembers the answers for the duration of one pull.
+/// Turns a registry's `WWW-Authenticate` challenges into `Authorization` headers, and caches them for one pull.
 /// https://distribution.github.io/distribution/spec/auth/token/
 actor RegistryAuthorizer {
   private struct Key: Hashable {
@@ -31,8 +31,8 @@ actor RegistryAuthorizer {
     answers[Key(origin: origin, repository: repository)]
   }
 
-  /// Answers a server's challenges with that server's own credentials. If the registry redirects to another server, the
-  /// token realm of that server must never get the registry's credentials.
+  /// Answers a server's challenges, using only the credentials for that server. After a redirect to another server, the
+  /// registry's credentials must never be sent to the token service that the other server names.
   /// - Parameters:
   ///   - origin: the server that sent the challenges: `endpoint`, or the target of its redirect.
   ///   - rejected: the Authorization header the server has just refused, nil if none was sent.
@@ -44,7 +44,7 @@ actor RegistryAuthorizer {
   ) async throws -> Bool {
     let key = Key(origin: origin, repository: repository)
     if let known = answers[key], known != rejected { return true }
-    // hosts.toml often lists the registry itself as a host, to give it a CA or plain HTTP.
+    // A mirror entry may be the registry itself: hosts.toml often lists the registry to set a CA or plain HTTP.
     let isRegistry =
       origin == endpoint.origin
       && (endpoint.mirrorOf == nil || endpoint.authority == RegistryEndpoint(registry: registry).authority)

@@ -9,8 +9,8 @@ package import OCI
 package protocol BlobSink: Sendable {
   typealias Write = @Sendable (ByteBuffer) async throws -> Void
 
-  /// Opens the destination and runs `body` with the number of bytes already there and a function that appends.
-  /// Transient errors of `body` are rethrown unchanged.
+  /// Opens the destination, and calls `body` with the number of bytes already stored and a function to append more.
+  /// Transient errors from `body` are rethrown unchanged.
   func append(_ body: @escaping @Sendable (_ offset: Int64, _ write: @escaping Write) async throws -> Void) async throws
 }
 

@@ -104,7 +104,7 @@ extension RegistryClient {
     }
   }
 
-  /// Takes the media type from the header, or from the document, since some registries state it only there.
+  /// Returns the media type from the HTTP header, or else from the document, as some registries state it only there.
   private static func mediaType(of bytes: [UInt8], header: String?, subject: String) throws -> String {
     struct Peek: Decodable {
       var schemaVersion: Int?

@@ -13,7 +13,7 @@ extension RegistryClient {
   private static let mostTagPages = 1000
   private static let mostTagBytes = 16 << 20
 
-  /// All tags of the repository. Throws rather than return a partial list, which could lack the newest.
+  /// Returns all tags of the repository. Throws if the list is incomplete, since it might lack the newest tag.
   func tags(of reference: ImageReference) async throws -> [String] {
     let subject = "the tags of \(reference.name)"
     var tags: [String] = []

@@ -8,7 +8,7 @@ import OCI
 ///
 /// https://github.com/opencontainers/distribution-spec/blob/main/spec.md
 package struct RegistryClient: Sendable {
-  /// How to wait before asking again.
+  /// Sleeps between retries.
   package typealias Pause = @Sendable (Duration) async throws -> Void
 
   let registry: String
@@ -70,7 +70,7 @@ package struct RegistryClient: Sendable {
     }
   }
 
-  /// Asks each server that has `capability`, in order, until `body` succeeds on a response.
+  /// Sends the request to each server that has `capability`, in order, until `body` handles a response without failing.
   func get<R: Sendable>(
     _ resource: String, of repository: String, subject: String, capability: RegistryEndpoint.Capability,
     headers: HTTPHeaders,
@@ -94,14 +94,14 @@ package struct RegistryClient: Sendable {
         failures.append(error)
       }
     }
-    // Prefer the error of a server that answered, which says more about the image than a failed connection.
+    // Prefer an error response, which says more about the image than a connection failure does.
     guard var failure = failures.last(where: { !$0.isUnanswered }) ?? failures.last else {
       throw RegistryFailure(
         .failedPrecondition,
         "no server is configured to \(capability.rawValue) images of \(registry): "
           + "correct certs.d/\(registry)/hosts.toml.")
     }
-    // The registry itself is asked last. If it did not answer, a transient failure of any mirror justifies a retry.
+    // The last server is the registry itself. If it was unreachable, retry if any server's failure was transient.
     if failures.last?.isUnanswered == true { failure.isTransient = failures.contains { $0.isTransient } }
     throw failure
   }
@@ -112,7 +112,7 @@ package struct RegistryClient: Sendable {
     var request = HTTPClientRequest(url: endpoint.url(repository: repository, resource))
     request.headers = headers
     request.method = method
-    // Up to two attempts for the registry, whose token may have expired, and two for a server that it redirects to.
+    // Authenticate up to twice with the registry, as its token may expire, and twice more with a redirect's target.
     var attempt = 0
     while true {
       attempt += 1

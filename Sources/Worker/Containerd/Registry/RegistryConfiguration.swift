@@ -2,8 +2,8 @@ import ClusterModel
 
 /// The machine's settings for registries. The files are read for each pull, so that a change needs no restart.
 package struct RegistryConfiguration: Sendable {
-  /// Directories with a folder for each registry, which holds `hosts.toml` (as for containerd) or `*.crt`, `*.cert` and
-  /// `*.key` (as for Docker). The first directory with settings for a registry wins.
+  /// The `certs.d` directories to search, in order; the first with settings for a registry wins. Each has a folder per
+  /// registry, with containerd's `hosts.toml` or Docker's `*.crt`, `*.cert` and `*.key` files.
   package var hostDirectories: [String]
   /// Docker's `config.json` with credentials; nil for none.
   package var dockerConfigPath: String?
@@ -11,7 +11,7 @@ package struct RegistryConfiguration: Sendable {
   package var login: RegistryCredential?
   package var proxies = ProxySettings()
   package var retry = RetryPolicy()
-  /// Called with each failure after which the request is repeated.
+  /// Called with the error before each retry.
   var onRetry: @Sendable (WarrenError) -> Void = { _ in }
   package var downloadsAtOnce = 3
 

@@ -1,7 +1,7 @@
 import AsyncHTTPClient
 import NIOConcurrencyHelpers
 
-/// The connections of one pull: direct ones, and those through each proxy that is needed.
+/// The HTTP clients of one pull: one for direct connections, and one for each proxy in use.
 final class RegistryConnections: Sendable {
   private let clients = NIOLockedValueBox<[ProxySettings.Proxy?: HTTPClient]>([:])
 

@@ -21,15 +21,15 @@ package struct RegistryEndpoint: Hashable, Sendable {
   package var scheme: Scheme
   /// `host` or `host:port`.
   package var authority: String
-  /// What comes before `/<repository>/manifests/…`; `/v2` unless a hosts.toml overrides it.
+  /// The URL prefix before `/<repository>/manifests/…`. It is `/v2` unless hosts.toml overrides it.
   package var path = "/v2"
   package var capabilities: Set<Capability> = [.pull, .resolve]
   package var tls = RegistryTLS()
   package var headers: [Header] = []
-  /// The registry that this server mirrors. Requests name it, since one mirror may serve several registries.
+  /// The registry that this server mirrors. It is sent as `ns=`, because one mirror may serve several registries.
   package var mirrorOf: String?
 
-  /// - Parameter authority: `docker.io` means Docker Hub, whose registry has another name.
+  /// - Parameter authority: the host and optional port. `docker.io` is replaced by Docker Hub's actual registry host.
   package init(scheme: Scheme, authority: String) {
     self.scheme = scheme
     self.authority = authority == "docker.io" ? "registry-1.docker.io" : authority
@@ -57,7 +57,7 @@ package struct RegistryEndpoint: Hashable, Sendable {
     if !tail.isEmpty { path = tail.hasSuffix("/v2") ? String(tail) : tail + "/v2" }
   }
 
-  /// The server that a reference names when nothing is configured: https, but http on loopback.
+  /// Creates the default endpoint for a registry that has no configuration: https, or http for a loopback address.
   package init(registry: String) {
     self.init(scheme: Self.isLoopback(registry) && !registry.hasSuffix(":443") ? .http : .https, authority: registry)
   }

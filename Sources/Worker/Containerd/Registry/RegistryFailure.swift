@@ -8,10 +8,10 @@ struct RegistryFailure: Error {
   var error: WarrenError
   var isTransient: Bool
   var retryAfter: Duration?
-  /// Whether part of the answer was consumed. If so, no other server is tried now; the next attempt resumes the
-  /// download.
+  /// Whether part of the response body was already consumed. If so, the client does not move on to the next server, and
+  /// the next retry resumes the download.
   var isPartial = false
-  /// The server's certificate was not accepted.
+  /// Whether the server's TLS certificate was rejected.
   var isDistrust = false
   /// Whether the connection failed or broke, so that the server said nothing about the image.
   var isUnanswered = false
@@ -25,7 +25,7 @@ struct RegistryFailure: Error {
       isTransient: true, isUnanswered: true)
   }
 
-  /// The server began its answer, and the connection broke.
+  /// The connection broke partway through the response.
   static func truncated(_ subject: String, endpoint: String, _ cause: any Error) -> RegistryFailure {
     let message =
       "the connection to the registry \(endpoint) broke before the end of \(subject): check the registry and any proxy."
@@ -59,8 +59,8 @@ struct RegistryFailure: Error {
       error: WarrenError(code, "\(said). \(advice)"), isTransient: transient, retryAfter: retryAfter)
   }
 
-  /// Extracts the message of an error response: `details` or `message` from token servers, and otherwise `errors`, as
-  /// in https://github.com/opencontainers/distribution-spec/blob/main/spec.md#error-codes
+  /// Returns the message in an error response. Token servers put it in `details` or `message`, and registries in
+  /// `errors`: https://github.com/opencontainers/distribution-spec/blob/main/spec.md#error-codes
   private static func words(in body: [UInt8]) -> String? {
     struct Body: Decodable {
       struct Entry: Decodable {

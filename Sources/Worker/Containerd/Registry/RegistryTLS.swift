@@ -1,7 +1,7 @@
 import ClusterModel
 package import NIOSSL
 
-/// What a hosts.toml or a certificate directory says about the TLS of one server.
+/// The TLS settings for one server, from hosts.toml or a certificate directory.
 package struct RegistryTLS: Hashable, Sendable {
   package struct ClientCertificate: Hashable, Sendable {
     package var certificate: String

@@ -11,9 +11,9 @@ struct RegistryTransport: Sendable {
   let configuration: RegistryConfiguration
 
   /// - Parameters:
-  ///   - first: the request. Its headers (Accept, Range) go to every server, and its body only to the first.
+  ///   - first: the request. Redirects keep its headers (Accept, Range), but its body never goes to another server.
   ///   - name: the server's name, for messages.
-  ///   - sensitive: the headers that only one origin may see (Authorization, and what hosts.toml adds).
+  ///   - sensitive: returns the private headers for an origin: Authorization, and any from hosts.toml.
   /// - Returns: the last response, and the URL that gave it.
   func send(
     _ first: HTTPClientRequest, endpoint: RegistryEndpoint, name: String,
@@ -48,9 +48,9 @@ struct RegistryTransport: Sendable {
       .unavailable, "the registry \(name) redirects more than 5 times: report it to its operator.")
   }
 
-  /// The TLS settings for the server at `url`. A server other than `endpoint`, such as a redirect's target or a token
-  /// server, gets its own settings from certs.d plus the registry's authorities, but not the registry's client
-  /// certificates.
+  /// Returns the TLS settings for `url`. If that is another server than `endpoint`, such as a redirect's target or a
+  /// token server, its own settings from certs.d apply. The registry's CA certificates are trusted too, but the
+  /// registry's client certificates are not sent.
   func tls(of url: String, for endpoint: RegistryEndpoint) throws -> RegistryTLS {
     let origin = Self.origin(of: url)
     if origin == endpoint.origin { return endpoint.tls }
@@ -61,8 +61,8 @@ struct RegistryTransport: Sendable {
 
   /// One request without redirects. Failures to connect and broken connections become `RegistryFailure`.
   func execute(_ request: HTTPClientRequest, name: String) async throws -> HTTPClientResponse {
-    // Check the port: the registry supplies redirect and token URLs, and NIO crashes on one that is out of range. Parse
-    // with `URL`, which like the HTTP client treats a slash with a combining accent as a slash.
+    // NIO crashes on a port that is out of range, and a registry can send any redirect or token URL. Parse with `URL`
+    // to agree with the HTTP client: both treat a slash followed by a combining accent as a slash.
     guard URL(string: request.url)?.port ?? 0 <= UInt16.max else {
       let authority = Self.authority(of: request.url)
       throw RegistryFailure(

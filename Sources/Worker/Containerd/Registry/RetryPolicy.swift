@@ -1,6 +1,6 @@
 /// When to ask a registry again after a transient failure: bounded exponential back-off with jitter.
 package struct RetryPolicy: Sendable, Equatable {
-  /// The total number of attempts at a request that makes no progress.
+  /// The maximum number of attempts for a request. The count restarts whenever a download makes progress.
   package var attempts = 6
   package var base: Duration = .milliseconds(500)
   package var limit: Duration = .seconds(20)
@@ -10,9 +10,9 @@ package struct RetryPolicy: Sendable, Equatable {
   package init() {}
 
   /// - Parameters:
-  ///   - failures: how many attempts have failed, 1 at first.
-  ///   - retryAfter: what the registry asked for.
-  ///   - random: 0..<1.
+  ///   - failures: the number of failed attempts so far, at least 1.
+  ///   - retryAfter: the delay from the registry's `Retry-After` header.
+  ///   - random: a number in 0..<1, for the jitter.
   /// - Returns: how long to wait, or nil to give up.
   package func delay(afterFailures failures: Int, retryAfter: Duration?, random: Double) -> Duration? {
     guard failures < attempts else { return nil }

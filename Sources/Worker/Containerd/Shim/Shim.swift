@@ -4,16 +4,16 @@ import NIOCore
 import NIOPosix
 import SwiftProtobuf
 
-/// A direct connection to the shim, the process that holds one container.
+/// A direct connection to a shim, the process that supervises one container.
 ///
-/// A shim outlives containerd. From 1.7 on, a starting containerd ends the shims of containers that exited meanwhile,
-/// and discards their exit codes. So Warren asks the shim itself while containerd is down.
+/// A shim outlives containerd. When containerd 1.7 or later restarts, it ends the shims of containers that exited while
+/// it was down, and discards their exit codes. So Warren asks the shim for the exit code while containerd is down.
 struct Shim: Sendable, Equatable {
   let socketPath: String
   /// The version of the shim's API: 2 up to containerd 1.7, 3 from 2.0 on.
   let version: Int
 
-  /// `bootstrap.json`, which containerd writes into the shim's directory from containerd 2.0 on.
+  /// The `bootstrap.json` that containerd 2.0 and later write into the shim's directory.
   private struct Bootstrap: Decodable {
     var version: Int
     var address: String

@@ -2,8 +2,8 @@ import ClusterModel
 import FoundationEssentials
 import SwiftProtobuf
 
-/// One call over ttrpc, which shims speak in place of gRPC: a frame each way, with a header of 10 bytes.
-/// https://github.com/containerd/ttrpc/blob/main/PROTOCOL.md
+/// One call over ttrpc, which shims use instead of gRPC. The request and the response are each one frame with a 10-byte
+/// header: https://github.com/containerd/ttrpc/blob/main/PROTOCOL.md
 struct TTRPCCall: Sendable {
   var service: String
   var method: String
@@ -14,7 +14,7 @@ struct TTRPCCall: Sendable {
   /// The largest message that the protocol allows.
   private static let sizeLimit = 4 << 20
 
-  /// The request on the connection's first stream.
+  /// Encodes the request as a frame with stream id 1.
   func frame() throws -> [UInt8] {
     let message: [UInt8] = try Ttrpc_Request.with {
       $0.service = service

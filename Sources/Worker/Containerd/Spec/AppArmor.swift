@@ -2,15 +2,16 @@ import ChildProcess
 import Foundation
 import Logging
 
-/// The AppArmor profile of containers. Without one, the host's profiles attach to a container's programs by path.
+/// The AppArmor profile for containers. Without it, a host profile would apply to any program with a matching path.
 actor AppArmor {
   static let name = "warren-default"
 
-  /// The kernel may stack the profile with others, and sorts a stack by name: `unconfined//&warren-default`.
+  /// A pattern that matches this profile alone or stacked with others. The kernel sorts a stack by name, as in
+  /// `unconfined//&warren-default`.
   private static let ownLabels = "{,**//&}\(name){,//&**}"
 
-  /// The profile allows all capabilities, because the capability set and seccomp decide what a container may do. `file`
-  /// makes every program inherit the profile. Syntax: apparmor.d(5).
+  /// The profile allows all capabilities, because the container's capability set and seccomp already restrict them. The
+  /// `file` rule makes every executed program inherit the profile. Syntax: apparmor.d(5).
   static let profile = """
     profile \(name) flags=(attach_disconnected, mediate_deleted) {
       capability,
@@ -35,7 +36,7 @@ actor AppArmor {
 
   private var loading: Task<Bool, Never>?
 
-  /// The profile's name, or nil where it cannot be used. The first call replaces the profile of an earlier version.
+  /// Loads the profile, replacing any older version. Returns its name, or nil if AppArmor cannot be used here.
   func ensureLoaded(logger: Logger) async -> String? {
     guard kernelText("/sys/module/apparmor/parameters/enabled").hasPrefix("Y") else { return nil }
     // An LXC guest sees AppArmor as enabled, but cannot load a profile. Its containers are confined by the profile that
@@ -44,7 +45,7 @@ actor AppArmor {
     if isGuest, access("/sys/kernel/security/apparmor", F_OK) != 0 { return nil }
     if let loading {
       guard await loading.value else { return nil }
-      // Restarting the host's AppArmor service may unload profiles that have no file.
+      // Check that the profile is still loaded: restarting the AppArmor service may unload profiles that have no file.
       let loaded = kernelText("/sys/kernel/security/apparmor/profiles").split(separator: "\n")
       if loaded.contains(where: { $0.hasPrefix("\(Self.name) (") }) { return Self.name }
     }

@@ -26,7 +26,7 @@ enum CapabilitySet {
 
   /// The default capabilities plus `add` and minus `drop`, sorted by number. With `ALL` in `drop`, only `add` remains.
   ///
-  /// - Parameter available: the capabilities of this node's containerd; `ALL` in `add` means these.
+  /// - Parameter available: the capabilities that this node's containerd has. Adding `ALL` adds this set.
   /// - Throws: `WarrenError(.invalidArgument)` for an unknown name.
   static func resolve(add: [String], drop: [String], available: Set<String>) throws(WarrenError) -> [String] {
     let added = try normalize(add)

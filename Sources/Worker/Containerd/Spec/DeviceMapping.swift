@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// `HOST[:CONTAINER[:rwm]]` of `--device`.
+/// A parsed `--device HOST[:CONTAINER[:rwm]]` option.
 struct DeviceMapping: Hashable {
   var host: String
   var container: String

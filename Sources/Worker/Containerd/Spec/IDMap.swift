@@ -1,8 +1,8 @@
-/// The ids that a user namespace has: the content of `/proc/PID/uid_map` or `gid_map`. Format: user_namespaces(7).
+/// The user or group ids mapped in a user namespace, from `/proc/PID/uid_map` or `gid_map`. See user_namespaces(7).
 package struct IDMap: Equatable, Sendable {
   private static let allIDs = Int(UInt32.max)
 
-  /// The length of the range that begins with id 0.
+  /// The number of consecutive mapped ids, starting at 0.
   package let count: Int
 
   /// - Parameter text: empty on a kernel without user namespaces.

@@ -10,16 +10,16 @@ struct ImageUsers {
 
   struct Resolved: Hashable {
     var user: RuntimeSpec.User
-    /// Nil when the image does not know the user.
+    /// The home directory; nil if the image's /etc/passwd has none for this user.
     var home: String?
   }
 
   private struct Entry {
     var name: String
     var id: UInt32
-    /// A user's own group.
+    /// For a user, the primary group.
     var gid: UInt32
-    /// A group's members.
+    /// For a group, the names of its members.
     var members: [Substring]
     var home: String
   }
@@ -53,8 +53,8 @@ struct ImageUsers {
       }
       additional.append(gid)
     }
-    // List the primary group as a supplementary group too. Otherwise a process could switch groups to bypass file
-    // permissions that deny access to its group (CVE-2022-2990).
+    // List the primary group as a supplementary group too. Otherwise a process could change its primary group, and so
+    // bypass file permissions that deny access to that group (CVE-2022-2990).
     user.additionalGids = [user.gid] + additional
     return Resolved(user: user, home: known.flatMap { $0.home.isEmpty ? nil : $0.home })
   }

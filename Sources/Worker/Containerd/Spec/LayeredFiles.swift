@@ -4,8 +4,8 @@ import Glibc
 
 /// Reads an image's files from its layers' directories, without mounting them. The topmost layer with the path wins.
 ///
-/// A character device 0/0 marks a deleted file, and an extended attribute marks a folder that hides the layers below:
-/// https://docs.kernel.org/filesystems/overlayfs.html
+/// As in overlayfs, a 0/0 character device marks a deleted file, and an extended attribute makes a directory hide its
+/// counterparts in lower layers: https://docs.kernel.org/filesystems/overlayfs.html
 struct LayeredFiles {
   /// The layers' directories, topmost first.
   let layers: [String]
@@ -70,7 +70,7 @@ struct LayeredFiles {
         case S_IFLNK: return Self.followed(path, components, at: index)
         case S_IFDIR: hidesBelow = hidesBelow || Self.isOpaque(path)
         case S_IFREG where index == components.count - 1: return .file(path)
-        // Treat a deleted file as missing, and also a device or a pipe, since reading those might never end.
+        // Treat a deleted file as missing. Do the same for a device or a pipe, since reading one might never end.
         default: return .missing
         }
       }

@@ -46,7 +46,7 @@ extension NodeFacts {
     }
   }
 
-  /// The device at a path on this node, or all devices below it if it is a folder. Paths are as on the node.
+  /// Returns the device at `path`, or all devices below `path` if it is a folder. The results have their host paths.
   static func devices(at path: String) -> [RuntimeSpec.Device] {
     var file = clinux_file()
     guard clinux_stat(path, &file) else { return [] }
@@ -83,7 +83,7 @@ extension NodeFacts {
     }
   }
 
-  /// The pid of the process that listens on the socket: containerd, from which the containers descend.
+  /// The pid of the process that listens on the socket. That process is containerd, the ancestor of the containers.
   static func peerPID(_ socketPath: String) -> Int32? {
     guard let socket = try? Socket(AF_UNIX, .stream) else { return nil }
     do { try socket.connect(to: RawAddress(path: socketPath)) } catch { return nil }
@@ -105,7 +105,7 @@ extension NodeFacts {
       let hard = line?.dropFirst(label.count).split(separator: " ").dropFirst().first
       result[type] = mayRaise ? .max : hard.flatMap { UInt64($0) } ?? .max
     }
-    // `nr_open` caps the open files even of a privileged process.
+    // `fs.nr_open` limits the number of open files, even for a privileged process.
     let openable = fileText("/proc/sys/fs/nr_open").flatMap { UInt64($0.filter { !$0.isWhitespace }) } ?? 1_048_576
     result["RLIMIT_NOFILE"] = min(result["RLIMIT_NOFILE"] ?? .max, openable)
     return result
@@ -139,9 +139,9 @@ extension NodeFacts {
     return names.flatMap { name in folders.map { "\($0)/\(name)" } }.first { access($0, X_OK) == 0 && isStatic($0) }
   }
 
-  /// Whether an ELF file names no interpreter.
+  /// Whether an ELF file is statically linked, that is, whether it has no interpreter header.
   private static func isStatic(_ path: String) -> Bool {
-    // Mapped, because only the headers are read.
+    // Map the file into memory, because only its headers are read.
     guard let bytes = try? Data(contentsOf: URL(filePath: path), options: .alwaysMapped),
       bytes.starts(with: [0x7f, 0x45, 0x4c, 0x46, 2])
     else { return false }

@@ -1,6 +1,6 @@
 import OCI
 
-/// The properties of this node that a container's spec depends on, gathered first so that building needs no I/O.
+/// The node properties that a container's OCI spec depends on. They are read in advance, so `SpecBuilder` does no I/O.
 struct NodeFacts: Sendable {
   /// The CPU architecture, named as in image platforms: `amd64`, `arm64`….
   var architecture: String
@@ -22,7 +22,7 @@ struct NodeFacts: Sendable {
   var highestGroupID = Int(Int32.max)
   /// The name of the containers' AppArmor profile; nil if AppArmor is off.
   var appArmorProfile: String?
-  /// The devices at each `--device` path, by path on the node. A folder's devices are listed one by one.
+  /// The devices that each `--device` option grants, keyed by host path. A folder maps to all the devices in it.
   var devices: [String: [RuntimeSpec.Device]] = [:]
   /// The edits that the container's CDI devices require. Their device files are in `devices`.
   var cdiEdits: [CDISpec.Edits] = []

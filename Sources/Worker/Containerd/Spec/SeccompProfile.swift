@@ -35,8 +35,8 @@ enum SeccompProfile {
       defaultAction: .errno, architectures: filterArchitectures[architecture] ?? [], syscalls: rules)
   }
 
-  /// Allows every socket family but AF_ALG (the kernel's crypto, often attacked) and AF_VSOCK (reaches the hypervisor).
-  /// One rule cannot compare the same argument twice, so the ranges around them are listed.
+  /// Allows every socket family except AF_ALG (kernel crypto, often attacked) and AF_VSOCK (reaches the hypervisor).
+  /// A rule cannot compare one argument twice, so there are three rules: below, between and above those two numbers.
   private static let socketRules = [
     Rule(.allow, ["socket"], args: [Argument(0, .less, addressFamilyALG)]),
     Rule(.allow, ["socket"], args: [Argument(0, .equal, addressFamilyALG + 1)]),

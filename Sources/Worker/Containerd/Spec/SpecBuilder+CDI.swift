@@ -24,7 +24,7 @@ extension SpecBuilder {
     for hook in edits.hooks ?? [] {
       spec.hooks = (spec.hooks ?? [:]).merging([hook.stage.rawValue: [hook.command]], uniquingKeysWith: +)
     }
-    // The specification ignores the group 0.
+    // The CDI specification says to ignore group id 0.
     for group in edits.additionalGids ?? [] where group != 0 {
       spec.process.user.additionalGids = ((spec.process.user.additionalGids ?? []) + [group]).distinct(by: \.self)
     }

@@ -88,8 +88,8 @@ extension SpecBuilder {
     }
   }
 
-  /// Whether the mounts below the source are made read-only too, as in Docker 25. This applies to the mounts that exist
-  /// when the container is created, with any propagation mode.
+  /// Whether the submounts of a read-only bind mount become read-only too, as in Docker 25. This affects the submounts
+  /// that exist when the container is created, whatever the propagation mode.
   private func isRecursivelyReadOnly(_ mount: ClusterModel.Mount) throws(WarrenError) -> Bool {
     guard mount.readOnly, mount.recursive != "writable" else { return false }
     if mount.recursive == "readonly", !facts.hasRecursiveReadOnly {

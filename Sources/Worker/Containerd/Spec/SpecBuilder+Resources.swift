@@ -11,7 +11,7 @@ extension SpecBuilder {
   private static let cpuPeriod: Int64 = 100_000
   /// The kernel's minimum CPU quota, which is 1 ms per period.
   private static let minimumQuota: Int64 = 1000
-  /// The largest reservation that adds weight, because `cpu.weight` ends at 10,000.
+  /// The cap on the CPU reservation when it is converted to `cpu.weight`, whose maximum is 10,000.
   private static let mostWeightedNanoCPUs: Int64 = 99_000_000_000
   private static let defaultPidsLimit: Int64 = 4096
   private static let defaultOpenFiles: UInt64 = 1_048_576
@@ -43,7 +43,7 @@ extension SpecBuilder {
       cpu.quota = max(Self.minimumQuota, Self.scaled(recipe.limits.nanoCPUs, by: Self.cpuPeriod))
       cpu.period = UInt64(Self.cpuPeriod)
     }
-    // Add the default weight once more for each reserved core, so a reservation never lowers a container's weight.
+    // Each reserved core adds 100% to the default CPU weight, so a reservation never lowers a container's weight.
     let reserved = min(recipe.reservations.nanoCPUs, Self.mostWeightedNanoCPUs)
     if options.cpuShares > 0, facts.cgroupV2 {
       result.unified = ["cpu.weight": "\(min(max(options.cpuShares * 100 / 1024, 1), 10_000))"]
@@ -64,7 +64,7 @@ extension SpecBuilder {
     return overflow ? .max : product / 1_000_000_000
   }
 
-  /// The service's ulimits and a generous limit of open files, each capped at the most that containerd may set.
+  /// The service's ulimits, plus a high default for open files. Each is capped at what containerd is allowed to set.
   func resourceLimits() throws(WarrenError) -> [RuntimeSpec.ResourceLimit] {
     var wanted = ["RLIMIT_NOFILE": (soft: Self.defaultOpenFiles, hard: Self.defaultOpenFiles)]
     for limit in recipe.spec.ulimits {

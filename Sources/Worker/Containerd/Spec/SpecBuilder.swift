@@ -1,10 +1,10 @@
 import ClusterModel
 import OCI
 
-/// Makes the OCI runtime spec of a container: a pure function of the recipe, the image's user files and the node's
-/// facts.
+/// Builds a container's OCI runtime spec. The result depends only on the `ContainerRecipe`, the image's user and group
+/// files, and the `NodeFacts`.
 ///
-/// Defaults follow Docker, except that gaining privileges through set-uid programs is off unless asked for.
+/// The defaults are Docker's, except that set-uid programs cannot gain privileges unless the service allows it.
 struct SpecBuilder {
   var recipe: ContainerRecipe
   var facts: NodeFacts

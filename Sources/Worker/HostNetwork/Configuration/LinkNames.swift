@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// The names of a daemon's interfaces. They derive from its bridge name, so two daemons on one machine do not collide.
+/// The names of a daemon's network interfaces. They derive from the bridge name, so that they differ between daemons.
 package struct LinkNames: Sendable, Equatable {
   package let bridge: String
   /// The name prefix of the node's end of each task's veth pair.
@@ -25,15 +25,15 @@ package struct LinkNames: Sendable, Equatable {
   /// The node's end of the veth pair to the IPv6 relay.
   package var ipv6: String { bridge == "warren0" ? "warren-ipv6" : "wipv6\(Self.tag(bridge))" }
 
-  /// Matches the links of all tasks, in nftables.
+  /// The nftables wildcard that matches the interface of every task.
   package var tasks: String { taskPrefix + "*" }
 
   func task(_ address: IPv4Address) -> String { taskPrefix + Hexadecimal.text(address.rawValue) }
 
-  /// The node's end of the link of a task that is on the bridge.
+  /// The name of the host end of the veth pair, for a task that is attached to the bridge.
   func bridgePort(_ address: IPv4Address) -> String { "veth" + Hexadecimal.text(address.rawValue) }
 
-  /// The address of the task that has this link; nil for any other interface.
+  /// Returns the task address encoded in an interface name; nil if the interface does not belong to a task.
   func address(ofTaskLink name: String) -> IPv4Address? {
     guard name.hasPrefix(taskPrefix), name.count == taskPrefix.count + 8 else { return nil }
     return UInt32(name.suffix(8), radix: 16).map(IPv4Address.init(rawValue:))

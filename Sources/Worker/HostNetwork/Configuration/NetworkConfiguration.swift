@@ -5,7 +5,7 @@ package struct NetworkConfiguration: Sendable, Equatable {
   /// The name of the bridge, at most 15 characters. It also prefixes the network namespaces and names the nftables
   /// table.
   package var bridge: String
-  /// The subnet for tasks outside the cluster network. The bridge has its first address.
+  /// The subnet for tasks outside the cluster network. The subnet's first address belongs to the bridge.
   package var subnet: IPv4Subnet
   /// The directory that stores the addresses of containers and the endpoints of peers.
   package var stateDirectory: String
@@ -24,13 +24,13 @@ package struct NetworkConfiguration: Sendable, Equatable {
 
   package var links: LinkNames { LinkNames(bridge: bridge) }
 
-  /// The path of a file of this network under /run, which lasts until the machine stops.
+  /// The path of one of this network's runtime files. It is under /run, so the file lasts until the machine shuts down.
   package func runPath(_ ending: String) -> String { "/run/warren/\(table).\(ending)" }
 
-  /// The table of `ClusterRules`.
+  /// The name of the nftables table that holds `ClusterRules`.
   var clusterTable: String { "\(table).cluster" }
 
-  /// The table of `PortRules`.
+  /// The name of the nftables table that holds `PortRules`.
   var table: String { Self.table(of: bridge) }
 
   /// The name of a bridge's nftables table. Hyphens become underscores, so bridges `a-b` and `a_b` would share one.

@@ -6,11 +6,11 @@ package struct HostFiles: Sendable, Equatable {
   package var hosts: String
   package var hostname: String
   package var resolver: String
-  /// Whether the service has its own DNS settings, so that its `resolv.conf` ignores changes on the node.
+  /// Whether the service has custom DNS settings. If so, its `resolv.conf` is not updated when the node's file changes.
   private var isResolverFixed = false
 
   /// - Parameters:
-  ///   - address: the task's address on the bridge; nil until it has one, and with the node's own network.
+  ///   - address: the task's address on the bridge; nil if it has none yet, or if it uses the host network.
   ///   - nodeHosts: the node's `/etc/hosts`, to include in the task's file; nil for none.
   ///   - domain: makes `NAME.DOMAIN` the canonical name, which `hostname -f` prints.
   package init(
@@ -68,8 +68,8 @@ package struct HostFiles: Sendable, Equatable {
   /// The name of the empty file that is mounted as `/.dockerenv`.
   package static let marker = "dockerenv"
 
-  /// The name of a file that holds a copy of the last `resolv.conf` that Warren wrote. If the copy differs from
-  /// `resolv.conf`, the container has changed that file.
+  /// The name of Warren's copy of the last `resolv.conf` that it wrote. If the two files differ, the container has
+  /// edited its `resolv.conf`.
   private static let memory = "resolv.conf.written"
 
   /// Replaces the `resolv.conf` in a folder, in place, unless the container has changed it. Returns whether the file
@@ -85,8 +85,8 @@ package struct HostFiles: Sendable, Equatable {
     return true
   }
 
-  /// Overwrites a file in place. It is not truncated first, since a full disk could leave it empty, and not created,
-  /// since the container may just have been removed.
+  /// Overwrites a file in place. Does not truncate the file first, because a full disk could then leave it empty. Does
+  /// not create a missing file, because the container may just have been removed.
   private static func overwrite(_ path: String, with data: Data) throws {
     guard let file = FileHandle(forWritingAtPath: path) else { return }
     defer { try? file.close() }
@@ -94,7 +94,7 @@ package struct HostFiles: Sendable, Equatable {
     try file.truncate(atOffset: UInt64(data.count))
   }
 
-  /// Rewrites `hosts`, which holds the task's address. The write is in place, because a bind mount follows the inode.
+  /// Rewrites `hosts`, which holds the task's address. Writes in place, because a bind mount would not see a new file.
   package func writeHosts(to folder: String) throws { try Self.write(hosts, to: "\(folder)/hosts") }
 
   private static func write(_ text: String, to path: String) throws {

@@ -3,9 +3,9 @@ import ClusterModel
 
 /// A task's `/etc/resolv.conf`, derived from the node's file.
 package enum ResolverConfiguration {
-  /// Returns the node's `resolv.conf` without its loopback and IPv6 name servers, which a task cannot reach from its
-  /// IPv4-only namespace. If none is left, the servers of `upstream` (those that systemd-resolved asks) are used. There
-  /// is no public fallback, so that private names are never sent to a third party.
+  /// Returns the node's `resolv.conf` without loopback and IPv6 name servers, which a task's IPv4-only namespace cannot
+  /// reach. If no server remains, uses `upstream`, the file that lists systemd-resolved's servers. Never falls back to
+  /// a public server, so that private names are not sent to a third party.
   ///
   /// - Parameter chosen: the administrator's name servers for this node's tasks. If there are any, no others are used.
   package static func text(host: String, upstream: String?, chosen: [String] = []) -> String {

@@ -1,11 +1,11 @@
-/// Lets containers' packets through where iptables drops forwarded packets by default: by its policy (Docker, ufw), or
-/// by a last rule (the images of Oracle Cloud).
+/// Admits container traffic on machines where iptables drops forwarded packets by default, either by chain policy
+/// (Docker, ufw) or by a final rule (Oracle Cloud images).
 ///
 /// An accept in Warren's own table cannot override a drop in another table, so these rules go into iptables' FORWARD
-/// chain. They follow the administrator's rules, which take precedence. They admit all packets from a container.
+/// chain. They come after the administrator's rules, which take precedence. They admit all packets from a container.
 /// Packets to a container are admitted only if they are replies or are addressed to a published port.
 struct ForwardPolicy: Sendable {
-  /// The name in the comment that marks Warren's rules.
+  /// The name that tags Warren's iptables rules: each rule has the comment `warren <bridge>`.
   let bridge: String
   /// The interfaces to admit, in iptables' notation.
   private let interfaces: [String]
@@ -30,9 +30,9 @@ struct ForwardPolicy: Sendable {
     return tables.commands(adding: rules, to: "FORWARD")
   }
 
-  /// Whether the administrator uses the FORWARD chain as an allow list. Such a chain accepts only certain sources, or
-  /// certain packets on Warren's links, and its final rule rejects the rest. Adding Warren's rules would admit every
-  /// client. libvirt's rules are ignored.
+  /// Whether the administrator uses the FORWARD chain as an allow list: it accepts only certain sources, or certain
+  /// packets on Warren's interfaces, and rejects the rest. Adding Warren's rules to such a chain would admit every
+  /// client. libvirt's rules do not make the chain an allow list.
   private func isAllowList(_ tables: IPTables) -> Bool {
     tables.reachableRules(from: "FORWARD").contains { rule in
       guard rule.hasSuffix("-j ACCEPT"), !rule.contains("--comment \"warren ") else { return false }

@@ -4,11 +4,11 @@ import Foundation
 /// Turns on IP forwarding, which containers need, without making the machine a router.
 ///
 /// The kernel has one switch for all interfaces. If forwarding is already on, Warren assumes that this is intended and
-/// adds no rules. If Warren turns it on, it adds rules that drop packets forwarded between the machine's own
-/// interfaces. The rules cover the interfaces that existed at that moment, and hardware added later. Bridges of
-/// containers and virtual machines (Docker, libvirt) and later tunnels are left alone, since their owners rely on
-/// forwarding. Docker solves the same problem with the policy of iptables' FORWARD chain, which affects the whole
-/// machine.
+/// adds no rules. Otherwise Warren turns it on, and drops packets that are forwarded between the machine's own
+/// interfaces: those that exist at that moment, and any hardware added later.
+///
+/// The rules skip container and VM bridges (Docker, libvirt) and tunnels created later, which rely on forwarding.
+/// Docker instead sets the policy of iptables' FORWARD chain, which affects the whole machine.
 struct Forwarding: Sendable {
   /// The file that lists the machine's uplinks at the time when Warren turned forwarding on. A reboot removes the file
   /// and also resets the kernel's setting.
@@ -30,8 +30,8 @@ struct Forwarding: Sendable {
     if !isOn { try write("1", to: setting) }
   }
 
-  /// - Parameter bridges: the uplinks that are bridges. Traffic within one bridge is not routed, although br_netfilter
-  ///   may show it to this chain.
+  /// - Parameter bridges: the uplinks that are bridges. Packets that enter and leave by the same bridge are allowed:
+  ///   they are not routed, although br_netfilter may pass them through the forward chain.
   static func script(uplinks: [String], bridges: Set<String> = []) -> String {
     let rules = uplinks.compactMap { name -> String? in
       let others = uplinks.filter { $0 != name || !bridges.contains(name) }.map { "\"\($0)\"" }

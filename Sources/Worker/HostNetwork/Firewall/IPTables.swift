@@ -1,6 +1,6 @@
 import ChildProcess
 
-/// A table as `iptables -S` lists it. Also builds the commands that add Warren's rules to chains that drop by default.
+/// The parsed output of `iptables -S`. Also builds the commands that add Warren's rules to chains that drop by default.
 struct IPTables {
   /// How a chain treats the packets that no rule has matched.
   enum Ending: Equatable {
@@ -20,8 +20,8 @@ struct IPTables {
     ["iptables"] + (KernelFile.text("/proc/net/ip_tables_names").isEmpty ? [] : ["iptables-legacy"])
   }
 
-  /// Lists a table. The result is empty if the program is missing or fails, because such a program cannot have set a
-  /// policy. Throws on a timeout.
+  /// Lists a table. If the program is missing or fails, it cannot have been used to set a policy, so the result is an
+  /// empty table. Throws on a timeout.
   static func current(_ program: String, table: String = "filter") async throws -> IPTables {
     guard SearchPath().find(program) != nil else { return IPTables(listing: "") }
     let listing = try await Tool.run(program, ["-w", "-t", table, "-S"], outputLimit: 1 << 26)
@@ -35,7 +35,7 @@ struct IPTables {
     }
   }
 
-  /// The whole lines of a chain, and of every chain that it jumps to, directly or indirectly.
+  /// The rules of a chain and of every chain reachable from it by jumps. Each rule keeps its `-A CHAIN` prefix.
   func reachableRules(from chain: String) -> [Substring] {
     var chains = [chain]
     var found: [Substring] = []
@@ -70,8 +70,8 @@ struct IPTables {
     return lines.contains("-P \(chain) DROP") ? .dropPolicy : .accepts
   }
 
-  /// Whether a rule drops every packet. A jump counts only if the target chain starts by dropping everything, as with
-  /// ufw's policy "reject". Any other target chain is an administrator's allow list, which must not be bypassed.
+  /// Whether a rule drops every packet. A jump counts only if the target chain's first rule drops everything, as under
+  /// ufw's "reject" policy. Other target chains may be an administrator's allow list, which Warren must not bypass.
   private func dropsAll(_ rule: Substring) -> Bool {
     guard let target = Self.unconditionalTarget(of: rule) else { return false }
     let verdict = rules(of: target).first.flatMap(Self.unconditionalTarget) ?? target

@@ -10,7 +10,7 @@ struct Ruleset {
     var table: String
     var name: String
     var hasDropPolicy: Bool
-    /// The chain's rules before the first one that drops every packet.
+    /// The rules that a packet can reach: those before the chain's first unconditional drop.
     var reachedRules: [[Object]]
     var endsInDrop: Bool
     /// The rules of each chain that this chain jumps to, directly or not, keyed by the chain's name.
@@ -32,7 +32,7 @@ struct Ruleset {
     return UnnamedExtensions.describing(listing.output, from: filter)
   }
 
-  /// Runs one transaction.
+  /// Runs an nft script as one transaction.
   /// - Parameter namespace: the path of a network namespace; nil for the node's.
   static func load(_ script: String, in namespace: String? = nil) async throws {
     let entry = namespace.map { ["--net=\($0)", "nft"] } ?? []

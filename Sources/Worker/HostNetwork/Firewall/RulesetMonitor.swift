@@ -54,7 +54,7 @@ struct RulesetMonitor {
     while poll(&sources, 2, -1) >= 0 || errno == EINTR, sources[1].revents == 0 {
       let count = recv(netlink, &datagram, datagram.count, Int32(MSG_DONTWAIT))
       if count < 0, errno == ENOBUFS {
-        // Discard the queue, which holds the beginning of a transaction whose end was lost.
+        // Discard the queued messages. They begin a transaction whose last messages were lost in the overflow.
         while recv(netlink, &datagram, datagram.count, Int32(MSG_DONTWAIT)) > 0 {}
         monitor = RulesetMonitor()
         sink.yield(.overflow)
@@ -63,7 +63,7 @@ struct RulesetMonitor {
     }
   }
 
-  /// A message is a 16-byte header, 4 bytes for netfilter, and attributes, of which the first names the table.
+  /// Each message has a 16-byte header, a 4-byte netfilter header, and attributes. The first attribute names the table.
   mutating func parse(_ datagram: [UInt8]) -> [Event] {
     func number(_ offset: Int) -> Int {
       datagram.withUnsafeBytes { Int($0.loadUnaligned(fromByteOffset: offset, as: UInt16.self)) }

@@ -1,7 +1,7 @@
 import Foundation
 
-/// nftables 1.0.2 lists each iptables extension as `"xt": null`, and iptables 1.8.7 uses an extension even for ports.
-/// This type fills in the details from `iptables -S`, in the form that later versions of both programs print.
+/// Adds the details that old nftables versions omit. nftables 1.0.2 lists each iptables extension as `"xt": null`, and
+/// iptables 1.8.7 uses extensions even for ports. The details come from `iptables -S`, converted to the newer format.
 enum UnnamedExtensions {
   private typealias Object = Ruleset.Object
   private static let verdicts: Set = ["accept", "drop", "return", "jump", "goto"]
@@ -16,7 +16,7 @@ enum UnnamedExtensions {
     let positions = Dictionary(grouping: objects.indices) { filterChain(of: objects[$0]) }
     for case (let chain?, let indices) in positions {
       let lines = filter.rules(of: chain)
-      // The counts differ if the chain has changed meanwhile, or if `iptables` shows the legacy backend.
+      // The rule counts differ if the chain changed between the two listings, or if `iptables` uses the legacy backend.
       guard lines.count == indices.count else { continue }
       for (index, line) in zip(indices, lines) {
         var rule = objects[index]["rule"] as? Object ?? [:]
@@ -53,7 +53,7 @@ enum UnnamedExtensions {
     return matches + names.map { ["xt": ["name": $0]] } + known
   }
 
-  /// - Parameter ports: such as `80,8000:8100`.
+  /// - Parameter ports: a list of ports and ranges, such as `80,8000:8100`.
   private static func match(_ ports: String, of transport: String) -> Object {
     let ranges: [Object] = ports.split(separator: ",").map { range in
       let ends = range.split(separator: ":").compactMap { Int($0) }

@@ -21,8 +21,8 @@ package struct ForwardFilter: Sendable, Hashable {
 
   /// Returns the chains that are certain to drop connections from containers, or from clients to published ports.
   ///
-  /// iptables' FORWARD chain is ignored while the bridge does not exist, because `ForwardPolicy` will add its rules
-  /// later.
+  /// iptables' FORWARD chain is skipped until the bridge exists, because Warren has not yet added its accept rules
+  /// there.
   static func parse(
     _ json: String, links: LinkNames, hasBridge: Bool, own: String, uplinks: [String] = ["eth0"]
   ) -> [ForwardFilter] {

@@ -1,7 +1,7 @@
-/// The first packet of a connection that passes the node, for testing against another program's rules.
+/// A model of the first packet of a forwarded connection, used to predict whether another program's rules drop it.
 ///
-/// Only interfaces and the connection's state are compared. Every other match is assumed to hold, so a chain is said to
-/// drop the packet only if none of its rules could accept it.
+/// Only conditions on interfaces and connection state are evaluated. All other conditions are assumed to match, so the
+/// packet counts as dropped only if no rule in the chain could accept it.
 struct ForwardedPacket {
   var input: String
   var output: String
@@ -33,7 +33,7 @@ struct ForwardedPacket {
     }
   }
 
-  /// Whether a match holds for this packet. Nil for a kind of match that is not modelled, or one against a named set.
+  /// Whether this packet meets a rule's condition; nil if the condition is of an unsupported kind or uses a named set.
   private func holds(_ match: Ruleset.Object) -> Bool? {
     let values = Ruleset.texts(in: match["right"] as Any)
     if values.contains(where: { $0.hasPrefix("@") }) { return nil }

@@ -1,18 +1,18 @@
 import ClusterModel
 
-/// A rule that drops IPv4 clients of published ports by the interface on which they arrive, or by the node's address.
-/// IPv6 clients bypass it, since their connections arrive on the relay's link, addressed to the relay's gateway.
+/// A firewall rule that restricts published ports by incoming interface or node address, and so affects only IPv4. IPv6
+/// clients bypass the rule, because Warren's IPv6 relay forwards them over its own interface and gateway address.
 package struct IPv4OnlyFilter: Sendable, Hashable {
   /// The rule as `iptables -S` lists it, or a description of its place in nftables.
   package var rule: String
   /// A suggested rule that applies the same restriction to IPv6 clients.
   package var remedy: String
 
-  /// Finds the first such rule. Nil if there is none, or if IPv6 clients cannot arrive on any interface.
+  /// Returns the first rule that IPv6 clients bypass; nil if there is none, or if no interface is reachable over IPv6.
   package static func find(for network: NetworkConfiguration) async -> IPv4OnlyFilter? {
     let uplink = HostRoutes.defaultInterface(HostRoutes.table())
     let all = HostAddress.interfaces().filter { $0.name != "lo" && !network.links.owns($0.name) }
-    // A link-local address counts only on the uplink, because every bridge and tunnel has one.
+    // Ignore link-local addresses except on the default route's interface, because every bridge and tunnel has one.
     let reachable = all.filter { $0.ipv4 == nil && ($0.name == uplink || !$0.address.hasPrefix("fe80")) }.map(\.name)
     if reachable.isEmpty { return nil }
     let entrances = Entrances(
@@ -75,7 +75,7 @@ package struct IPv4OnlyFilter: Sendable, Hashable {
       [links.bridge, links.tasks, links.mesh].contains { Ruleset.pattern(pattern, matches: $0) }
     }
 
-    /// The index of an option's value, unless the option is negated.
+    /// The index of an option's value in `rule`; nil if the option is absent or negated with `!`.
     private static func value(of option: String, in rule: [String]) -> Int? {
       rule.dropLast().firstIndex(of: option).flatMap { $0 > 0 && rule[$0 - 1] == "!" ? nil : $0 + 1 }
     }

@@ -6,13 +6,13 @@ package struct InputFilter: Sendable, Hashable {
   package var isUFW: Bool
   package var closedPorts: [Int]
 
-  /// The chains that close any of the ports; nil when nftables does not answer.
+  /// The chains that block at least one of the ports; nil if `nft` fails.
   package static func find(closing ports: [Int], transport: String = "tcp") async -> [InputFilter]? {
     await Ruleset.json().map { parse($0, ports: ports, transport: transport) }
   }
 
-  /// Finds the chains that drop by default and have no rule that admits one of the ports. A rule that is limited to
-  /// some source address or interface still counts as admitting, because the other nodes' addresses are not known here.
+  /// Finds the chains that drop by default and leave at least one of the ports closed. A port counts as open even if a
+  /// rule allows it only for some source address or interface, because the other nodes' addresses are not known here.
   static func parse(_ json: String, ports: [Int], transport: String = "tcp") -> [InputFilter] {
     Ruleset(json).chains(hook: "input").filter { $0.hasDropPolicy || $0.endsInDrop }.compactMap { chain in
       let rules = chain.reachedRules + chain.calledRules
@@ -24,7 +24,7 @@ package struct InputFilter: Sendable, Hashable {
   }
 
   private static func admits(_ port: Int, _ transport: String, _ rule: [Ruleset.Object]) -> Bool {
-    // nftables does not show the ports of an iptables extension.
+    // nftables does not show the ports of an iptables extension, so assume that they include this port.
     var namesPort = rule.contains {
       ["multiport", transport].contains(($0["xt"] as? Ruleset.Object)?["name"] as? String)
     }

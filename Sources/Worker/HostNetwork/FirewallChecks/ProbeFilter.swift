@@ -8,8 +8,8 @@ package struct ProbeFilter: Sendable, Hashable {
     await Ruleset.json().flatMap { parse($0, device: device, range: range) }
   }
 
-  /// Returns the first chain that drops by default and has no rule that accepts ICMP, the WireGuard device or the
-  /// cluster's range. Rules in the chains that it jumps to count too.
+  /// Returns the first chain that drops by default and has no accept rule for ICMP, for the WireGuard device, or for
+  /// the cluster's address range. The search for an accept rule follows jumps to other chains.
   static func parse(_ json: String, device: String, range: String) -> ProbeFilter? {
     let admitted: Set<String> = ["icmp", device, String(range.prefix { $0 != "/" })]
     func admits(_ value: Any) -> Bool {
@@ -18,7 +18,7 @@ package struct ProbeFilter: Sendable, Hashable {
       guard let text = value as? String else { return false }
       return admitted.contains(text) || text.hasSuffix("*") && device.hasPrefix(String(text.dropLast()))
     }
-    // A TCP rule admits no probes, even if it names the device, as the rule of `PeerPort` does.
+    // Probes are ICMP, so a TCP rule never admits them, even if it names the device (as `PeerPort`'s rule does).
     func isForTCP(_ rule: [Ruleset.Object]) -> Bool {
       rule.contains { statement in
         let left = (statement["match"] as? Ruleset.Object)?["left"] as? Ruleset.Object

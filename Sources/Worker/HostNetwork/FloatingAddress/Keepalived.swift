@@ -2,10 +2,10 @@ import ChildProcess
 package import ClusterModel
 import Foundation
 
-/// A keepalived that outlives the daemon. It has its own files, so the machine's keepalived service is not affected.
+/// Runs a keepalived process that outlives the daemon. It uses separate files from the machine's keepalived service.
 package struct Keepalived: VRRPHost {
   private static let pollInterval = Duration.milliseconds(20)
-  /// A shell wrapper that removes the floating address when keepalived ends, even if it is killed and no daemon runs.
+  /// A shell wrapper that removes the floating address when keepalived exits or is killed, even while Warren is down.
   private static let wrapper = #"ip=$1 label=$2 log=$3; shift 3; "$@" 2>"$log"; "$ip" -4 address flush label "$label""#
 
   private let directory: String
@@ -77,7 +77,7 @@ package struct Keepalived: VRRPHost {
   private var fitMark: String { "\(directory).fit" }
   private var configurationFile: String { "\(directory)/keepalived.conf" }
   private var instanceFile: String { "\(directory)/instance.json" }
-  /// The pid file of keepalived's parent process, which the package's prerm script also reads.
+  /// The pid file of the main keepalived process. The prerm script of Warren's package also reads this file.
   private var parentFile: String { "\(directory)/keepalived.pid" }
   private var childFile: String { "\(directory)/vrrp.pid" }
   private var processes: [Int32] { [parentFile, childFile].compactMap(process) }

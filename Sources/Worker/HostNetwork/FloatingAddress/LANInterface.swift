@@ -17,7 +17,7 @@ package struct LANInterface: Equatable, Sendable {
       // Reduce an alias such as eth0:1 to its link's name.
       let name = String(entry.name.prefix { $0 != ":" })
       guard let ipv4 = entry.ipv4, !links.owns(name) else { return nil }
-      // ARPHRD_ETHER, which Wi-Fi, bridges, bonds and VLANs have too.
+      // Type 1 is ARPHRD_ETHER: Ethernet, but also Wi-Fi, bridges, bonds and VLANs.
       guard KernelFile.text("/sys/class/net/\(name)/type").trimmed == "1" else { return nil }
       return Self(name: name, address: ipv4.address, prefixLength: ipv4.prefixLength)
     }
@@ -27,10 +27,10 @@ package struct LANInterface: Equatable, Sendable {
   /// everything else.
   func resolve(_ ip: IPv4Address, clock: any Clock<Duration>) async throws -> String? {
     try await Tool.check("ip", ["neigh", "flush", "to", "\(ip)", "dev", name])
-    // Only a permanent entry survives the flush, and it must not be replaced.
+    // An entry that survives the flush is a permanent (static) ARP entry, which must not be replaced.
     if let permanent = neighbour(ip) { return permanent }
     try solicit(ip)
-    // The kernel asks three times, a second apart.
+    // Wait 2.5 s, because the kernel sends three ARP requests, a second apart.
     for _ in 0..<25 {
       try await clock.sleep(for: .milliseconds(100))
       if let answer = neighbour(ip) { return answer }

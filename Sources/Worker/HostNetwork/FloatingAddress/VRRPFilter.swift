@@ -7,13 +7,12 @@ package struct VRRPFilter: Sendable, Hashable {
   package var chain: String
   package var isUFW: Bool
 
-  /// Finds the first chain that drops VRRP. Without an `instance`, rules for certain interfaces or addresses are
-  /// ignored.
+  /// Finds the first chain that drops VRRP. If `instance` is nil, ignores rules that name an interface or address.
   package static func find(for instance: VRRPInstance?) async -> Self? {
     await Ruleset.json().flatMap { parse($0, instance: instance) }
   }
 
-  /// The first rule that matches a VRRP advertisement decides. If none matches, the chain's policy applies.
+  /// Finds the first chain that drops a VRRP advertisement, by its first matching rule or else by its default.
   static func parse(_ json: String, instance: VRRPInstance?) -> Self? {
     let ruleset = Ruleset(json)
     let chain = ["prerouting", "input", "output"].flatMap(ruleset.chains).first { chain in
@@ -26,7 +25,7 @@ package struct VRRPFilter: Sendable, Hashable {
     return Self(table: "\(chain.family) \(chain.table)", chain: chain.name, isUFW: chain.isUFW)
   }
 
-  /// Whether a rule drops or accepts; nil for a rule without a final verdict.
+  /// True if the rule drops or rejects, false if it accepts, and nil if it does neither.
   private static func drops(_ rule: [Ruleset.Object]) -> Bool? {
     let words = Set(rule.flatMap(\.keys) + extensions(of: rule))
     if words.contains("accept") { return false }

@@ -8,8 +8,8 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   package let interface: String
   package let source: IPv4Address
   package let peers: [IPv4Address]
-  /// Whether to suppress the periodic gratuitous ARP. Set while an unreachable node may also hold the address, so that
-  /// clients keep using that node. Optional, because earlier releases did not store it.
+  /// Whether to suppress the periodic gratuitous ARP. Set while an unreachable node may also hold the floating address,
+  /// so that this node does not draw that node's clients away. Nil in files from earlier releases.
   package var isQuiet: Bool?
 
   package init(_ plan: AddressPlan, on lan: LANInterface) {
@@ -19,8 +19,8 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
     peers = plan.peers.filter { $0 != lan.address }
   }
 
-  /// The virtual router id. It avoids the low ids that example configurations use, because another keepalived on this
-  /// machine would receive the packets too.
+  /// The virtual router id, 128 or higher. Another keepalived on this machine would receive these advertisements too,
+  /// and is likely to use one of the low ids from example configurations.
   var routerID: UInt32 { 128 + ip.rawValue % 127 }
 
   /// The base priority, which differs by node: VRRP backups of equal priority would all take the address at once.
@@ -29,15 +29,15 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
     return max(1, AddressFitness.highestRank - step * peers.count { $0 < source })
   }
 
-  /// A bash command that checks the proxy's health. It works without Warren, and contains no character that keepalived
-  /// would expand. It accepts the same answers as the proxy's readiness check, so that a successful update never moves
-  /// the address.
+  /// A bash command that checks the proxy's health without Warren's daemon. It contains no character that keepalived
+  /// would expand. It accepts the same HTTP statuses as the proxy's readiness check (2xx and 3xx), so a successful
+  /// proxy update never moves the floating address.
   private static let check =
     "exec 3<>/dev/tcp/127.0.0.1/80 && (echo GET \(IngressProxy.healthPath) HTTP/1.0; echo Host: localhost; echo) >&3"
     + " && grep -q -e ^HTTP/1...2 -e ^HTTP/1...3 <&3"
 
-  /// See keepalived.conf(5). The address is a /32, so the kernel does not choose it as the source of a connection.
-  /// - Parameter fitMark: a file that the daemon keeps touching while the node is fit.
+  /// The text of keepalived.conf(5). The floating address is a /32, so outgoing connections never use it as a source.
+  /// - Parameter fitMark: a file that the daemon touches regularly while the node is fit to receive traffic.
   func configuration(label: String, fitMark: String) -> String {
     // Without a peer, keepalived would use multicast. Give it the floating address as its peer instead, so that
     // advertisements stay on this machine.

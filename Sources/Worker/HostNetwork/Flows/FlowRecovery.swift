@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The conntrack deletions and tickle ACKs that keep connections from hanging after a fault.
+/// Frees connections that would hang after a fault, by deleting conntrack entries and sending `TickleACK` packets.
 struct FlowRecovery {
   /// Limits the deletions, because each one walks the kernel's whole table.
   private static let maximumDeletions = 256
@@ -23,15 +23,15 @@ struct FlowRecovery {
     }
   }
 
-  /// Plans the recovery from a possible reboot of a node. Connections that the node still knows are not affected.
+  /// Plans the recovery after a node may have rebooted. Sends only tickle ACKs, which do not harm live connections.
   init(_ flows: [TrackedFlow], suspect blocks: [IPv4Subnet]) {
     self.init(flows, lost: blocks)
     deletions = []
   }
 
-  /// Plans the recovery after Warren's nftables rules were missing for a while. If a server sent data in that time, its
-  /// connection was reset but the client was not told. A flow that began in that time got no NAT, and stays that way
-  /// for as long as its client retries.
+  /// Plans the recovery after Warren's nftables rules were temporarily missing. If a server sent data during the gap,
+  /// its connection was reset without the client's knowledge. A flow that began during the gap has a conntrack entry
+  /// without NAT, and the client's retries keep that entry alive.
   /// - Parameter subnets: the subnets of containers.
   /// - Parameter udpPorts: the published UDP ports.
   init(_ flows: [TrackedFlow], afterFlushOf subnets: Set<IPv4Subnet>, udpPorts: Set<UInt16>) {

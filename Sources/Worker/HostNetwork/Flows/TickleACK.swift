@@ -2,16 +2,16 @@ import ClusterModel
 import Glibc
 import Sockets
 
-/// Makes the waiting end of a TCP connection find out whether the connection still exists.
+/// A forged TCP ACK that makes an idle endpoint discover whether its connection still exists.
 ///
-/// A reset needs the right sequence number, which the node does not know. But TCP answers a segment outside its window
-/// with an ACK (RFC 9293, 3.10.7.4). A live peer ignores that ACK; a peer that has lost the connection answers with a
-/// valid reset.
+/// The node cannot forge a reset, because it does not know the sequence number. But an endpoint answers any segment
+/// outside its window with an ACK to its peer (RFC 9293, 3.10.7.4). A live peer ignores that ACK. A peer that has lost
+/// the connection replies with a valid reset.
 enum TickleACK {
   /// Exempts tickle ACKs from connection tracking, which would take them for new connections and change their ports.
   static let rule = "tcp flags == ack tcp sequence 0 tcp ackseq 0 notrack"
 
-  /// Sends a tickle ACK to the source of each direction, with the destination's address as the sender.
+  /// Sends a tickle ACK to each `source`. The packet appears to come from the matching `destination`.
   static func send(to directions: [TrackedFlow.Direction]) throws(SystemError) {
     let socket = try Socket(AF_INET, .raw(protocol: Int32(IPPROTO_RAW)))
     socket.set(SO_SNDBUFFORCE, to: Int32(16 << 20))

@@ -21,7 +21,7 @@ struct TrackedFlow {
   var isTranslated: Bool { original.source != reply.destination || original.destination != reply.source }
 
   static func all() async throws -> [TrackedFlow] {
-    // Room for the kernel's default maximum of 262,144 entries.
+    // The output limit is large enough for the kernel's default maximum of 262,144 conntrack entries.
     let listing = try await Tool.run("conntrack", ["-L", "-f", "ipv4"], outputLimit: 1 << 27)
     guard listing.succeeded else { throw WarrenError(.internalError, "conntrack failed: \(listing.errors.trimmed)") }
     return try await offloaded { listing.output.split(separator: "\n").compactMap(TrackedFlow.init) }

@@ -45,12 +45,12 @@ package enum HostRoutes {
     }
   }
 
-  /// The subnets that a cluster's range must avoid on this machine, the largest first: its routes, its addresses, and
-  /// the bridge's subnet.
+  /// The subnets in use on this machine, largest first: its routes, its interfaces' subnets and the bridge's subnet.
+  /// The cluster's address range must not overlap them.
   package static func occupied(beside configuration: NetworkConfiguration) -> [IPv4Subnet] {
     let routes = subnets(besideBridge: configuration.bridge)
     let addresses = HostAddress.interfaces().filter { !configuration.links.owns($0.name) }.compactMap(\.ipv4?.subnet)
-    // A subnet larger than a /8 is a VPN's replacement for the default route.
+    // Skip subnets larger than a /8, which VPNs install in place of a default route.
     return Set(routes + addresses + [configuration.subnet]).filter {
       $0.prefixLength >= 8 && $0.network.bytes[0] != 127
     }
@@ -71,7 +71,7 @@ package enum HostRoutes {
     return Int(text.trimmed)
   }
 
-  /// This machine's source address towards `target`; nil without a route. Connecting a UDP socket sends nothing.
+  /// The local address used to reach `target`; nil without a route. It connects a UDP socket, which sends no packet.
   package static func sourceAddress(towards target: HostPort) -> String? {
     guard let address = RawAddress(target), let socket = try? Socket(address.family, .datagram),
       (try? socket.connect(to: address)) != nil

@@ -9,7 +9,7 @@ package enum RemoteHosts {
 
   package static func isPrivate(_ host: IPv4Address) -> Bool { privateSubnets.contains { $0.contains(host) } }
 
-  /// The private addresses of DNS servers and TCP peers, one for each /24. `nameServers` are those from `--dns`.
+  /// The private addresses of this machine's DNS servers (including `--dns`) and TCP peers, at most one per /24.
   package static func find(nameServers: [String]) -> [IPv4Address] {
     let files = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf", "/run/NetworkManager/no-stub-resolv.conf"]
     let named = nameServers.compactMap { IPv4Address($0) } + files.map(KernelFile.text).flatMap(servers(in:))
@@ -18,7 +18,7 @@ package enum RemoteHosts {
   }
 
   static func select(_ hosts: [IPv4Address], routes: [IPv4Subnet]) -> [IPv4Address] {
-    // A route that is larger than a /8 stands in for a default route.
+    // Skip routes larger than a /8, which act as default routes.
     let specific = routes.filter { $0.prefixLength >= 8 }
     var seen: Set<IPv4Subnet> = []
     let remote = hosts.filter { host in

@@ -7,8 +7,8 @@ import Sockets
 struct AddressReservations: Sendable {
   let directory: String
 
-  /// Every reserved address with its container. The id is empty while a reservation is being written, and stays empty
-  /// if a power cut left the file empty or filled with NUL bytes.
+  /// Every reserved address, with its container's id. The id is empty while the address's file is being written. It
+  /// stays empty if a power cut left the file empty or filled with NUL bytes.
   var all: [(address: IPv4Address, id: String)] {
     directoryNames(in: directory).compactMap { name in
       guard let address = IPv4Address(name), let data = FileManager.default.contents(atPath: "\(directory)/\(name)")

@@ -1,11 +1,10 @@
 import Glibc
 
-/// A change to a network namespace's fence. The fence drops all traffic except loopback unless a kernel timer is
-/// running.
+/// A change to a network namespace's fence: nftables rules that drop all traffic except loopback once a timer expires.
 ///
-/// The rules are inside the namespace, so they cover all of its traffic and survive a firewall reload on the host. A
-/// timer starts before the lease is requested, and the fence switches to that timer once the lease is granted. However
-/// long the daemon or `nft` is held up at any point, the fence closes no later than the lease ends.
+/// The rules are inside the namespace, so they cover all of its traffic and survive a firewall reload on the host.
+/// The daemon starts a kernel timer before it requests a lease, and ties the fence to that timer once the lease is
+/// granted. So the fence blocks traffic by the end of the lease, even if the daemon or `nft` stalls.
 package enum FenceRules: Hashable, Sendable {
   /// Starts a numbered kernel timer, which does not affect traffic until `open` names it.
   case startTimer(UInt32, Duration)
@@ -16,7 +15,7 @@ package enum FenceRules: Hashable, Sendable {
 
   private static let table = "inet warren_fence"
 
-  /// One nftables transaction.
+  /// The nft script that makes this change in one transaction.
   package var script: String {
     let base = "table \(Self.table) { set timers { type mark; flags timeout; }; }\n"
     switch self {
@@ -29,7 +28,7 @@ package enum FenceRules: Hashable, Sendable {
     }
   }
 
-  /// Filters in prerouting and postrouting, because these hooks also see what a VPN container forwards.
+  /// Filters in prerouting and postrouting, because these hooks also see the packets that a VPN container forwards.
   private static func chains(accepting matches: [String]) -> String {
     let lines = [("prerouting", "iif lo"), ("postrouting", "oif lo")].flatMap { hook, loopback in
       [

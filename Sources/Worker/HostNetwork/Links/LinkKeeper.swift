@@ -37,7 +37,7 @@ package actor LinkKeeper {
     containers[namespace] = Container(address: address, fixed: fixed)
   }
 
-  /// Lets the node fragment the datagrams that a registered container sends to the cluster. Call it after `join`.
+  /// Lets the node fragment datagrams from the container in `namespace` to the cluster. Call `join` and `keep` first.
   package func allowFragments(in namespace: String) throws {
     guard let range = routes?.range, let address = containers[namespace]?.address else { return }
     try links.allowFragments(from: address, to: range, in: namespace)

@@ -17,16 +17,16 @@ package struct NamespaceRules {
     let script = "table ip warren_task {\n\(chains)}\n"
     try await Ruleset.load(script, in: namespace)
     if spec.fixedAddresses.isEmpty { return }
-    // Accept segments outside the TCP window, or conntrack would not translate a `TickleACK`.
+    // Make conntrack accept segments outside the TCP window. Otherwise NAT would not apply to a `TickleACK`.
     let setting = "/proc/sys/net/netfilter/nf_conntrack_tcp_be_liberal"
     _ = try await Tool.run("nsenter", ["--net=\(namespace)", "tee", setting], input: "1")
   }
 
-  /// The chains that translate between the task's cluster address, which the node uses, and its fixed addresses, which
-  /// its programs use. A connection goes to the first fixed address, unless nftables' `socket` match finds a socket
-  /// that is bound to another fixed address.
+  /// The NAT chains between the task's cluster address, which the node sees, and the fixed addresses that the task's
+  /// programs see. An incoming connection goes to the first fixed address, unless a socket listens for it on another
+  /// fixed address (found by nftables' `socket` match).
   ///
-  /// The priorities place these rules after a VPN container's own port forwarding, and before its masquerading.
+  /// The chain priorities place these rules after a VPN container's own port forwarding, and before its masquerading.
   private var translation: String {
     guard let first = spec.fixedAddresses.first else { return "" }
     let others = spec.fixedAddresses.dropFirst().map {

@@ -2,13 +2,13 @@ import ClusterModel
 
 /// The parts of the cluster's range that a node routes itself, instead of leaving them to its default gateway.
 package struct NodeRoutes: Equatable, Sendable {
-  /// With more services than this, one route covers all virtual IPs.
+  /// Up to this many services, each virtual IP gets its own route. Above that, one route covers them all.
   static let maximumVirtualIPs = 512
 
   var range: IPv4Subnet
-  /// This node's own blocks.
+  /// The address blocks for this node's tasks.
   var blocks: [IPv4Subnet]
-  /// The subnets of all nodes: their task address blocks, and the lanes that carry relayed traffic.
+  /// The task address blocks of all nodes, and the subnets that relays use for forwarded traffic (lanes).
   var subnets: Set<IPv4Subnet>
   var virtualIPs: Set<IPv4Subnet>
 }

@@ -25,7 +25,7 @@ struct TaskLinks: Sendable {
     try addVeth(name, to: namespace, hardwareAddress: Self.gatewayHardwareAddress, bridge: nil, node)
     // Disable IPv6, so that the container can neither bypass the IPv4 rules nor advertise routes to the node.
     try? KernelFile.set("net/ipv6/conf/\(name)/disable_ipv6", to: "1")
-    // Needed for ports published on 127.0.0.1. The `guard` chain stops the container from reaching the node's loopback.
+    // Ports published on 127.0.0.1 need this. The nftables `guard` chain still blocks access to the node's loopback.
     try KernelFile.set("net/ipv4/conf/\(name)/route_localnet", to: "1")
     try addRoute(to: address, node)
     let container = try RoutingSocket(in: namespace)
@@ -36,14 +36,14 @@ struct TaskLinks: Sendable {
     try container.add(Self.defaultRoute(link, via: gateway))
   }
 
-  /// Adds a route that lets the node fragment a container's datagrams. By default Linux sets "don't fragment", so one
-  /// datagram is lost each time the sender discovers a tunnel's MTU. TCP is not affected, because its segment size is
-  /// clamped.
+  /// Adds a route that lets the node fragment a container's datagrams. By default Linux sets "don't fragment", so a
+  /// datagram that is too large for a tunnel is lost, and only then does the sender learn the tunnel's MTU. TCP is not
+  /// affected, because its segment size is clamped.
   func allowFragments(from address: IPv4Address, to range: IPv4Subnet, in namespace: String) throws {
     let container = try RoutingSocket(in: namespace)
     let gateway = IPv4Subnet(address: address, prefixLength: 24).gateway
     let link = try container.bringUp("eth0")
-    // Set an MTU explicitly: Linux uses 576 for a locked gateway route that has none (ip_dst_mtu_maybe_forward).
+    // Set the MTU: Linux uses 576 for a gateway route whose MTU is locked but unset (ip_dst_mtu_maybe_forward).
     let mtu = HostRoutes.defaultMTU() ?? 1500
     try container.add(.init(destination: range, link: link, gateway: gateway, mtu: mtu, locksMTU: true))
   }
@@ -69,7 +69,7 @@ struct TaskLinks: Sendable {
   func repairBridged(_ address: IPv4Address, in namespace: String) throws -> Bool {
     let node = try RoutingSocket()
     let bridge = try bridge(node)
-    // Find the node's end through its peer, because the CNI plugin of Warren 0.1.0 gave it a random name.
+    // Find the host end of the veth pair via `eth0`, because Warren 0.1.0's CNI plugin gave that end a random name.
     guard let port = try RoutingSocket(in: namespace).link(named: "eth0").flatMap({ node.link(at: $0.peer) }) else {
       try addBridged(address, to: namespace)
       return true
@@ -77,7 +77,7 @@ struct TaskLinks: Sendable {
     if port.isUp, port.master == bridge { return false }
     try node.attach(port.name, toBridge: bridge)
     try enable(port: port.name, node)
-    // A recreated bridge has lost the setting that `NodeFirewall` made for ports on 127.0.0.1.
+    // If the bridge was recreated, it has lost this setting, which ports published on 127.0.0.1 need.
     try KernelFile.set("net/ipv4/conf/\(names.bridge)/route_localnet", to: "1")
     return true
   }
@@ -106,8 +106,8 @@ struct TaskLinks: Sendable {
     for name in [names.task(address), names.bridgePort(address)] { try RoutingSocket().deleteLink(name) }
   }
 
-  /// Gives the node its addresses in the cluster network, and routes that exist even without a mesh: the node needs a
-  /// route to reach a virtual IP, and packets for a task must never take the default route.
+  /// Assigns the node's cluster addresses and adds fallback routes, which exist even without a mesh. The routes let the
+  /// node reach virtual IPs, and keep packets for tasks off the default route.
   /// - Returns: whether a route was missing.
   @discardableResult
   func join(_ routes: NodeRoutes) throws -> Bool {

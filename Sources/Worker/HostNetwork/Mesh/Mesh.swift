@@ -4,8 +4,8 @@ package import Logging
 import Metrics
 import Sockets
 
-/// A node's end of the WireGuard mesh: it keeps the device in line with the plan, and performs the actions of
-/// `MeshPaths`. The device outlives the daemon.
+/// A node's end of the WireGuard mesh. It configures the WireGuard device to match the `MeshPlan`, and performs the
+/// actions that `MeshPaths` returns. The device outlives the daemon.
 package actor Mesh {
   package struct Settings: Sendable {
     package var device: String
@@ -40,7 +40,7 @@ package actor Mesh {
 
   private let executor = QueueExecutor("warren.mesh")
   package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
-  /// One element for each change of `report`.
+  /// Yields whenever `report` changes.
   package nonisolated var changes: AsyncStream<Void> { signal.stream }
   package private(set) var report: Report
 
@@ -64,11 +64,10 @@ package actor Mesh {
   private var nextOpening = Duration.zero
   private var echo: UDPEcho?
   private var echoing: Task<Void, any Error>?
-  /// The ports that the mesh has moved back to. Tasks no longer publish them, although `reservedPorts` may still list
-  /// them.
+  /// Ports that the mesh gave up to a service and later took back. They are free, even if `reservedPorts` lists them.
   private var returnedPorts: Set<UInt16> = []
-  /// The mesh port that a new device skipped because a task publishes it. The device then still has to move to the
-  /// matching `OwnPort.secondPort`, because firewalls admit no other port.
+  /// The default mesh port, if a new device had to use another port because a task publishes the default. The device
+  /// must then move to the matching `OwnPort.secondPort`, the only other port that firewalls admit.
   package private(set) var displacedPort: UInt16?
 
   private var now: Duration { .now - start }
@@ -134,7 +133,7 @@ package actor Mesh {
     perform(paths?.announce(serving: serving, inUse: inUse, tasks: tasks, now: now) ?? [])
   }
 
-  /// Waits until no peer sends new connections to a local task. With `isPatient`, also waits for restarting peers.
+  /// Waits until no peer routes new connections to `address`. `isPatient` allows enough time for a peer to restart.
   package func drain(_ address: IPv4Address, isPatient: Bool) async throws {
     let end = now + (isPatient ? MeshPaths.restartGrace : .seconds(1))
     for round in 1... {
@@ -149,7 +148,7 @@ package actor Mesh {
   }
 
   /// After adopting an earlier daemon's device, waits up to a second for the peers to report their serving tasks. The
-  /// earlier daemon's firewall rules may be newer than the journal, so the journal alone could undo them.
+  /// journal may be older than the installed firewall rules, so rules built from the journal alone could be stale.
   package func settle() async throws {
     let end = now + .seconds(1)
     while now < end, report.problem == nil, link?.wasAdopted != false, paths?.isSettled == false {
@@ -168,8 +167,8 @@ package actor Mesh {
     }
   }
 
-  /// Moves the device to its second port if a service has taken the first (`own.isYielded`), and otherwise to the first
-  /// port. WireGuard sessions survive.
+  /// Moves the WireGuard device to its fallback port if a service publishes the usual port (`own.isYielded`), or back
+  /// to the usual port otherwise. WireGuard sessions survive the move.
   /// - Throws: `failedPrecondition` when another program has the port.
   package func move(_ own: OwnPort) throws {
     let port = own.isYielded ? own.secondPort : own.port
@@ -188,10 +187,10 @@ package actor Mesh {
     signal.continuation.yield()
   }
 
-  /// Answers other nodes' `reaches` checks on this port for 15 seconds, long enough for one round of checks.
+  /// Echoes UDP on `port` for 15 seconds, long enough for the other nodes to test the port once with `reaches`.
   /// - Returns: false when another program has the port.
   package func answerProbes(on port: UInt16) -> Bool {
-    // Do not bind the port on a node outside the mesh: no peer probes it, and another daemon may need the port.
+    // A node outside the mesh does not bind the port: no peer will test it, and another daemon may need the port.
     if paths == nil || report.port == port { return true }
     echo = echo ?? (try? UDPEcho(port: port))
     echoing?.cancel()
@@ -210,7 +209,7 @@ package actor Mesh {
   package func reaches(_ peer: NodeID, on port: UInt16) async -> Bool {
     let hosts = paths?.dialedHosts(of: peer) ?? []
     if hosts.isEmpty { return true }
-    // A peer that already uses the port no longer echoes. Accept it, because the port was checked before the move.
+    // A peer that has already moved to the port no longer echoes. It counts as reachable: the test ran before it moved.
     return await UDPEcho.answers(at: hosts.map { HostPort(host: $0, port: Int(port)) })
       || paths?.plan.peers[peer]?.port == port
   }
@@ -232,7 +231,7 @@ package actor Mesh {
       if exchange(&report.problem, with: problem) != problem {
         logger.error("mesh.failed", metadata: ["error": "\(problem)"])
       }
-      // Recreate a device that was just lost at once, but wait before retrying a failed open.
+      // If a working device has just failed, recreate it immediately. If opening the device failed, retry in 2 s.
       nextOpening = now + (link == nil ? .seconds(2) : .zero)
       (link, socket) = (nil, nil)
       signal.continuation.yield()
@@ -340,7 +339,7 @@ package actor Mesh {
     (new.health, new.paths) = (paths?.health ?? [:], [:])
     new.droppingProbes = paths?.peersDroppingProbes(now: now) ?? []
     if let paths {
-      // During a trial of a direct path, keep reporting the previous paths.
+      // While a direct path is being tested, keep reporting the previous paths.
       new.paths =
         paths.wakeUp != nil ? report.paths : paths.plan.peers.mapValues { paths.status(of: $0.id, now: now).path }
       if report.problem != nil, link == nil { new.health = new.health.mapValues { _ in PeerHealth(isSilent: true) } }

@@ -18,7 +18,7 @@ struct MeshLink {
   /// The MTU of the route to each peer's blocks, as last written to the kernel.
   private var routeMTUs: [IPv4Subnet: Int] = [:]
 
-  /// Adopts the device, or makes it.
+  /// Opens the existing WireGuard device, or creates one.
   /// - Parameter reserved: UDP ports that tasks publish.
   static func open(_ settings: Mesh.Settings, reserved: Set<UInt16>, isolation: isolated (any Actor)? = #isolation)
     async throws -> MeshLink
@@ -28,7 +28,7 @@ struct MeshLink {
       routing.index(of: settings.device) == nil ? [] : [userspace, try? KernelWireGuard(name: settings.device)]
     for case let device? in present {
       guard let port = try? device.read().port else { continue }
-      // Do not keep a second (fallback) port: the earlier daemon may have stopped before it could move the device back.
+      // If the device is on a fallback port, leave that port: the previous daemon may have stopped before moving back.
       let isStale = port == 0 || (OwnPort.mesh.secondPort..<OwnPort.mesh.secondPort + 100).contains(port)
       let wanted = settings.port ?? (isStale ? freePort(avoiding: reserved) : port)
       return try MeshLink(device, settings, port: wanted == port ? nil : wanted, wasAdopted: true)
@@ -56,13 +56,13 @@ struct MeshLink {
     index = try RoutingSocket().bringUp(settings.device, mtu: mtu)
     // Set the port after the link is up, because the kernel reports a port in use only for a link that is up.
     try device.setIdentity(privateKey: settings.privateKey, port: port)
-    // A worker needs `route_localnet` for mesh ports on 127.0.0.1. A relay enables forwarding for this device only, so
-    // that the machine does not become a router.
+    // A worker needs `route_localnet` so that ports published through the mesh work on 127.0.0.1. A relay enables
+    // forwarding for this device only, so that the machine does not become a router.
     try KernelFile.set(
       "net/ipv4/conf/\(settings.device)/\(settings.isRelayOnly ? "forwarding" : "route_localnet")", to: "1")
   }
 
-  /// Changes what differs from the plan.
+  /// Updates the device's peers, addresses and routes where they differ from the plan.
   func configure(_ plan: MeshPlan, _ surroundings: MeshSurroundings) throws {
     let present = try device.read().peers
     let keys = Set(plan.peers.values.map(\.publicKey))
@@ -85,8 +85,8 @@ struct MeshLink {
   }
 
   func move(_ peer: MeshPeer, to endpoint: HostPort, _ plan: MeshPlan) throws {
-    // If the new path cannot carry relayed traffic, remove the lanes from the allowed IPs in the same change.
-    // `configure` adds them back once the path allows it.
+    // If the new path must not carry relayed traffic, remove the relay subnets from the peer's allowed IPs in the same
+    // update. `configure` adds them back once the path allows it.
     let allowed = plan.carriesLanes(to: peer, at: endpoint) ? nil : plan.allowedIPs(of: peer, at: endpoint)
     try device.apply([WireGuardChange(publicKey: peer.publicKey, endpoint: endpoint, allowedIPs: allowed)])
   }
@@ -97,18 +97,18 @@ struct MeshLink {
     try device.apply([WireGuardChange(publicKey: peer.publicKey, removes: true), addition])
   }
 
-  /// Lowers the MTU of the routes to these blocks. TCP's segment size is clamped to the route.
+  /// Lowers the MTU of the routes to the given subnets, which also limits TCP's segment size on those routes.
   mutating func setMTUs(_ mtus: [IPv4Subnet: Int], _ plan: MeshPlan) throws {
     guard !settings.isRelayOnly, mtus != routeMTUs else { return }
     routeMTUs = mtus
     try setRoutes(plan)
   }
 
-  /// Routes only the subnets that the cluster has handed out: the rest of its range may be in use behind the gateway.
+  /// Adds routes only for allocated subnets. Other hosts behind the gateway may use the rest of the cluster's range.
   private func setRoutes(_ plan: MeshPlan) throws {
     let subnets = plan.range.subnets(of: [plan.own] + plan.peers.values).subtracting(plan.own.blocks)
-    // These metrics make the kernel's own lane route win, then a worker's routes, then a relay's routes on this
-    // machine.
+    // Lower metrics win. The kernel's automatic route for a relay subnet comes first, then a worker's routes, and then
+    // those of a relay-only daemon on the same machine.
     let metric: UInt32 = settings.isRelayOnly ? 5000 : 1
     let laneAddresses = plan.laneAddresses.map(\.address)
     let routes = subnets.map { subnet in

@@ -23,7 +23,7 @@ struct MeshPaths {
   /// 16.
   private static let safeRelayedMTU = (safeMTU - overhead) / 16 * 16
   private static let probesPerSecond = 50
-  /// How long after a peer's last probe its daemon is assumed to be only restarting.
+  /// For this long after a peer's last probe, a silent peer daemon is assumed to be restarting, not gone.
   static let restartGrace = Duration.seconds(15)
 
   private(set) var plan: MeshPlan
@@ -61,22 +61,21 @@ struct MeshPaths {
     for (id, peer) in new.peers.sorted(on: \.key) {
       guard let before = old.peers[id]?.port, before != peer.port else { continue }
       if surroundings.remembered[id]?.port == Int(before) { surroundings.remembered[id]?.port = Int(peer.port) }
-      // Update an endpoint only if it has the old port. A different port is a NAT mapping, or WireGuard already updated
-      // it.
+      // Update an endpoint only if it still has the peer's old port. Any other port is either a NAT mapping or the new
+      // port, which WireGuard has already learned.
       guard let endpoint = peers[id]?.path.endpoint, endpoint.port == before else { continue }
       actions.append(.move(id, HostPort(host: endpoint.host, port: Int(peer.port))))
     }
     return actions
   }
 
-  /// Probes all connected peers after this node has changed its port, so that their WireGuard devices learn the new
-  /// port.
+  /// Probes all connected peers, so that their WireGuard devices learn this node's new port.
   mutating func greetPeers(now: Duration) -> [Action] {
     peers.filter(\.value.path.isConnected).keys.sorted().flatMap { probe($0, now: now) }
   }
 
-  /// The peer's addresses that this node must be able to reach directly. Empty for a worker that is behind NAT, relayed
-  /// or not in use, since such a worker needs no open port.
+  /// The peer's addresses that this node must be able to connect to directly. Empty if the peer is a worker that needs
+  /// no open port: one that is behind NAT, reached through a relay, or not connected.
   func dialedHosts(of id: NodeID) -> [String] {
     guard let peer = plan.peers[id], let path = peers[id]?.path, !plan.isRelayed(path.endpoint) else { return [] }
     let isRelay = peer.relayLane != nil
@@ -89,7 +88,7 @@ struct MeshPaths {
   /// Forgets all paths, because the device is new.
   mutating func reset() { for id in peers.keys { peers[id]?.path = PeerPath() } }
 
-  /// Records this node's state, and immediately probes the peers that the change affects.
+  /// Records which local tasks serve and which remote tasks are in use, and probes the affected peers immediately.
   mutating func announce(
     serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>], tasks: PeerTasks? = nil, now: Duration
   ) -> [Action] {
@@ -179,7 +178,7 @@ struct MeshPaths {
     deviceMTU - (plan.isRelayed(peers[id]?.path.endpoint) ? Self.overhead : 0)
   }
 
-  /// Whether this node needs a tunnel to the peer, or the peer's recent probes ask for a tunnel (as for a mesh port).
+  /// Whether a tunnel to the peer is needed: this node's plan requires it, or the peer asked for it in the last minute.
   private func isWanted(_ id: NodeID, now: Duration) -> Bool {
     plan.wanted.contains(id) || peers[id]?.status.map { $0.probe.isInterested && now - $0.at < .seconds(60) } ?? false
   }

@@ -7,7 +7,7 @@ package struct MeshPlan: Equatable, Sendable {
   let peers: [NodeID: MeshPeer]
   /// The peers with tasks that this node may need to reach.
   let wanted: Set<NodeID>
-  /// The other relays, keyed by lane number. A lane is the part of the cluster's range that one relay forwards within.
+  /// The other relays, keyed by lane number. A lane is a relay's own subnet for the traffic that it forwards.
   let relays: [Int: MeshPeer]
 
   /// Nil when the node needs no mesh: it is outside the cluster network, or alone in it.
@@ -18,7 +18,7 @@ package struct MeshPlan: Equatable, Sendable {
     relays = Dictionary(peers.values.compactMap { peer in peer.relayLane.map { ($0, peer) } }) { first, _ in first }
   }
 
-  /// This node's address in the lane of each other relay.
+  /// This node's addresses for relayed traffic: one in the subnet (lane) of every other relay.
   var laneAddresses: Set<LinkAddress> {
     Set(
       relays.keys.map {
@@ -26,9 +26,9 @@ package struct MeshPlan: Equatable, Sendable {
       })
   }
 
-  /// Whether relayed traffic may pass through the tunnel to this endpoint. A tunnel that is itself relayed qualifies
-  /// only if the lane it uses has a lower number than the lanes that its two ends own. Otherwise two relays could each
-  /// route to a dead node through the other, and packets would loop for ever, gaining a WireGuard header each time.
+  /// Whether the tunnel to this endpoint may carry relayed traffic. Relays are ordered by lane number. A tunnel that
+  /// itself runs through a relay qualifies only if that relay precedes any relay at either end of the tunnel.
+  /// Otherwise two relays could route to a dead node through each other, and packets would loop and grow forever.
   func carriesLanes(to peer: MeshPeer, at endpoint: HostPort?) -> Bool {
     guard let lowest = [own.relayLane, peer.relayLane].compactMap(\.self).min(),
       let host = endpoint.flatMap({ IPv4Address($0.host) }), range.lanes.contains(host)
@@ -36,8 +36,8 @@ package struct MeshPlan: Equatable, Sendable {
     return host < range.lane(lowest).network
   }
 
-  /// The subnets that WireGuard routes to the peer: the peer's address blocks, and relay lanes if `carriesLanes`
-  /// allows.
+  /// The subnets that WireGuard routes to the peer: its task address blocks, plus the addresses for relayed traffic if
+  /// this tunnel may carry such traffic.
   func allowedIPs(of peer: MeshPeer, at endpoint: HostPort?) -> Set<IPv4Subnet> {
     var allowed = Set(peer.blocks)
     guard carriesLanes(to: peer, at: endpoint) else { return allowed }
@@ -48,8 +48,8 @@ package struct MeshPlan: Equatable, Sendable {
     return allowed
   }
 
-  /// The peer's endpoint through each other relay. Low lane numbers come first, because a relay of Warren 0.2.0 uses
-  /// only those.
+  /// The endpoints that reach the peer through each relay. They are sorted by the relay's lane number, because a relay
+  /// that runs Warren 0.2.0 supports only the low numbers.
   func relayedEndpoints(of peer: MeshPeer) -> [(relay: NodeID, endpoint: HostPort)] {
     relays.sorted(on: \.key).filter { $0.value.id != peer.id }.map { lane, relay in
       (relay.id, HostPort(host: range.address(of: peer.firstBlock, inLane: lane).description, port: Int(peer.port)))

@@ -25,8 +25,8 @@ struct PeerPath {
 
   enum Action: Equatable {
     case move(HostPort)
-    /// Removes the peer and adds it again. That starts a handshake at once instead of after 5 s. It also clears the
-    /// peer's last timestamp, so that a peer whose clock went back is accepted again.
+    /// Removes the WireGuard peer and adds it again. This starts a handshake immediately instead of after 5 s. It also
+    /// makes WireGuard forget the peer's last handshake timestamp, so a peer whose clock went back is accepted again.
     case restart(HostPort)
     case probe(sequence: UInt16, trial: UInt8? = nil, isFullSize: Bool = false)
   }
@@ -65,7 +65,7 @@ struct PeerPath {
   /// Whether a probe was answered in this WireGuard session. From then on, only probe replies prove that the path
   /// works, because other packets still arrive when the path fails in one direction only.
   private var answersProbes = false
-  /// The time since which the tunnel has carried data without any probe being answered.
+  /// When the tunnel began to receive data although no probe has been answered; nil once a probe is answered.
   private var unconfirmedSince: Duration?
   private var lastData = Duration.zero
   private var lastTick: Duration?
@@ -77,8 +77,8 @@ struct PeerPath {
   /// The send times of recent unanswered probes, by sequence number.
   private var outstanding: [UInt16: Duration] = [:]
   private var lastReply = Duration.zero
-  /// The bytes of sent probes that the device's counter does not show yet. If the counter grows by more, the tunnel is
-  /// carrying real traffic.
+  /// The bytes of probes that were sent but are not yet in the device's sent-bytes counter. If that counter grows by
+  /// more than this, the tunnel is carrying application traffic.
   private var probeBytes = 0
   private var busyUntil = Duration.zero
   private var largeProbe: (sequence: UInt16, at: Duration, losses: Int, isOpen: Bool)?
@@ -94,7 +94,7 @@ struct PeerPath {
   func dropsProbes(now: Duration) -> Bool { isConnected && now - (unconfirmedSince ?? now) >= .seconds(5) }
 
   /// - Parameter interval: the time between probes on an idle and on a busy path; nil when the peer is not wanted.
-  /// - Parameter leads: whether this end proposes the trials of a direct path.
+  /// - Parameter leads: whether this node, not the peer, proposes attempts to replace a relay with a direct path.
   mutating func tick(
     _ new: Reading, _ candidates: Candidates, interval: (idle: Duration, busy: Duration)?, leads: Bool, now: Duration
   ) -> [Action] {
@@ -151,11 +151,11 @@ struct PeerPath {
     } else {
       probeBytes += packet.size + 64
       receivedData(now: now)
-      // The peer may have found a working path. Probe it now, so that a reply can confirm it before the search moves
-      // on.
+      // A probe from a silent peer suggests that it has found a working path. Probe back now, so that a reply confirms
+      // the path before this node tries the next candidate.
       if isSilent, now - (lastProbe ?? .zero) >= Self.tickInterval / 2 { return [probe(now: now)] }
     }
-    // Start a proposed trial now. The peer starts when the reply arrives, so both ends start within half a round trip.
+    // If the probe proposes a direct path, try it now. The proposer starts on the reply, half a round trip later.
     return packet.probe.trial.map { beginTrial(Int($0), candidates, now: now) } ?? []
   }
 
@@ -164,8 +164,8 @@ struct PeerPath {
     if new.endpoint != endpoint, trial == nil { largeProbe = nil }
     endpoint = new.endpoint
     guard let old = reading else { return wasHeard = new.receivedBytes > 0 }
-    // Allow for counters that a restart has reset. Do not count handshake initiations as data, because a peer sends
-    // them even when it receives nothing from this node.
+    // The counters start from zero again after a restart. Handshake initiations do not count as data, because a peer
+    // sends them even when it receives nothing from this node.
     let received = new.receivedBytes - (new.receivedBytes < old.receivedBytes ? 0 : old.receivedBytes)
     if !received.isMultiple(of: Self.initiationSize) { receivedData(now: now) }
     probeBytes = min(probeBytes - Int(clamping: new.sentBytes - min(old.sentBytes, new.sentBytes)), 3000)
@@ -209,14 +209,14 @@ struct PeerPath {
     let next = all[attempt % all.count]
     if !hasJustFailed {
       reading?.receivedBytes = 0
-      // A new session requires a handshake, so any data in it proves that both directions work.
+      // The restart forces a new handshake, so any data received afterwards proves that both directions work.
       answersProbes = false
       unconfirmedSince = nil
     }
     return [hasJustFailed ? .move(next) : .restart(next)]
   }
 
-  /// Sends a full-size probe at each interval, and up to three in a row when they are lost.
+  /// Tests the path's MTU by sending a full-size probe at each interval. A lost probe is retried up to twice.
   private mutating func checkSize(every interval: Duration, now: Duration) -> [Action] {
     var losses = 0
     if let large = largeProbe {
@@ -233,8 +233,8 @@ struct PeerPath {
     return [.probe(sequence: sequence, isFullSize: true)]
   }
 
-  /// Proposes a trial of a direct path when one is due. The pauses between trials grow, because each failed trial loses
-  /// a few packets.
+  /// Returns a probe that asks a relayed peer to try a direct path, if an attempt is due. The interval between attempts
+  /// grows, because each failed attempt loses a few packets.
   private mutating func proposal(_ candidates: Candidates, now: Duration) -> Action? {
     guard candidates.isRelayed else {
       nextTrial = nil
@@ -249,8 +249,8 @@ struct PeerPath {
     return probe(trial: UInt8(truncatingIfNeeded: trials - 1), now: now)
   }
 
-  /// Starts this end's part of a trial of a direct path. Both ends switch at the same time, which opens port-preserving
-  /// NATs, and keeps packets in flight from moving the endpoint back.
+  /// Starts testing a direct path. Both nodes switch endpoints at the same time. This punches holes in NATs that
+  /// preserve ports, and keeps late relayed packets from making WireGuard switch back to the relay.
   private mutating func beginTrial(_ number: Int, _ candidates: Candidates, now: Duration) -> [Action] {
     let listed = candidates.direct.isEmpty ? nil : candidates.direct[number / 2 % candidates.direct.count]
     guard trial == nil, candidates.isRelayed, let fallback = endpoint,
@@ -264,7 +264,7 @@ struct PeerPath {
 
   private mutating func continueTrial(now: Duration) -> [Action] {
     guard var current = trial, now >= current.nextStep else { return [] }
-    // Move only from the relayed endpoint: the peer's packets may already have selected another direct endpoint.
+    // Switch only if the endpoint is still the relay: WireGuard may already have learned another direct endpoint.
     let moves: [Action] = endpoint == current.fallback ? [.move(current.target)] : []
     guard current.stepsLeft > 0 else {
       (trial, largeProbe, unansweredSince) = (nil, nil, nil)

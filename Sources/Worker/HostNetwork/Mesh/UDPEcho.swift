@@ -2,9 +2,9 @@ import ClusterModel
 import Glibc
 import Sockets
 
-/// Tests that datagrams reach a port before the mesh moves to it. WireGuard itself listens on one port only.
+/// Tests that UDP reaches a new port before the mesh moves there. WireGuard cannot do this, as it has only one port.
 ///
-/// A reply has the size of its request and is never answered itself, so the echo can neither amplify nor loop.
+/// A reply is the same size as its request and is never echoed, so the echo can neither amplify traffic nor loop.
 struct UDPEcho {
   static let pollInterval = Duration.milliseconds(20)
   private static let question = Array("warren?".utf8)

@@ -92,7 +92,7 @@ package actor ResolverSupervisor {
     if !updated.isEmpty || !removed.isEmpty { send(.services(updated: updated, removed: removed)) }
   }
 
-  /// Serves exactly these containers, after a start of the daemon.
+  /// Sets the full list of containers that the resolver serves. Called when the daemon starts.
   package func restore(_ containers: [String: Container]) async {
     self.containers = containers
     do {
@@ -213,8 +213,8 @@ package actor ResolverSupervisor {
   private func send(_ message: ResolverChannel.Message, with sockets: ResolverSockets? = nil) {
     guard let channel else { return }
     do { try channel.send(message, with: sockets) } catch {
-      // The resolver may be stalled rather than dead. Take it over again, so that it cannot keep answering from an old
-      // zone.
+      // The resolver may be stalled rather than dead. Have the next launch take its sockets and end it, so that it
+      // cannot keep answering from an outdated zone.
       hasTakenOver = false
       lost(channel)
     }

@@ -16,7 +16,7 @@ struct NetlinkSocket {
   private static let headerSize = 16
   /// `NLM_F_REQUEST | NLM_F_ACK`.
   private static let acknowledgedRequest: UInt16 = 5
-  /// `NLMSG_ERROR`, which is also the acknowledgement, and `NLMSG_DONE`.
+  /// The message types that end a reply: `NLMSG_ERROR` (also used to acknowledge) and `NLMSG_DONE`.
   private static let lastTypes: Set<UInt16> = [2, 3]
 
   private let socket: Socket

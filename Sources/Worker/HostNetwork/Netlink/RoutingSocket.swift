@@ -22,7 +22,7 @@ struct RoutingSocket {
     var isUp: Bool
     /// The index of the bridge that the link is a port of; 0 for none.
     var master: Int32
-    /// The index of a veth's other end, in that end's namespace.
+    /// The interface index of a veth's peer, valid in the peer's network namespace.
     var peer: Int32
   }
 
@@ -127,7 +127,7 @@ struct RoutingSocket {
   /// Adds the address and its subnet route. Unlike `add`, it causes no netlink notification if both already exist.
   func addIfMissing(_ address: LinkAddress, to link: Int32) throws(SystemError) {
     var route = Self.encode(Route(destination: address.subnet, link: link, source: address.address))
-    // RTPROT_KERNEL, as in the route that comes with the address.
+    // RTPROT_KERNEL, to match the route that the kernel itself adds for a new address.
     route[5] = 2
     for (type, payload) in [(Request.newAddress, Self.encode(address, link)), (Request.newRoute, route)] {
       try request(type, [.create, .exclusive], payload, ignoring: EEXIST)
@@ -143,12 +143,12 @@ struct RoutingSocket {
     try socket.request(Request.newRoute, [.create, .replace], Self.encode(route))
   }
 
-  /// Lists the static routes of the main table, such as `add` creates, except those that have a gateway.
+  /// Lists the main table's static routes (the kind that `add` creates) that have no gateway.
   func routes() throws(SystemError) -> Set<Route> {
     let clonedFlag: UInt32 = 0x200
     var routes: Set<Route> = []
     for reply in try socket.request(Request.getRoute, .dump, [UInt8(AF_INET)] + [UInt8](repeating: 0, count: 11)) {
-      // struct rtmsg. A cloned route is a cached path MTU.
+      // The header is a struct rtmsg. Skip cloned routes, which only cache a path MTU.
       let header = Array(reply.prefix(12))
       guard header.count == 12, header[4] == Self.mainTable, header[5] == Self.staticProtocol,
         UInt32(nativeBytes: header[8...]) & clonedFlag == 0
@@ -173,7 +173,7 @@ struct RoutingSocket {
     var present = try routes()
     let missing = wanted.subtracting(present)
     for route in missing { try add(route) }
-    // List again: `add` replaced some routes, and a request to delete an old one could match its replacement.
+    // List the routes again. `add` replaced some old routes, and deleting one of those could delete its replacement.
     if !missing.isEmpty { present = try routes() }
     for route in present.subtracting(wanted) where route.link == link {
       try request(Request.deleteRoute, [], Self.encode(route), ignoring: ESRCH)
@@ -189,9 +189,9 @@ struct RoutingSocket {
       header + Attribute.bytes(1, address.bytes) + Attribute.bytes(2, hardwareAddress))
   }
 
-  /// Makes the kernel look for this neighbour, as if it had a packet for it.
+  /// Makes the kernel send an ARP request for `address`.
   func solicitNeighbour(_ address: IPv4Address, link: Int32) throws(SystemError) {
-    // struct ndmsg with NUD_NONE and NTF_USE, then NDA_DST. `ip neigh` can set that flag only from iproute2 5.16 on.
+    // A struct ndmsg with NUD_NONE and NTF_USE, then NDA_DST. `ip neigh` cannot set NTF_USE before iproute2 5.16.
     let header: [UInt8] = [UInt8(AF_INET), 0, 0, 0] + link.nativeBytes + UInt16(0).nativeBytes + [1, 0]
     try socket.request(Request.newNeighbour, [.create, .replace], header + Attribute.bytes(1, address.bytes))
   }
@@ -205,7 +205,7 @@ struct RoutingSocket {
     }
   }
 
-  /// struct ifinfomsg, and the link's name.
+  /// Encodes a struct ifinfomsg, followed by the link's name.
   private static func link(_ name: String, flags: UInt32 = 0) -> [UInt8] {
     UInt64(0).nativeBytes + flags.nativeBytes + flags.nativeBytes + Attribute.text(LinkField.name, name)
   }

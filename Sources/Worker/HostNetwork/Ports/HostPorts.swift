@@ -24,8 +24,8 @@ package enum HostPorts {
   }
 
   private static func checkAddress(_ port: PublishedPort) throws {
-    // Check an IPv6 address only if the relay serves it. A program on the host network binds its own ports, and sees
-    // the error itself.
+    // Check an IPv6 address only if Warren's IPv6 relay will listen on it. A host-network task binds its own ports, and
+    // so gets the error directly.
     let isChecked = port.hostIP.contains(":") ? port.isIPv6Only && port.servesIPv6 : !port.hostIP.isEmpty
     guard isChecked, !HostAddress.canListen(on: port.hostIP) else { return }
     throw WarrenError(
@@ -35,7 +35,7 @@ package enum HostPorts {
     )
   }
 
-  /// The program that listens where this port would be published: `nginx (pid 812)`; nil when none does.
+  /// The program whose listening socket conflicts with `port`, such as `nginx (pid 812)`; nil if there is none.
   package static func holder(of port: PublishedPort) -> String? {
     listening().first { $0.blocks(port) }.map { owner(of: $0.inode) ?? "another program" }
   }
@@ -49,7 +49,7 @@ package enum HostPorts {
       return false
     }
     guard let socket = try? Socket(AF_INET, .stream) else { return false }
-    // Ignore closed connections, and outgoing connections that only use the port as their source.
+    // With SO_REUSEADDR, closed connections and outgoing connections from this port do not make the bind fail.
     socket.set(SO_REUSEADDR, to: Int32(1))
     return (try? socket.bind(to: RawAddress(IPv4Address(rawValue: ip), port: port.hostPort))) != nil
   }
@@ -64,7 +64,7 @@ package enum HostPorts {
     return sockets.allSatisfy { own.contains("socket:[\($0.inode)]") }
   }
 
-  /// The listening sockets except Warren's reservations, which block no task.
+  /// The listening sockets, except the placeholder sockets of `PortReservations`, which do not conflict with tasks.
   static func listening() -> [ListeningSocket] { allSockets().filter { !$0.isReservation } }
 
   private static func allSockets() -> [ListeningSocket] {
@@ -73,8 +73,7 @@ package enum HostPorts {
     ]
     return tables.flatMap { name, transport in
       ListeningSocket.parse(KernelFile.text("/proc/net/\(name)"), transport: transport)
-        // Skip the IPv6 relay's sockets. They are recognized by their owner uid, which the relay shares with the
-        // reservations.
+        // Skip the IPv6 relay's sockets. They are the IPv6 sockets that are owned by `PortReservations.owner`.
         .filter { !(name.hasSuffix("6") && $0.isReservation) }
     }
   }

@@ -7,10 +7,10 @@ struct ListeningSocket: Hashable {
   var port: UInt16
   var transport: PublishedPort.TransportProtocol
   var inode: UInt64
-  /// Whether the socket belongs to the `PortReservations` of any daemon.
+  /// Whether this is a placeholder socket that a Warren daemon holds to reserve a port (`PortReservations`).
   var isReservation = false
 
-  /// - Parameter table: the file's text; lines that are not understood are passed over.
+  /// - Parameter table: the text of a file such as `/proc/net/tcp`. Malformed lines are skipped.
   static func parse(_ table: String, transport: PublishedPort.TransportProtocol) -> [ListeningSocket] {
     table.split(separator: "\n").dropFirst().compactMap { line in
       let fields = line.split(separator: " ")

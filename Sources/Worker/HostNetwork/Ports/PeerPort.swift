@@ -1,8 +1,8 @@
-/// The TCP port on which daemons reach each other inside the mesh, for standbys and moves.
+/// The TCP port on which daemons connect to each other over the mesh, to update standby copies and move data.
 package struct PeerPort: Sendable {
-  /// The port. It is privileged, so only root can listen on it, and lies below the ports that NFS clients take.
+  /// A privileged port, so only root can listen on it. It is below the range of source ports that NFS clients use.
   package static let number: UInt16 = 477
-  /// The socket's owner uid. Reservations use the same uid, so with `SO_REUSEPORT` a task can still publish this port.
+  /// The listener's uid. It equals that of `PortReservations`, so `SO_REUSEPORT` lets a task publish this port too.
   package static let owner: UInt32 = PortReservations.owner
 
   private let rule: [String]

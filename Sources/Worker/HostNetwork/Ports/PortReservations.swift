@@ -2,13 +2,13 @@ import ClusterModel
 import Glibc
 import Sockets
 
-/// Keeps a socket bound to each published port. Otherwise another program could bind the port, and get no traffic.
+/// Holds a placeholder socket on each published port, so that no other program binds the port and gets no traffic.
 ///
-/// The sockets are bound to an interface that does not exist, so they receive nothing, and the kernel still refuses
-/// connections while no rule routes the port to a task.
+/// The sockets are bound to an interface that does not exist, so they receive nothing. While no rule routes a port to a
+/// task, the kernel therefore still refuses connections to that port.
 struct PortReservations {
-  /// The uid that owns the sockets. No account has this id, so `SO_REUSEPORT` shares a port among reservations only:
-  /// those of two daemons, or of two versions of a service with different host addresses.
+  /// The uid that owns the sockets. No account has this uid, so only other reservations can share a port through
+  /// `SO_REUSEPORT`. That happens with two daemons, or with two versions of a service on different host addresses.
   static let owner: uid_t = 65535
 
   private var sockets: [PublishedPort: Socket] = [:]
@@ -31,7 +31,7 @@ struct PortReservations {
     }
   }
 
-  /// How many sockets may be open. A quarter of the limit of open files is left for the daemon's work.
+  /// The maximum number of reservations: three quarters of the open-file limit. The rest is left for the daemon.
   private static var capacity: Int {
     var limit = rlimit()
     getrlimit(Int32(RLIMIT_NOFILE.rawValue), &limit)

@@ -99,14 +99,14 @@ package struct PortRules: Sendable {
   }
 
   private struct Listener: Hashable {
-    /// The match that begins the listener's rules; empty for all addresses.
+    /// The nftables condition on the destination that starts each rule; empty if the port is on all addresses.
     var selector: String
     var transport: PublishedPort.TransportProtocol
     var port: UInt16
   }
 
-  /// The match for a port's address. A port that is published on one IPv6 address matches only traffic from the IPv6
-  /// relay.
+  /// The nftables condition for a port's host address. A port that is published on one IPv6 address matches only
+  /// traffic from the IPv6 relay.
   private func selector(of port: PublishedPort) -> String {
     guard port.isIPv6Only else { return ["", "0.0.0.0", "::"].contains(port.hostIP) ? "" : "ip daddr \(port.hostIP) " }
     return HostAddress.isIPv6Loopback(port.hostIP)
@@ -153,8 +153,8 @@ package struct PortRules: Sendable {
         && others == addresses
     }
 
-    /// Two rules for each port. The second catches a packet that arrives while the rules are replaced. Such a packet
-    /// finds the old rule's map empty, and its connection would otherwise be refused.
+    /// Two rules for each port: a round-robin map, and a fallback to the first task. While the ruleset is being
+    /// replaced, a packet can find the old map already empty. Without the fallback, its connection would be refused.
     var singleRules: [String] {
       zip(hostPorts, containerPorts).flatMap { hostPort, ports in
         let rule = "\(match) \(hostPort) dnat ip to"
@@ -163,9 +163,9 @@ package struct PortRules: Sendable {
       }
     }
 
-    /// The rules for a port range. There is one rule per task rather than a map per port, because nftables takes
-    /// quadratic time to load thousands of maps. With three tasks, the first takes a third of the connections, and the
-    /// second takes half of the rest.
+    /// The rules for a port range. They use one rule per task instead of one map per port, because nftables takes
+    /// quadratic time to load thousands of maps. To spread connections evenly over three tasks, the first rule matches
+    /// a third of them, the second half of the rest, and the last all that remain.
     var rangeRules: [String] {
       addresses.enumerated().map { index, address in
         let turn = index < addresses.count - 1 ? "numgen inc mod \(addresses.count - index) 0 " : ""

@@ -9,11 +9,11 @@ package enum UDPFlows {
 
   /// Deletes the flows from a virtual IP or a fixed address to backends that were removed from it.
   static func forget(_ departed: [(virtualIP: IPv4Address, backend: IPv4Address)], of all: IPv4Subnet) async {
-    // Each call scans the kernel's whole table, so batch many deletions into one call, even if it deletes healthy flows
-    // too.
+    // Each conntrack call scans the whole table, so merge many deletions into one broader call, although that also
+    // deletes some healthy flows.
     var departed = departed
     if departed.count(where: { $0.virtualIP == $0.backend }) > 16 {
-      // Select by source NAT: flows to an unknown virtual IP were masqueraded, and healthy flows rarely are.
+      // Flows that began before their virtual IP existed were masqueraded. Healthy flows rarely are, so match on that.
       await delete(["--orig-dst", "\(all)", "--src-nat"])
       departed.removeAll { all.contains($0.backend) && $0.virtualIP == $0.backend }
     }
@@ -24,7 +24,7 @@ package enum UDPFlows {
     for (virtualIP, backend) in departed { await delete(["--orig-dst", "\(virtualIP)", "--reply-src", "\(backend)"]) }
   }
 
-  /// Deletes the flows that began before anything was published on their port.
+  /// Deletes the flows to newly published ports. They began before the ports were published, so they bypass NAT.
   static func forget(onPorts ports: Set<UInt16>) async {
     if ports.count <= 16 {
       for port in ports { await delete(["--orig-port-dst", "\(port)"]) }

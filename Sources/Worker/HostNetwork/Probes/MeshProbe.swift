@@ -3,14 +3,14 @@ import Sockets
 
 /// A node's status message to a peer, sent as the payload of an ICMP echo request (RFC 792) inside the tunnel.
 ///
-/// The peer's kernel answers the request, so a node whose daemon is stopped is not taken for dead, and no firewall
-/// needs another port. The peer's daemon reads a copy.
+/// ICMP needs no extra firewall port. The peer's kernel sends the reply, so a node does not appear dead just because
+/// its daemon is stopped. The peer's daemon reads a copy of the request to get the status.
 struct MeshProbe: Equatable {
   /// Whether the sender needs to reach the receiver's tasks, and so wants to know which of them are serving.
   var isInterested = false
   /// Whether the receiver should answer at once with a probe of its own.
   var wantsStatus = false
-  /// The number of the trial of a direct path that the sender proposes.
+  /// If set, asks the receiver to try a direct path instead of the relay. The value is the number of the attempt.
   var trial: UInt8?
   /// The receiver's endpoint as the sender sees it. Only a relay sets this.
   var yourEndpoint: HostPort?
@@ -20,7 +20,7 @@ struct MeshProbe: Equatable {
   var serving: Set<IPv4Address> = []
   /// The receiver's tasks that the sender routes connections to.
   var inUse: Set<IPv4Address> = []
-  /// The sender's containers. Nil from release 0.2.0, whose probes end before this field or are padded with zeros.
+  /// The sender's containers. Nil if the sender runs Warren 0.2.0, whose probes end or have zero padding here.
   var tasks: PeerTasks?
 }
 

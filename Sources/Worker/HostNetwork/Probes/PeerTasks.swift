@@ -1,13 +1,13 @@
 package import ClusterModel
 
-/// A node's list of its containers, sent in probes so that a peer can correct an outdated view.
+/// The list of its containers that a node sends in probes. Peers use it to correct their outdated routes.
 package struct PeerTasks: Hashable, Sendable {
   /// The most entries of `owners` that fit into one probe.
   private static let maximumOwners = 180
 
-  /// Maps each address to the tag of its task. Empty if the node has more than `maximumOwners` tasks.
+  /// Maps each address to a 16-bit hash of its task's id. Empty if the node has more than `maximumOwners` tasks.
   var owners: [IPv4Address: UInt16] = [:]
-  /// Containers that are about to stop, and still answer.
+  /// The addresses of containers that are about to stop but still accept connections.
   var draining: Set<IPv4Address> = []
 
   /// Whether the endpoint's address belongs to another task by now.

@@ -60,7 +60,7 @@ final class DatagramRelay: ChannelInboundHandler {
     }
   }
 
-  /// Makes room for new clients, which can be many: DNS clients use a new port for each query.
+  /// Closes the least recently used half of the flows. Flows pile up, because DNS clients use a new port per query.
   private func closeLeastUsedHalf() {
     for (client, flow) in flows.sorted(by: { $0.value.lastUse < $1.value.lastUse }).prefix(flows.count / 2) {
       flows[client] = nil

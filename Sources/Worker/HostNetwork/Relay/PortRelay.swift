@@ -40,7 +40,7 @@ package enum PortRelay {
         let route = RelayRoute(port: listener.port, network: network, namespace: namespace)
         channels[listener] = try? bind(listener, to: route, on: loop).wait()
       }
-      // Retry on each round until every port is bound, because another program may have been using one.
+      // If a port failed to bind, try again in the next iteration: another program may have released it by then.
       served = channels.count == wanted.count ? (text, own) : nil
     }
     return 0

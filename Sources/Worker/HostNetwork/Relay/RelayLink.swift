@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Sockets
 
-/// Makes and removes the namespace of `RelayNetwork`, and the veth pair that joins it to the node.
+/// Creates and removes the IPv6 relay's network namespace, and the veth pair that connects it to the node.
 struct RelayLink: Sendable {
   /// The MAC address of both ends of the veth pair. It is locally administered.
   private static let hardwareAddress: [UInt8] = [0x02, 0x77, 0, 0, 0, 6]
@@ -53,7 +53,7 @@ struct RelayLink: Sendable {
     let relay = try RoutingSocket(in: network.namespacePath)
     let inner = try relay.bringUp("eth0")
     try relay.add(LinkAddress(address: ownAddress), to: inner)
-    // On the loopback interface an address makes its whole subnet local, so the relay can bind any of them.
+    // An address on the loopback interface makes its whole subnet local, so the relay can bind any address in the /8.
     try relay.add(LinkAddress(address: network.clients.gateway, prefixLength: 8), to: try relay.bringUp("lo"))
     try relay.addPermanentNeighbour(RelayNetwork.gateway, hardwareAddress: Self.hardwareAddress, link: inner)
     let everywhere = IPv4Subnet(address: ownAddress, prefixLength: 0)

@@ -3,7 +3,7 @@ import ClusterModel
 import NIOCore
 import NIOPosix
 
-/// Chooses the source and the destination of the relay's connection for a client of one port.
+/// Chooses the IPv4 source and destination addresses with which the relay forwards an IPv6 client's connection.
 struct RelayRoute: Sendable {
   struct Ends: Sendable {
     var source: SocketAddress
@@ -14,11 +14,11 @@ struct RelayRoute: Sendable {
 
   let port: RelayedPort
   let network: RelayNetwork
-  /// A thread in the namespace of `network`.
+  /// An event loop whose thread is in the relay's network namespace.
   let namespace: any EventLoop
 
-  /// Calls `open` on a thread of the right network namespace. NIO's bootstraps make their socket on the calling thread,
-  /// and a socket stays in the namespace in which it was made.
+  /// Calls `open` on a thread in the relay's network namespace, or on the current thread for a loopback client. NIO
+  /// creates a socket on the calling thread, and the socket stays in that thread's namespace.
   func connect(
     for client: SocketAddress?, on loop: any EventLoop,
     _ open: @escaping @Sendable (Ends) -> EventLoopFuture<any Channel>

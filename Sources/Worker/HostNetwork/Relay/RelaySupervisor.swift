@@ -23,7 +23,7 @@ package struct RelaySupervisor: Sendable {
     let kept = ports.filter { $0.isUDP || !numbers.contains(Int($0.port)) }
     guard kept.count < ports.count else { return }
     try write(kept, header: RelayNetwork(file: KernelFile.text(file))?.header ?? "")
-    // The relay reads its file twice a second.
+    // Wait for the relay to see the change. It rereads its port list twice a second.
     usleep(1_500_000)
   }
 
@@ -53,8 +53,7 @@ package struct RelaySupervisor: Sendable {
   private func start() async throws {
     guard let descriptor = takeLock() else { return }
     defer { close(descriptor) }
-    // The relay inherits the locked file as its stdin. After entering its namespace, it keeps only
-    // CAP_NET_BIND_SERVICE.
+    // The relay inherits the locked file as its stdin. It keeps only CAP_NET_BIND_SERVICE once in its namespace.
     let owner = PortReservations.owner
     let capabilities = "+net_bind_service,+sys_admin,+dac_read_search"
     let confined = [

@@ -12,7 +12,7 @@ final class StreamRelay: ChannelDuplexHandler {
   private var hasPendingRead = false
   private var hasInputEnded = false
 
-  /// IP_BIND_ADDRESS_NO_PORT of ip(7) leaves the source port to connect(2), which unlike bind(2) can reuse ports.
+  /// IP_BIND_ADDRESS_NO_PORT (ip(7)) lets connect(2) choose the source port. Unlike bind(2), connect can reuse ports.
   private static let bindsNoPort = ChannelOptions.Types.SocketOption(level: .ip, name: .init(rawValue: 24))
 
   /// Connects a client to its server. The client is not read until the returned future has succeeded.
@@ -53,7 +53,7 @@ final class StreamRelay: ChannelDuplexHandler {
     other = nil
   }
 
-  /// Starts reading the other end only now: a server may speak first, but an inactive client channel takes no data.
+  /// Starts reading from the server. An earlier read could return data that the inactive client channel cannot accept.
   func channelActive(context: ChannelHandlerContext) {
     _ = other?.context?.channel.setOption(.autoRead, value: true)
   }

@@ -3,13 +3,13 @@ import ClusterModel
 /// The sets and chains of `ClusterRules`, without the sets' elements.
 struct ClusterLayout {
   let range: ClusterRange
-  /// This node's blocks.
+  /// The address blocks for this node's tasks.
   let blocks: [IPv4Subnet]
-  /// The combinations of networks that local tasks are in. Each has a chain for each direction.
+  /// The distinct lists of networks that local tasks belong to. Each list gets an inbound and an outbound chain.
   let groups: [[String]]
-  /// The networks in which a service has a fixed address. Each has a map for each direction.
+  /// The networks in which a service has a fixed address. Each gets a source NAT map and a destination NAT map.
   let translated: Set<String>
-  /// The number of each network's set. Numbers keep users' names out of the rules.
+  /// A number for each network. nftables sets are named by number, so that user-chosen names never appear in rules.
   private let sets: [String: Int]
 
   init(range: ClusterRange, blocks: [IPv4Subnet], groups: Set<[String]>, translated: Set<String>) {
@@ -18,16 +18,16 @@ struct ClusterLayout {
     sets = Dictionary(uniqueKeysWithValues: Set(groups.joined()).sorted().enumerated().map { ($1, $0) })
   }
 
-  /// The set of a network's members; nil when no local task is in it.
+  /// The name of the nftables set that holds a network's members; nil if no local task is in the network.
   func set(of network: String) -> String? { sets[network].map { "net\($0)" } }
 
   /// Returns the table's nftables script.
   ///
-  /// Both nodes check a new connection between tasks, after its virtual IP is resolved: the sending node checks the
-  /// destination, and the receiving node checks the source. Denied packets are dropped, so the client's retry succeeds
-  /// if a node was only late to learn of a network member. A TCP segment of an unknown connection gets a reset instead,
-  /// because no retry can help. The forward chain runs before the chains of other tables, because they would silently
-  /// drop the packets that should get a reset.
+  /// A new connection between tasks is checked twice after its virtual IP is resolved: the sending node checks the
+  /// destination, and the receiving node checks the source. Denied packets are dropped, not rejected, so the client's
+  /// retry succeeds if the node had not yet learned of a new network member. A TCP segment of an unknown connection
+  /// gets a reset, because no retry can help. The forward chain runs before those of other tables, which would silently
+  /// drop such a segment.
   func table(named name: String, links: LinkNames) -> String {
     let (tasks, mesh) = ("\"\(links.tasks)\"", "\"\(links.mesh)\"")
     let (own, node) = (
@@ -44,11 +44,11 @@ struct ClusterLayout {
     let maps = translations.flatMap { ["\($0)_destinations", "\($0)_sources"] }
     let destinations = translations.map { "ip saddr @\($0) dnat to ip daddr map @\($0)_destinations; " }
     let sources = translations.map { "ip daddr @\($0) snat to ip saddr map @\($0)_sources; " }
-    // Match the allocated blocks only: the rest of the range may be in use behind the default gateway.
+    // Match only allocated blocks. Other hosts behind the default gateway may use the rest of the cluster's range.
     let inCluster = "& 255.255.255.0 @blocks"
     let outside = "& 255.255.255.0 != @blocks"
-    // Translate the peer port to itself. Only the first NAT rule that matches applies, so no published port can capture
-    // it.
+    // Add a no-op NAT rule for `PeerPort`. Only the first matching NAT rule applies, so this keeps a published port
+    // with the same number from capturing connections between daemons.
     let peerPort = "iifname \(mesh) ip daddr \(node) tcp dport \(PeerPort.number) dnat to \(node)"
     return """
       table ip \(name) {

@@ -21,14 +21,14 @@ struct ClusterRules {
   /// The routes that have fixed addresses.
   private var fixedRoutes: [ServiceID: ServiceRoute] = [:]
   private var fixed = FixedAddresses()
-  /// The blocks and lanes of all nodes.
+  /// The task address blocks of all nodes, and the relays' subnets.
   private(set) var subnets: Set<IPv4Subnet> = []
   private var withdrawn: [Element] = []
-  /// The number of routes that need each element. Host-network tasks share an address, so there may be several.
+  /// A reference count for each set element. Several routes can need one, because host-network tasks share an address.
   private var wanted: [Element: Int] = [:]
-  /// The elements that were touched since the last script, and whether the kernel has them.
+  /// The set elements that may have changed since the last script, each with whether the kernel currently has it.
   private var touched: [Element: Bool] = [:]
-  /// The backend counts for which the kernel has a `pickN` chain.
+  /// The values of N for which the kernel has a `pickN` chain, which picks one of N backends.
   private var pickers: Set<Int> = []
   private var missingPickers: Set<Int> = []
   private var isWritten = false
@@ -38,8 +38,8 @@ struct ClusterRules {
   /// Makes the next script replace the whole table.
   mutating func invalidate() { isWritten = false }
 
-  /// - Returns: the backends that have left a virtual IP or a fixed address. The caller deletes their UDP flows. A new
-  ///   address is paired with itself, because flows that began earlier have no NAT mapping and must be deleted too.
+  /// - Returns: the UDP flows that the caller must delete: those to backends that have left a virtual IP or a fixed
+  ///   address. A new address is listed as its own backend, to match the flows that began before it had NAT.
   mutating func apply(_ update: RoutingUpdate) -> [(virtualIP: IPv4Address, backend: IPv4Address)] {
     node = update.node
     let groups = Set(update.routes.values.flatMap { local($0.endpoints).map(\.networks) })
@@ -113,7 +113,7 @@ struct ClusterRules {
     }
   }
 
-  /// The `blocks` elements of a subnet, one for each /24: a plain set is faster to change than a set of intervals.
+  /// Splits a subnet into /24 elements for the `blocks` set. A plain set is faster to change than an interval set.
   private static func elements(covering subnet: IPv4Subnet) -> [Element] {
     stride(from: 0, to: subnet.count, by: 256).map { offset in
       Element(set: "blocks", key: "\(IPv4Subnet(address: subnet[offset], prefixLength: 24).network)")
@@ -145,8 +145,8 @@ struct ClusterRules {
         Element(set: $0, key: "\(endpoint.address)")
       }
       if route.absent.contains(endpoint.id) { elements.append(Element(set: "idle", key: "\(endpoint.address)")) }
-      // A node may connect to any network in which it has a task. Tasks may not connect to the node in return, because
-      // tasks on internal networks could then reach the outside.
+      // A node may connect to any network in which it has a task. The reverse is not allowed, because tasks on internal
+      // networks could then reach the outside through the node.
       guard let address = route.nodeAddresses[endpoint.node] else { continue }
       elements += endpoint.networks.compactMap(layout.set).map { Element(set: "\($0)_nodes", key: "\(address)") }
     }

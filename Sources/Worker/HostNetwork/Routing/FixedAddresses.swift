@@ -25,11 +25,11 @@ struct FixedAddresses: Equatable {
     for (_, route) in routes.sorted(on: \.key) {
       guard let record = route.record else { continue }
       let tasks = route.endpoints.filter { !$0.hasHostNetwork }
-      // Without a task, map to the virtual IP, which refuses connections. Unmapped packets would take the default
-      // route.
+      // If the service has no task, map to its virtual IP, which refuses connections. Without a mapping, packets would
+      // take the default route.
       let target = (route.targets.first ?? tasks.first { $0.state != .stopping })?.address ?? record.virtualIP
       for network in record.networks {
-        // Translate in every network of the service: a program advertises its interface's address in all of them.
+        // Translate in all of the service's networks, because a program may advertise this address in any of them.
         for address in route.fixedAddresses { destinations[Key(network: network.name, address: address)] = target }
         guard let address = network.address else { continue }
         for task in tasks { sources[Key(network: network.name, address: task.address)] = address }

@@ -18,10 +18,10 @@ package struct ServiceRoute: Equatable, Sendable {
   package var backends: [TaskEndpoint] = []
   /// The local tasks that are in internal networks only.
   package var confined: Set<TaskID> = []
-  /// The running tasks of a stack's service, which get its connections while no task is ready.
+  /// Running tasks that get the connections while no task is ready. Only services in a stack have them.
   package var fallback: [TaskEndpoint] = []
-  /// The local tasks of a stack that have no container, and the tasks of lost nodes. Connections to them are refused,
-  /// so that they do not hang.
+  /// The tasks that cannot answer: local stack tasks that have no container, and tasks on dead nodes. Connections to
+  /// them are refused, so that they do not hang.
   package var absent: Set<TaskID> = []
   /// The cluster addresses of the nodes of `endpoints`.
   var nodeAddresses: [NodeID: IPv4Address] = [:]
@@ -35,7 +35,7 @@ package struct RoutingUpdate: Sendable {
   package var node: NodeID
   package var range: ClusterRange
   package var blocks: [IPv4Subnet]
-  /// The blocks and lanes of all nodes.
+  /// The task address blocks of all nodes, and the relays' subnets.
   var subnets: Set<IPv4Subnet> = []
   /// The virtual IPs that were recently removed from the node's view of the network. Connections to them are refused.
   var withdrawn: Set<IPv4Address> = []
@@ -43,8 +43,8 @@ package struct RoutingUpdate: Sendable {
   package var routes: [ServiceID: ServiceRoute]
 }
 
-/// A node's view of the cluster network, and the backends that follow from it. Pure. The cost of a change depends only
-/// on the services that it affects, not on the total number of services.
+/// Computes each service's backends from the node's view of the cluster network. It does no I/O. The cost of a change
+/// depends only on the services that it affects, not on the total number of services.
 package struct ServiceRouter: Sendable {
   private static let maximumWithdrawn = 128
   /// How many ticks a removed virtual IP stays in the rules: five minutes, which is longer than resolvers and runtimes
@@ -66,8 +66,8 @@ package struct ServiceRouter: Sendable {
   private var backends: [ServiceID: [TaskEndpoint]] = [:]
   /// The addresses of the local containers.
   private var attached: Set<IPv4Address> = []
-  /// Tasks that the managers have reported as serving since their node's probes last changed. Such a task can be a
-  /// backend even if the probe that announced it was lost.
+  /// Tasks that the managers reported as serving after the last change in their node's probes. The managers' report is
+  /// then the newer one, so the task can be a backend even if the probe that announced it was lost.
   private var newlyServing: Set<TaskID> = []
   private var lost: Set<NodeID> = []
   /// Recently removed virtual IPs. Clients may have cached them, and their packets must not reach the default gateway.
@@ -134,7 +134,7 @@ package struct ServiceRouter: Sendable {
 
   package mutating func setServing(_ addresses: Set<IPv4Address>) { observe([node: PeerHealth(serving: addresses)]) }
 
-  /// Puts the services that have mesh ports into the next update.
+  /// Marks every service that has routing-mesh ports as changed, so that the next update includes it.
   package mutating func invalidateMeshPorts() {
     changed.formUnion(byService.filter { $0.value.values.contains { !$0.meshPorts.isEmpty } }.keys)
   }
@@ -188,8 +188,8 @@ package struct ServiceRouter: Sendable {
     for endpoint in route.endpoints { route.nodeAddresses[endpoint.node] = peers[endpoint.node]?.address }
     route.confined = Set(route.endpoints.filter(isConfined).map(\.id))
     let reachable = route.endpoints.filter(isReachable)
-    // Prefer tasks that their own node reports as serving. Fall back to the managers' view, as a probe may be late or
-    // lost.
+    // Prefer tasks that their own node reports as serving. A probe may be late or lost, so otherwise use the tasks that
+    // the managers report as serving.
     let choices = [
       reachable.filter { (health[$0.node] ?? PeerHealth()).confirms($0) },
       reachable.filter(mayServe),
@@ -201,8 +201,8 @@ package struct ServiceRouter: Sendable {
     if route.backends.contains(where: isReachable) { return route }
     let candidates = inStack.filter { mayBeFallback($0) && !route.absent.contains($0.id) }
     route.fallback = candidates.filter { $0.isRunning || hasLocalLink($0) }
-    // As a last resort, use tasks that are not known to run: while no manager is reachable, a remote task may have
-    // started unreported. If the task has not started, its node refuses the connection.
+    // As a last resort, use tasks that are not known to be running. While no manager is reachable, a remote task can
+    // start without this node hearing of it. If the task has not started, its node refuses the connection.
     if route.targets.isEmpty { route.fallback = candidates.filter { !$0.hasHostNetwork } }
     return route
   }
@@ -225,7 +225,7 @@ package struct ServiceRouter: Sendable {
     [.notReady, .serving].contains(endpoint.state) && !endpoint.isStandby
   }
 
-  /// Whether a remote task serves according to the managers, and its own node has not contradicted them.
+  /// Whether the managers report a remote task as serving, and the task's node has not reported otherwise.
   private func mayServe(_ endpoint: TaskEndpoint) -> Bool {
     guard endpoint.node != node, endpoint.state == .serving, !lost.contains(endpoint.node) else { return false }
     return newlyServing.contains(endpoint.id) || health[endpoint.node]?.denies(endpoint) != true
@@ -268,7 +268,7 @@ package struct ServiceRouter: Sendable {
 }
 
 extension PeerHealth {
-  /// Whether the task serves. Its node's report wins, if there is one, because it is fresher and needs no manager.
+  /// Whether the task is serving. Prefers the probe from the task's node, which is fresher than the managers' view.
   fileprivate func confirms(_ endpoint: TaskEndpoint) -> Bool {
     guard let serving, !endpoint.hasHostNetwork else { return endpoint.state == .serving }
     return endpoint.state != .stopping && serving.contains(endpoint.address)

@@ -2,7 +2,7 @@ import ClusterModel
 import Glibc
 import Sockets
 
-/// The kernel's device, over generic netlink. Format: the kernel's include/uapi/linux/wireguard.h.
+/// The kernel's WireGuard device, controlled over generic netlink. Format: include/uapi/linux/wireguard.h.
 struct KernelWireGuard: WireGuardDevice {
   private typealias Attribute = NetlinkAttribute
 
@@ -31,7 +31,7 @@ struct KernelWireGuard: WireGuardDevice {
   /// - Throws: when the kernel has no WireGuard.
   init(name: String) throws {
     self.name = name
-    // GENL_ID_CTRL, CTRL_CMD_GETFAMILY with CTRL_ATTR_FAMILY_NAME; the reply has CTRL_ATTR_FAMILY_ID.
+    // Look up the family id: send CTRL_CMD_GETFAMILY with CTRL_ATTR_FAMILY_NAME to GENL_ID_CTRL.
     let reply = try NetlinkSocket(.generic).request(0x10, [], [3, 1, 0, 0] + Attribute.text(2, "wireguard"))
     family = UInt16(nativeBytes: Attribute.byType(reply.first?.dropFirst(4))[1] ?? [])
   }

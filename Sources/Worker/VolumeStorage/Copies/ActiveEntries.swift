@@ -1,7 +1,7 @@
 import FileCopy
 
-/// The entries of a copy that are likely to change again, and the directories that lead to them. A short freeze visits
-/// only these. See docs/design/copies.md.
+/// The files and directories of a copy that are likely to change again, plus their parent directories. Visiting only
+/// these shortens the time for which containers are frozen. See docs/design/copies.md.
 struct ActiveEntries: Sendable {
   /// The active names in each directory of the copy, keyed by that directory's inode.
   private var names: [UInt64: Set<RawPath>] = [:]

@@ -16,7 +16,7 @@ final class CopyClaim: Sendable {
 
   /// Opens the directory, and creates it if it is missing. Blocks.
   func openDirectory() throws -> Inode {
-    // A node that has only mounted paths has no directory for volumes yet.
+    // Create the parent too: the volumes directory does not exist on a node that has only bind mounts.
     for directory in [FilePath(path).removingLastComponent().string, path] {
       if mkdir(directory, 0o700) != 0, errno != EEXIST { throw Errno(rawValue: errno) }
     }

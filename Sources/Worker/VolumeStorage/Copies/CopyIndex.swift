@@ -29,7 +29,7 @@ struct CopyIndex: Sendable {
     }
   }
 
-  /// The index file of the copy whose `data` is at `path`.
+  /// The path of a copy's index file. `path` is the copy's `data` entry, and the index is beside it.
   static func file(ofCopyAt path: String) -> String { "\(path.dropLast(MirrorPass.topName.count))index" }
 
   func write(to file: String) throws {

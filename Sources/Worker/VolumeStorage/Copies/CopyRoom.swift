@@ -24,8 +24,8 @@ struct CopyRoom {
     self = try opened.closeAfter { try CopyRoom(on: opened.rawValue) }
   }
 
-  /// The bytes available while a copy of `size` bytes is kept for replication to a standby. Such a copy stays on the
-  /// disk, so another `size` bytes must remain free, but no more than the threshold of `DiskSpace.isLow`.
+  /// The bytes available for a copy of `size` bytes that stays on the disk to update a standby. Such a copy must leave
+  /// `size` bytes free. That margin is capped at the threshold of `DiskSpace.isLow`.
   func bytes(besideKeptCopyOf size: Int) -> Int {
     min(bytes, max(freeBytes - min(size, totalBytes / 100 * 15, 10 << 30), 0))
   }

@@ -26,10 +26,10 @@ package final class CopyStore: Sendable {
   private let pinned = Mutex<Set<String>>([])
 
   /// - Parameters:
-  ///   - settleTime: how old a file's last change must be before its stamp is trusted. It must be longer than a tick of
-  ///     any file system's clock.
-  ///   - leastSkippedEntries: the minimum number of entries that a short freeze must skip. A short freeze risks a
-  ///     second freeze, so it has to save enough time. Visiting 5,000 entries takes about 50 ms.
+  ///   - settleTime: how old a file's last change must be before its ctime is trusted to reveal the next change. It
+  ///     must be longer than a tick of any file system's clock.
+  ///   - leastSkippedEntries: a freeze skips unchanged files only if there are at least this many, because skipping can
+  ///     make a second freeze necessary. Visiting 5,000 entries takes about 50 ms.
   package init(directories: VolumeDirectories, settleTime: Duration = .seconds(2), leastSkippedEntries: Int = 5000) {
     self.directories = directories
     self.leastSkippedEntries = leastSkippedEntries
@@ -59,7 +59,7 @@ package final class CopyStore: Sendable {
       var inside = stat()
       var outside = stat()
       guard let mounted, fstat(mounted.descriptor, &inside) == 0, stat(source, &outside) == 0 else { return false }
-      // Only a live directory counts: editors replace files, and a deleted directory holds no data.
+      // Ignore files, which editors routinely replace, and deleted directories, which hold no data.
       guard inside.st_mode & S_IFMT == S_IFDIR, inside.st_nlink > 0 else { return false }
       return (inside.st_dev, inside.st_ino) != (outside.st_dev, outside.st_ino)
     }
@@ -99,7 +99,7 @@ package final class CopyStore: Sendable {
     _ body: ([String: String]) async throws -> Value
   ) async throws -> Value {
     var claims: [String: CopyClaim] = [:]
-    // Claim in sorted order, so that two groups cannot deadlock.
+    // Lock the directories in sorted order, so that two concurrent calls cannot deadlock.
     for id in originals.keys.sorted() { claims[id] = try await claim("\(try directories.path(id)).copy") }
     defer { withExtendedLifetime(claims) {} }
     do {
@@ -111,7 +111,7 @@ package final class CopyStore: Sendable {
     return try await body(claims.mapValues { "\($0.path)/\(MirrorPass.topName.text)" })
   }
 
-  /// Maps each id to the copy to use: the usual one, or a second one if the usual copy is still in use after the wait.
+  /// Maps each data id to the id of its copy. If that copy is still busy after `limit`, maps to a second copy instead.
   package func idleCopyIDs(for ids: Set<String>, waitingAtMost limit: Duration) async throws -> [String: String] {
     var waited = Duration.zero
     while waited < limit, ids.contains(where: { isInUse($0) && !names.contains("\($0)\(Self.secondSuffix).copy") }) {
@@ -171,8 +171,8 @@ package final class CopyStore: Sendable {
     return try outcome.get()
   }
 
-  /// Whether waiting will free disk space: there are unpinned copies or dumps, and the disk has enough room to last
-  /// until they are removed.
+  /// Whether disk space will be freed without intervention: cleanup has unpinned copies or dumps to remove, and free
+  /// space is still above the reserve.
   package var willFreeRoom: Bool { !names.allSatisfy(isPinned) && hasRoom }
 
   /// Removes the dumps and copies that are not in use.
@@ -224,15 +224,14 @@ package final class CopyStore: Sendable {
     var last: Duration?
     for _ in 0..<Self.mostLivePasses where group.wasBehind {
       let took = try await clock.measure { try await livePass(.exceptBusyFiles) }
-      // The passes have stopped getting shorter, so another would not shorten the freeze.
+      // Stop once a pass takes over half as long as the previous one: more passes would not shorten the freeze.
       if let last, took > last / 2 { break }
       last = took
     }
-    // The live passes skipped large files that keep changing, and the pass under the freeze must compare those anyway.
-    // One extra live pass copies most of their changes first, and loads them into the page cache, which shortens the
-    // freeze.
+    // The passes above skipped large files that keep changing. Copy those files once now, while the containers still
+    // run. That also loads them into the page cache, so comparing them during the freeze is faster.
     if group.hasDeferred { try await livePass(.everything) }
-    // If a pass finds no changes, the copies match the originals as of the start of that pass.
+    // No freeze is needed if the last pass found no changes: the copies match the originals as of that pass's start.
     if group.wasBehind, group.inactiveCount >= leastSkippedEntries {
       let frozen = try await Self.update(group, .activeEntries, under: freeze)
       group = try await ThreadCancellation.run { [group] in try frozen.checkingSkippedEntries(since: group, $0) }
@@ -261,7 +260,7 @@ package final class CopyStore: Sendable {
           try CopyRoom(on: file.descriptor).requireReserve()
           try FileDescriptor(rawValue: file.descriptor).writeAll(piece)
         }
-        // Reports the errors of delayed writes.
+        // Sync, so that errors from delayed writes are reported.
         try Errno.check(fdatasync(file.descriptor))
       }
     } catch Errno.noSpace, Errno.diskQuotaExceeded {

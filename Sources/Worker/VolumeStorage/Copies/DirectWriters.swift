@@ -1,10 +1,10 @@
 import CLinux
 import Foundation
 
-/// The files that a process of this node has open for writing with `O_DIRECT`, from proc_pid_fdinfo(5).
+/// The files that some process on this node has open for writing with `O_DIRECT`, according to proc_pid_fdinfo(5).
 ///
-/// Only these files can have an asynchronous write in progress that holds no inode lock, as InnoDB's files do. No
-/// system call can wait for another process to finish such a write.
+/// Only such files (InnoDB's, for example) can be written asynchronously without the inode lock being held. No system
+/// call can wait for another process to finish such a write.
 struct DirectWriters: Sendable {
   /// The ctime comes from a clock that lags by up to one tick.
   private static let clockTick = Duration.milliseconds(30)
@@ -14,7 +14,7 @@ struct DirectWriters: Sendable {
   private var inodes: Set<UInt64> = []
   private var listedAt = 0
 
-  /// Whether a direct writer has the file open. Blocks, unless the last listing is newer than the file's last write.
+  /// Whether a process has the file open for `O_DIRECT` writes. Rescans /proc if the file changed since the last scan.
   mutating func haveOpen(_ stamp: FileStamp) throws -> Bool {
     if stamp.age(at: listedAt) < Self.clockTick { try list() }
     return inodes.contains(stamp.inode)

@@ -12,7 +12,8 @@ enum FileAttributes {
 
   /// Sets only the attributes that differ. Setting an attribute changes the ctime, which makes restic reread the file.
   static func copy(of original: Inode, _ stamp: FileStamp, to copy: Inode) throws {
-    // In this order: chown clears the set-ID bits and capabilities, and an ACL changes the mode.
+    // Set the owner, then extended attributes, then the mode: chown clears set-ID bits and capabilities, and setting an
+    // ACL changes the mode.
     let present = try FileStamp(copy)
     if present.uid != stamp.uid || present.gid != stamp.gid { try Errno.check(chown(copy.path, stamp.uid, stamp.gid)) }
     try copyExtended(of: original, to: copy)

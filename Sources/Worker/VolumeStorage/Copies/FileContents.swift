@@ -16,11 +16,11 @@ struct FileContents: Sendable {
   // The ioctl FICLONE, which the Glibc module lacks.
   private static let ficlone: UInt = 0x4004_9409
 
-  /// From this size on, it is worth avoiding a comparison of the whole file.
+  /// Files of this size or larger are costly to compare in full, so a comparison is avoided where possible.
   static let largeFileBytes = 8 << 20
 
   private static let blockBytes = 4096
-  /// The bytes compared at a time. Two chunks fit the processor's cache.
+  /// The number of bytes compared at a time. A chunk from each file fits in the CPU cache together.
   private static let chunkBytes = 128 << 10
   private static let segmentBytes = 8 << 20
   private static let mostSegments = 8
@@ -88,7 +88,7 @@ struct FileContents: Sendable {
     }
   }
 
-  /// Writes only the blocks that differ, so holes stay holes.
+  /// Writes only the blocks that differ, so a sparse file stays sparse.
   private func write(_ wanted: UnsafeRawPointer, over present: UnsafeRawPointer, count: Int, at offset: Int) throws {
     try CopyRoom(on: copy.descriptor).requireReserve()
     var start = 0
@@ -111,8 +111,8 @@ struct FileContents: Sendable {
     return errno == ENXIO ? .max : offset
   }
 
-  /// Reads `count` bytes, padded with zeros if the file has shrunk. Shrinking changes the file's stamp, so the next
-  /// pass corrects the copy.
+  /// Reads `count` bytes, padded with zeros if the file has shrunk. Shrinking changes the file's size and ctime, so the
+  /// next copy pass notices and corrects the copy.
   private static func read(_ file: Inode, into buffer: UnsafeMutableRawPointer, count: Int, at offset: Int) throws {
     let done = try file.fill(UnsafeMutableRawBufferPointer(start: buffer, count: count), from: offset)
     memset(buffer + done, 0, count - done)

@@ -2,14 +2,14 @@ import FileCopy
 import Glibc
 import SystemPackage
 
-/// A file's metadata from stat(2). If a stamp is trusted (`StampTrust`), an equal stamp means an unchanged file.
+/// The stat(2) metadata of a file. If `StampTrust` trusts a stamp, an equal stamp later proves the file unchanged.
 struct FileStamp: Equatable, Sendable {
   struct Identity: Hashable, Sendable {
     var device: UInt64
     var inode: UInt64
   }
 
-  /// The part of a stamp that an index stores. Every change to a file updates its ctime, which no program can set.
+  /// The fields that `CopyIndex` stores. Every change to a file updates its ctime, which no program can set.
   struct Version: Equatable, Sendable {
     /// A version that matches no file.
     static let unknown = Version(identity: Identity(device: 0, inode: 0), size: -1, changed: 0)
@@ -33,7 +33,7 @@ struct FileStamp: Equatable, Sendable {
   var type: UInt32 { mode & S_IFMT }
   var inode: UInt64 { version.identity.inode }
 
-  /// The time since the last change. `now` is in nanoseconds since 1970, and must be read before the stamp.
+  /// The time since the file's last change. `now` is in nanoseconds since 1970, and must be read before stat(2).
   func age(at now: Int) -> Duration { .nanoseconds(now &- version.changed) }
 
   init(_ file: Inode) throws {

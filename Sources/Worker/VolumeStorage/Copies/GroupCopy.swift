@@ -3,14 +3,14 @@ import ClusterModel
 /// The copies of a group of volumes and paths, which must all be from one point in time. All calls block.
 struct GroupCopy: Sendable {
   private var members: [KeptCopy]
-  /// Whether the last update found anything to do, or the last check found a change.
+  /// Whether the copies may have been out of date: the last update or check found a change, or none has run yet.
   private(set) var wasBehind = true
 
   var inactiveCount: Int { members.map(\.inactiveCount).reduce(0, +) }
 
   var hasDeferred: Bool { members.contains(where: \.hasDeferred) }
 
-  /// - Parameter isOfStandby: requires the extra free space of `CopyRoom.bytes(besideKeptCopyOf:)`.
+  /// - Parameter isOfStandby: whether the copies stay on the disk for a standby, and so must leave more space free.
   /// - Throws: `resourceExhausted` unless all the copies fit.
   init(_ members: [KeptCopy], isOfStandby: Bool, _ cancellation: ThreadCancellation) throws {
     self.members = members

@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// The mount points below a path when it was last copied. A backup must fail if one of them is no longer mounted.
+/// Remembers the mount points below a copied path, so that a later backup fails if one of them is no longer mounted.
 struct InnerMounts {
   /// The file that lists the mount points, separated by NUL. It is stored beside the path's `PathNotes` file rather
   /// than in the copy, because copies may be deleted.
@@ -18,7 +18,7 @@ struct InnerMounts {
   func check(below path: String) throws {
     let bytes = FileManager.default.contents(atPath: file) ?? Data()
     let noted = bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
-    // Open the directories before reading the mount table, since that makes an automounter mount them.
+    // Open the directories before reading the mount table, because opening them triggers any automounter.
     let empty = noted.filter { $0.isWithin(path) && (try? firstNames(1, in: $0))?.isEmpty == true }
     let present = try MountTable.current().mountPoints.filter { $0 != path && $0.isWithin(path) }.sorted()
     if let gone = empty.first(where: { !present.contains($0) }) {
@@ -27,7 +27,7 @@ struct InnerMounts {
         "\(gone) was a mount point and is empty; mount its disk, or remove that directory to back up without it")
     }
     guard present != noted else { return }
-    // A full disk must not prevent a backup. The next backup retries the write.
+    // Ignore write errors, because a full disk must not prevent a backup. The next backup retries the write.
     mkdir(directory, 0o700)
     try? replaceFile(file, with: Data(present.joined(separator: "\0").utf8))
   }

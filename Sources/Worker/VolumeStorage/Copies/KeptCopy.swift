@@ -18,7 +18,7 @@ struct KeptCopy: Sendable {
   }
 
   let original: OriginalData
-  /// Keeps the directory claimed for as long as a thread writes to it, even after its caller was cancelled.
+  /// The lock on the copy's directory. Held here so that it lasts while a thread writes, even after cancellation.
   let claim: CopyClaim
   private var index: CopyIndex
   private var active = ActiveEntries()
@@ -27,7 +27,7 @@ struct KeptCopy: Sendable {
   private let patches: [FileStamp.Identity: FilePatch]
   private var hasChanged = false
 
-  /// Roughly how many entries a pass over only the active entries would skip.
+  /// Roughly how many files and directories are unlikely to change, and so can be skipped during a freeze.
   var inactiveCount: Int { max(index.versions.count - active.count, 0) }
 
   private var indexFile: String { "\(claim.path)/index" }
@@ -52,7 +52,7 @@ struct KeptCopy: Sendable {
     } catch let error as Errno { throw failure(error, at: []) }
   }
 
-  /// Runs one pass. Returns whether the pass had to compare or copy any entry.
+  /// Updates the copy with one walk of the original. Returns whether any entry had to be compared or copied.
   mutating func update(_ scope: MirrorPass.Scope, trust: StampTrust, _ cancellation: ThreadCancellation) throws -> Bool
   {
     var position: [RawPath] = []
@@ -74,9 +74,9 @@ struct KeptCopy: Sendable {
     } catch let error as Errno { throw failure(error, at: position) }
   }
 
-  /// Completes the index after a pass over the active entries.
-  /// - Parameter earlier: this copy before that pass.
-  /// - Returns: whether an entry that the pass left out has changed.
+  /// Checks the entries that an `activeEntries` pass skipped, and adds the unchanged ones to the index.
+  /// - Parameter earlier: the state of this copy before that pass.
+  /// - Returns: whether any skipped entry has changed.
   mutating func checkSkippedEntries(since earlier: KeptCopy, _ cancellation: ThreadCancellation) throws -> Bool {
     do {
       guard let top = try SkippedEntryCheck.directory(try claim.openDirectory().entry(MirrorPass.topName)) else {

@@ -30,8 +30,8 @@ struct MirrorPass {
   private let cancellation: ThreadCancellation
   private let beforeFirstChange: () throws -> Void
   private var firstLinks: [FileStamp.Identity: FirstLink] = [:]
-  /// The number of active entries seen so far. If it grows during the walk of an entry, that entry is marked active
-  /// too.
+  /// The number of entries seen so far that are likely to change again (active). If the count grows while a directory
+  /// is walked, that directory is marked active too.
   private var activeCount = 0
 
   private(set) var index = CopyIndex()
@@ -134,11 +134,11 @@ struct MirrorPass {
     }
   }
 
-  /// Returns whether a file's copy is up to date, and if so adds it to the index. For speed it opens no file, because a
-  /// pass spends most of its time here.
+  /// Returns whether a file's copy is up to date, and if so adds the file to the index. Most of a walk's time is spent
+  /// here, so this method opens no file.
   private mutating func keepsUnchanged(_ stamp: FileStamp, as name: RawPath, in parent: Inode) throws -> Bool {
     guard stamp.type != S_IFDIR else { return false }
-    // Mark hard links as active, so that all names of an inode are visited together: the index is keyed by inode.
+    // The index is keyed by inode, so all hard links to a file must be visited together. Always mark them as active.
     if stamp.links > 1 { activeCount += 1 }
     guard let copy = try FileStamp(name, in: parent) else { return false }
     if let first = firstLink(of: stamp) { return first.inode == copy.inode }
@@ -161,7 +161,7 @@ struct MirrorPass {
     guard let copy = try parent.entry(name) else { return nil }
     let present = try FileStamp(copy)
     guard present.type == stamp.type, present.deviceNumber == stamp.deviceNumber else { return nil }
-    // Do not reuse a former hard link whose inode is already the copy of another file.
+    // Do not reuse this inode if it already holds the copy of another file, as happens after a hard link is split.
     if index.versions[present.inode] != nil { return nil }
     if stamp.type == S_IFLNK, try copy.linkTarget() != original.linkTarget() { return nil }
     return copy

@@ -31,8 +31,8 @@ package struct OriginalData: Sendable {
       return
     }
     let notes = PathNotes(directories: directories).all()
-    // Treat every path that this node has mounted as writable by containers. `WritablePaths` alone would miss the paths
-    // that an earlier release mounted.
+    // Assume that containers can write to every path that this node has ever mounted. `WritablePaths` does not list the
+    // paths that earlier Warren releases mounted.
     let noted = real == given ? [] : notes.values.compactMap(\.path).compactMap(Self.realPath)
     path = try WritablePaths(directories: directories).resolve(given, to: "copy", alsoWritable: noted).path
     if let point = notes[id]?.mountPoint, (try? firstNames(1, in: path))?.isEmpty == true,
@@ -44,7 +44,7 @@ package struct OriginalData: Sendable {
     identity = Self.identity(of: path)
   }
 
-  /// A directory's inode and birth time. The inode alone may be reused, and device numbers may change with a boot.
+  /// A directory's inode number and birth time, since inode numbers get reused. The device number can change on reboot.
   private static func identity(of path: String) -> String? {
     var status = stat()
     guard lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR else { return nil }
@@ -65,7 +65,7 @@ package struct OriginalData: Sendable {
     return String(cString: real)
   }
 
-  /// Opens the data, and fails if a part of its path has become a link. Blocks.
+  /// Opens the data. Fails if any component of its path has been replaced by a symbolic link. Blocks.
   func open() throws -> Inode {
     var current = try Inode(Glibc.open("/", Inode.pathOnly | O_CLOEXEC))
     for part in path.utf8.split(separator: UInt8(ascii: "/")) {

@@ -12,7 +12,7 @@ package struct ReserveWatch: Sendable {
   /// - Parameter directories: at least one directory on each disk to watch.
   package init(directories: [String]) { self.directories = directories }
 
-  /// Polls more often as the room shrinks, so that even a fast writer cannot get far into the reserve.
+  /// Waits until free space falls to the reserve. Polls faster as space runs out, so a fast writer overshoots little.
   package func waitUntilReached() async throws {
     try await BlockingExecutor.run {
       // Ignore a disk that is already below its reserve, such as a small /run, because the copy is not what filled it.

@@ -1,16 +1,16 @@
 import FileCopy
 import Glibc
 
-/// The walk after a short freeze, which proves that the entries skipped during the freeze have not changed. It blocks,
-/// and writes nothing.
+/// Verifies, after the containers resume, that the files skipped during the freeze did not change. It blocks, and
+/// writes nothing.
 ///
-/// A trusted stamp changes with every write. So if an entry has the same stamp before the freeze and after the thaw, it
-/// was equal to its copy during the freeze.
+/// Only files whose `FileStamp` is certain to change on every write are skipped. So if a file has the same stamp before
+/// and after the freeze, it was equal to its copy during the freeze.
 struct SkippedEntryCheck {
   private let beforeFreeze: CopyIndex
   private let cancellation: ThreadCancellation
 
-  /// The entries that the frozen pass visited. The check adds the skipped entries that are unchanged.
+  /// Starts as the entries that were visited during the freeze. The check adds each skipped entry that is unchanged.
   private(set) var index: CopyIndex
   private(set) var foundChange = false
 
@@ -20,7 +20,7 @@ struct SkippedEntryCheck {
     index = visited
   }
 
-  /// Walks the copy's names, because those are the names that the original had during the freeze.
+  /// Checks the entries listed in `copy`, because the copy has the names that the original had during the freeze.
   /// - Parameter original: nil if the directory has been removed or replaced since.
   mutating func checkEntries(of copy: Inode, against original: Inode?) throws {
     for name in try copy.names() {

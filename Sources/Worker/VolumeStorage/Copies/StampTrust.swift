@@ -3,9 +3,9 @@ import FileCopy
 import Glibc
 import SystemPackage
 
-/// Decides whether the next change of a file is certain to change its stamp. See docs/design/copies.md.
+/// Decides whether a file's next change is certain to show in its stat(2) metadata. See docs/design/copies.md.
 struct StampTrust: Sendable {
-  /// Trusts no stamp, because a pass under the freeze has no time to flush files.
+  /// Trusts no file's metadata. That would require flushing the file, which is too slow while containers are frozen.
   static let underFreeze = StampTrust(settleTime: nil)
   /// Four times the kernel's default timeout for a SCSI or NVMe command.
   private static let longestAsynchronousWrite = Duration.seconds(120)
@@ -25,7 +25,7 @@ struct StampTrust: Sendable {
   mutating func settle(_ entry: Inode, _ stamp: FileStamp, at now: Int) throws -> Bool {
     defer { withExtendedLifetime(entry) {} }
     guard let settleTime, stamp.age(at: now) >= settleTime else { return false }
-    // Trust no stamp on tmpfs (mmap writes update no timestamp), or on file systems whose clients cache attributes.
+    // Reject tmpfs, where mmap writes update no timestamp, and file systems whose clients cache attributes.
     guard clinux_has_exact_ctime(entry.descriptor) else { return false }
     guard stamp.type == S_IFREG else { return true }
     if stamp.age(at: now) < Self.longestAsynchronousWrite, try directWriters.haveOpen(stamp) { return false }

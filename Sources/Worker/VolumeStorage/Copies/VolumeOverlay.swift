@@ -15,9 +15,9 @@ extension VolumeDirectories {
     do {
       try await onOwnThread {
         for directory in ["\(home)/upper", "\(home)/work", point] { try createDirectories(directory, mode: 0o700) }
-        // The top of an overlay has the owner and mode of its upper directory.
+        // The overlay's root directory takes its owner and mode from the upper directory.
         try StagedPath.copyAttributes(of: original.path, to: "\(home)/upper")
-        // Pass descriptors: a container then cannot swap the original for a link, and the paths need no escaping.
+        // Mount by descriptor, so that a container cannot swap the original for a symlink and paths need no escaping.
         let lower = try original.open()
         let own = try OriginalData(ownPath: home, name: clone.target.name).open()
         let beside = "/proc/self/fd/\(own.descriptor)"

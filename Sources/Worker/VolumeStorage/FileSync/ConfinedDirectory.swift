@@ -7,8 +7,8 @@ import SystemPackage
 struct ConfinedDirectory {
   let root: String
 
-  /// Runs `body` with the directory that holds the path, and the path's last name.
-  /// - Parameter creates: makes missing directories, with the owner of the one above.
+  /// Calls `body` with a descriptor of the path's parent directory, and the path's last component.
+  /// - Parameter creates: whether to create missing directories. Each gets the owner of its parent.
   func inParent<Value>(
     of path: String, creates: Bool = false, _ body: (Int32, String) throws -> Value
   ) throws -> Value {

@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// Compares three file trees: the last one sent (the base), the client's current files, and the volume's files. Pure.
+/// Plans a sync by a three-way comparison of the last-sent files (the base), the client's files and the volume's files.
 struct SyncPlan {
-  /// Paths that are sent as a whole: one file, a database, or a path that is a directory on one side and a file on the
-  /// other.
+  /// A set of paths that is synced all or nothing. It is a single file, all files of a database, or a subtree whose
+  /// root is a directory on one side and a file on the other.
   private struct Unit {
     var base: FileTree = [:]
     var local: FileTree = [:]
@@ -14,7 +14,7 @@ struct SyncPlan {
       !isDatabase && [local, cluster].allSatisfy { $0.values.allSatisfy { $0.kind == .directory } }
     }
 
-    /// Whether the client has removed the unit. A database also counts as removed if the client has only its empty
+    /// Whether the client has deleted these paths. A database also counts as deleted if the client has only its empty
     /// directories, as in a fresh checkout.
     var isRemoved: Bool {
       local.isEmpty || isDatabase && !base.isEmpty && local.values.allSatisfy { $0.kind == .directory }
@@ -53,8 +53,8 @@ struct SyncPlan {
       }
       decide(name, unit, overwrites: sync.rule(for: name) == .overwrite)
     }
-    // When the last-sent tree grows too large, drop the files that the client has removed. If the volume still has such
-    // a file, it then counts as created in the cluster.
+    // If the record of sent files grows too large, forget the files that the client has deleted. If the volume still
+    // has such a file, later syncs treat it as a file that was created in the cluster.
     if base.count > 2 * FileSync.mostFiles || base.nameBytes > FileSync.mostNameBytes {
       base = base.filter { sync.files[$0.key] != nil }
     }
@@ -93,7 +93,7 @@ struct SyncPlan {
     }
     let isClusterChanged = !unit.cluster.hasContents(of: unit.base)
     if unit.isRemoved, unit.cluster.isEmpty || unit.base.values.allSatisfy({ $0.kind == .other }) {
-      // The unit is gone on both sides, or was never sent.
+      // These paths were deleted on both sides, or were never sent.
       for path in unit.base.keys { base[path] = nil }
     } else if overwrites {
       if isClusterChanged, !unit.isPlainDirectory, !unit.cluster.isEmpty {
@@ -108,7 +108,7 @@ struct SyncPlan {
     } else if unit.isRemoved {
       if !unit.isPlainDirectory { report.kept.append(name) }
     } else if unit.isPlainDirectory || !isClusterChanged && (unit.obstacles.isEmpty || !unit.isDatabase) {
-      // There are obstacles if a file has become a directory, or the reverse.
+      // Remove any path that the client has changed from a file to a directory, or the reverse.
       removals += unit.obstacles
       write(unit)
     } else {
@@ -116,8 +116,8 @@ struct SyncPlan {
     }
   }
 
-  /// Plans to write all of the unit's files. Unchanged files are replaced too, because the saved versions are hard
-  /// links, and would otherwise share later writes with the live files.
+  /// Plans to write all of the unit's files, even unchanged ones. The old versions are saved as hard links, so a file
+  /// that was not replaced would share its later writes with the saved version.
   private mutating func write(_ unit: Unit) {
     report.written += unit.local.keys
     if unit.isDatabase, !unit.cluster.isEmpty { report.replacesDatabase = true }

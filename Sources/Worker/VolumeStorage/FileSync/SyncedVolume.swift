@@ -26,8 +26,7 @@ struct SyncedVolume {
   }
 
   func plan(_ sync: FileSync) throws -> SyncPlan {
-    // An empty volume has no last-sent tree either. Treat that tree as empty rather than unknown, as nothing can be
-    // lost.
+    // A new, empty volume has no record of sent files. Treat the record as empty, not unknown: no data can be lost.
     let base = try self.base ?? (data.names(in: "").isEmpty ? [:] : nil)
     return SyncPlan(sync, base: base, cluster: try scan(sync, base: base ?? [:]))
   }
@@ -95,7 +94,7 @@ struct SyncedVolume {
 
   func discardStaged() { try? FileManager.default.removeItem(atPath: incoming) }
 
-  /// Saves files as hard links, which take no space and capture later writes through a container's open descriptor.
+  /// Saves files as hard links. These take no space, and still receive writes from a container that has the file open.
   func save(_ paths: [String], in directory: String) throws {
     let copy = ConfinedDirectory(root: directory)
     for path in paths {
@@ -129,7 +128,7 @@ struct SyncedVolume {
         try checked(renameat(AT_FDCWD, source, parent, name))
       }
     }
-    // The base must not reach the disk before the files that it describes.
+    // Flush first: the record of sent files must not reach the disk before the files themselves.
     if !plan.report.written.isEmpty || !plan.removals.isEmpty { try flushFileSystem(of: path) }
     try setBase(plan.base)
   }

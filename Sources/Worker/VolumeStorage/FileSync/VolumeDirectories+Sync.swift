@@ -40,7 +40,7 @@ extension VolumeDirectories {
     defer { flock(lock, LOCK_UN) }
     defer { volume.discardStaged() }
     let staged = try await onOwnThread { try volume.stage(sync, contents) }
-    // Plan after staging, so that a container has little time to change a file unnoticed.
+    // Compare files after the slow staging step, so that a container has little time to change one before the sync.
     let plan = try await onOwnThread { try volume.plan(sync) }
     guard plan.report.written.allSatisfy({ sync.files[$0]?.kind != .file || staged[$0] != nil }),
       sync.isExclusive || !plan.report.replacesDatabase

@@ -3,8 +3,8 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// Computes block digests, each a prefix of a Poly1305 tag (RFC 8439) under a random key. The verification after the
-/// transfer uses another key, so it detects a changed block whose digest happened to collide here.
+/// Computes block digests. A digest is a truncated Poly1305 tag (RFC 8439) under a random key. If a collision hides a
+/// changed block, the verification after the transfer still finds the block, because it uses a different key.
 struct BlockDigester {
   private let key: SymmetricKey
   private let nonce: ChaChaPoly.Nonce

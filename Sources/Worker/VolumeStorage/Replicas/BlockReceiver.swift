@@ -15,7 +15,7 @@ final class BlockReceiver: Sendable {
   private let tree: Inode
   private let channel: any FrameChannel
   private let notes: TransferNotes
-  /// The notes in progress, keyed by file number.
+  /// The block digests and written ranges recorded so far for `TransferNotes`, keyed by file number.
   private let noted = Mutex<[Int: TransferNotes.Blocks]>([:])
 
   init(
@@ -33,8 +33,7 @@ final class BlockReceiver: Sendable {
   func run() async throws {
     try await withThrowingDiscardingTaskGroup { group in
       group.addTask {
-        // Ignore this error. If the connection broke, `receiveRecords` fails too, and can tell whether zstd was the
-        // cause.
+        // Ignore this error: if the connection broke, `receiveRecords` fails too and can tell if zstd caused it.
         do { try await BlockingExecutor.run(self.sendRequests) } catch is WarrenError {}
       }
       group.addTask { try await BlockingExecutor.run(self.receiveRecords) }
@@ -71,8 +70,8 @@ final class BlockReceiver: Sendable {
   private static func digests(
     of segment: Range<Int>, in file: BlockFile, key: Data, known: TransferNotes.Blocks?
   ) throws -> [UInt8] {
-    // Reuse the noted digests unless the file has shrunk and now ends inside a block, which changes that block's
-    // digest.
+    // Reuse the digests cached from the last transfer, unless the file has shrunk to end in the middle of a block. That
+    // changes the last block's digest.
     let endsWithBlock = segment.upperBound % BlockTransfer.blockBytes == 0
     if let known, segment.upperBound == known.size || segment.upperBound < known.size && endsWithBlock {
       return Array(known.digests[digestRange(of: segment)])
@@ -85,7 +84,7 @@ final class BlockReceiver: Sendable {
     }
   }
 
-  /// The range of a note's digests that covers these bytes of the file, which must start at a block boundary.
+  /// Maps a block-aligned range of a file's bytes to the matching range in the file's concatenated digests.
   private static func digestRange(of bytes: Range<Int>) -> Range<Int> {
     let first = bytes.lowerBound / BlockTransfer.blockBytes
     let end = (bytes.upperBound + BlockTransfer.blockBytes - 1) / BlockTransfer.blockBytes

@@ -52,7 +52,7 @@ package final class BlockSender: Sendable {
     }
   }
 
-  /// Sends the blocks that differ. An unreadable file is left to rsync, which distinguishes deletions from disk errors.
+  /// Sends the blocks that differ. Skips an unreadable file, since rsync can tell a deleted file from a disk error.
   private func answer(_ request: BlockTransfer.Request, number: Int, to write: ArchiveWriter) async throws {
     var readable = try await onOwnThread { [tree] in
       try? BlockFile(at: request.path, in: try tree.open(), access: .readOnly)

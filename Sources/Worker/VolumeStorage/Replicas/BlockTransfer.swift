@@ -57,7 +57,7 @@ package enum BlockTransfer {
   static func runZstd(
     _ option: String, input: @escaping ArchiveSource, reading read: (ChildCommand.Output) async throws -> Void
   ) async throws {
-    // When zstd exits early, its input is cancelled. The cancellation must not hide zstd's exit status.
+    // If zstd exits early, writing its input is cancelled. Ignore that error, so that zstd's exit status is reported.
     let source: ArchiveSource = { write in
       do { try await input(write) } catch is CancellationError {}
     }

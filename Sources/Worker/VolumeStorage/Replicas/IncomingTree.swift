@@ -3,15 +3,15 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// The directory in which one volume is updated in place.
+/// The directory on the receiving node that a transfer updates in place. It holds the copy of one volume.
 package struct IncomingTree: Sendable {
   private static let roomInterval = Duration.milliseconds(50)
 
   private let directory: OriginalData
   private let notes: TransferNotes
-  /// For each local inode that has hard links, the sender's link group (`ListedFile.linkGroup`) that may keep using it.
+  /// Maps each hard-linked local inode to the sender's `linkGroup`. A file outside that group must not share the inode.
   private var linkGroups: [UInt64: Int?] = [:]
-  /// The settings for both ends, once all files are prepared.
+  /// The rsync options for the sender and the receiver. They are final once all files have been prepared.
   package private(set) var rsync = Rsync()
   /// The changed files that a `BlockTransfer` updates faster than rsync, each with its present version.
   private var largeFiles: [(listed: ListedFile, base: FileStamp.Version)] = []
@@ -50,13 +50,13 @@ package struct IncomingTree: Sendable {
     try await keepingReserve { try await rsync.receive(into: directory, over: socket, mayChange: mayChange) }
   }
 
-  /// Whether an rsync that was killed may still be writing. See `RsyncJail`.
+  /// Whether an earlier rsync, although killed, still holds its lock and so may be writing. See `RsyncJail`.
   private var isLockedByRsync: Bool {
     guard let opened = try? Inode(open(directory.path, O_RDONLY | O_CLOEXEC)) else { return true }
     return withExtendedLifetime(opened) { flock(opened.descriptor, LOCK_EX | LOCK_NB) != 0 }
   }
 
-  /// Stops the transfer before the disk's reserve is used up.
+  /// Runs `transfer`, and cancels it if free disk space falls to the reserve.
   private func keepingReserve(_ transfer: @escaping @Sendable () async throws -> Void) async throws {
     try await withCancellation {
       while (try? CopyRoom(in: directory.path).requireReserve()) != nil {

@@ -14,7 +14,7 @@ package struct ListedFile: Codable, Sendable {
   var modifiedNanoseconds: Int?
   var allocatedBytes: Int?
 
-  /// The sender's mtime. rsync skips the contents of a receiver's file that has this mtime and the same size.
+  /// The file's mtime on the sender. rsync skips the contents if the receiver's file has the same mtime and size.
   var modificationTime: timespec { timespec(tv_sec: modifiedSeconds, tv_nsec: modifiedNanoseconds ?? 0) }
   /// An mtime that differs from the sender's, which makes rsync compare the contents.
   var otherTime: timespec { timespec(tv_sec: modifiedSeconds == 1000 ? 2000 : 1000, tv_nsec: 0) }

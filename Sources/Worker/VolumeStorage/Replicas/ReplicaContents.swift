@@ -2,7 +2,7 @@
 package struct ReplicaContents: Codable, Equatable, Sendable {
   package struct Member: Codable, Equatable, Sendable {
     package var name: String
-    /// The member's file name after a promotion, if it is a single file.
+    /// The file name to use after a promotion, if the data is a single file rather than a directory.
     package var baseName: String
     /// Nil for a volume that has had no data yet.
     package var sizeBytes: Int64?
@@ -31,12 +31,12 @@ package struct ReplicaContents: Codable, Equatable, Sendable {
 
   var idsWithData: Set<String> { Set(members.filter { $0.value.sizeBytes != nil }.keys) }
 
-  /// Returns only the members that are missing from `next`, or that `next` copied from a different directory.
+  /// The volumes and paths whose data `next` discards: it omits them, or copied them from a different directory.
   func replaced(by next: ReplicaContents) -> ReplicaContents {
     var rest = self
     rest.members = members.filter { id, old in
       guard let new = next.members[id], old.sizeBytes != nil else { return old.sizeBytes != nil }
-      // Warren 0.3.0 sent no identity for a volume's own directory, so a missing identity there is not a replacement.
+      // Warren 0.3.0 sent no identity for ordinary volumes, so gaining an identity does not count as a replacement.
       return new.identity != old.identity && (old.identity != nil || old.baseName != "data")
     }
     return rest

@@ -27,8 +27,8 @@ extension ReplicaDirectory {
     return zip(digests, others).map { $0 == $1 ? $0 : Data() }
   }
 
-  /// Checks that the spare tree matches `incoming`, before a transfer leaves the spare tree as the only complete copy.
-  /// Only the entries that have changed in either tree are compared.
+  /// Checks that the `spare` tree matches the `incoming` tree. This runs before a transfer overwrites `incoming`, when
+  /// `spare` becomes the only complete copy. Only entries that have changed in either tree are compared.
   func checkSpare(of contents: ReplicaContents) async throws {
     let known = SentIndex(file: checkedFile)?.fingerprints ?? []
     var equal: Set<UInt64> = []
@@ -50,8 +50,8 @@ extension ReplicaDirectory {
     try? await onOwnThread { [equal] in try SentIndex(equal, token: 0).write(to: checkedFile) }
   }
 
-  /// Returns the paths that still need a comparison with `incoming`. A file needs none if its copy in the spare tree
-  /// has the digest that the primary confirmed.
+  /// Returns the paths that must still be compared between the two trees. A file is exempt if its copy in `spare`
+  /// matches a digest that the primary has already confirmed.
   private func notProvenInSpare(_ paths: [Data], of id: String) async throws -> [Data] {
     guard notes.hasCommitted else { return paths }
     var rest: [Data] = []

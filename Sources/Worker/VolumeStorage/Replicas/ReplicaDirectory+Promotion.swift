@@ -6,8 +6,8 @@ import SystemPackage
 extension ReplicaDirectory {
   private var promotedFile: String { "\(path)/promoted.json" }
 
-  /// Turns the replica's members into volumes by renaming their directories. The result is durable when this returns.
-  /// After a crash, the next call completes the promotion.
+  /// Turns the standby's copies into live volumes by renaming their directories. The result is durable when this
+  /// returns. After a crash, the next call completes the promotion.
   /// - Parameter allowsEmpty: whether to create empty directories for volumes that the copy lacks.
   package func promote(_ promotion: ReplicaPromotion, allowsEmpty: Bool, now: NodeTime) async throws -> Replica {
     try await finishPromotion()
@@ -28,13 +28,13 @@ extension ReplicaDirectory {
     for id in ids.values where access(try directories.path(id), F_OK) == 0 {
       throw WarrenError(.alreadyExists, "the node already has a volume \(id); try again")
     }
-    // Move the members that are not being promoted to the trash rather than deleting them. If a volume was deleted or
+    // Any volume that is not being promoted goes to the trash instead of being deleted. If the volume was deleted or
     // restored while its primary node was down, this may be the only copy of its data.
     try await move(to: Self.trashRecords(of: copy.contents, now: now).merging(promotion.volumes) { $1 })
     return copy.replica(at: now)
   }
 
-  /// Removes the replica. A standby's whole copy goes to the trash, because it may be the last copy of the data.
+  /// Removes this directory. A complete standby copy goes to the trash, because it may be the last copy of the data.
   package func retire(now: NodeTime) async throws {
     if access(manifestFile, F_OK) == 0, ReplicaManifest.read(manifestFile) == nil {
       throw WarrenError(.dataLoss, "cannot read \(manifestFile); delete its directory if you do not need the data")
@@ -46,8 +46,8 @@ extension ReplicaDirectory {
     try await directories.discard(path)
   }
 
-  /// The members of `old` that `contents` drops or replaces. They go to the trash, because the primary may have lost
-  /// their data by accident.
+  /// The volumes and paths in `old` that the new copy omits or replaces. They go to the trash, because the primary may
+  /// have lost their data by accident.
   func replaced(
     of old: ReplicaManifest.Copy?, by contents: ReplicaContents, now: NodeTime
   ) -> ReplicaManifest.Replaced? {
@@ -63,7 +63,7 @@ extension ReplicaDirectory {
     guard let replaced = manifest.replaced.take() else { return }
     try await BlockingExecutor.run {
       for (id, target) in replaced.targets {
-        // Ignore a missing member: before a crash it may already have been moved to the trash, and later purged.
+        // Ignore missing data: a run that crashed may have moved it to the trash, which may since have been purged.
         do { try install(id, of: replaced.copy, as: target) } catch Errno.noSuchFileOrDirectory {}
       }
       try VolumeDirectories.syncBlocking([directories.root])
@@ -92,7 +92,7 @@ extension ReplicaDirectory {
     }
   }
 
-  /// Whether this epoch's copy was promoted. In a switchover, the old primary may send one more copy after that.
+  /// Whether a copy of this epoch was promoted. A switchover's old primary may send another copy after the promotion.
   private func hasPromoted(epoch: UInt64) -> Bool {
     guard let done = ReplicaManifest.read(promotedFile), done.copy?.contents.epoch == epoch else { return false }
     return !done.promotedIDs.isEmpty && done.promotedIDs.values.allSatisfy(directories.exists)
@@ -110,7 +110,7 @@ extension ReplicaDirectory {
     try await finishPromotion()
   }
 
-  /// Moves one member of a copy to its volume directory or the trash. Each step can be repeated. Blocks.
+  /// Moves one copied volume or path to its final directory or to the trash. Safe to repeat after a crash. Blocks.
   private func install(_ id: String, of copy: ReplicaManifest.Copy, as target: ReplicaManifest.Target) throws {
     if directories.exists(target.dataID) || directories.trash.contains(target.dataID) { return }
     guard let tree = copy.trees.first else { throw Errno.invalidArgument }

@@ -3,7 +3,7 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// The replica of one group. Only `replica(at:)` may be called while another call runs.
+/// The directory that holds this node's copy of a standby group. Calls must not overlap, except for `replica(at:)`.
 ///
 ///     GROUP.replica/manifest.json     a `ReplicaManifest`
 ///     GROUP.replica/promoted.json     the manifest of the last promotion
@@ -12,7 +12,7 @@ import SystemPackage
 ///     GROUP.replica/checked           a `SentIndex` of the entries that were found equal in both trees
 ///     GROUP.replica/ID.json           the volume's `sent.json`
 ///
-/// A tree leaves the manifest before it is written to, and enters it after it is on the disk.
+/// A tree (`incoming` or `spare`) is removed from the manifest before any write, and added back once synced to disk.
 package struct ReplicaDirectory: Sendable {
   let path: String
   let directories: VolumeDirectories
@@ -23,7 +23,7 @@ package struct ReplicaDirectory: Sendable {
 
   var manifestFile: String { "\(path)/manifest.json" }
 
-  /// The stored manifest, except that a tree does not count as complete if a member's directory is missing from it.
+  /// The stored manifest, corrected so that a tree that lacks the data of any volume or path is not listed as complete.
   var manifest: ReplicaManifest {
     var manifest = ReplicaManifest.read(manifestFile) ?? ReplicaManifest()
     guard var copy = manifest.copy, manifest.targets == nil else { return manifest }
@@ -57,9 +57,9 @@ package struct ReplicaDirectory: Sendable {
     return manifest.token
   }
 
-  /// Prepares one member's incoming directory.
-  /// - Parameter group: the data ids of all members. Other directories are removed.
-  /// - Parameter seeds: earlier data that this node may have, by the member's data id.
+  /// Prepares the directory that receives one volume or path of the group.
+  /// - Parameter group: the data ids of the whole group. The directories of other ids are removed.
+  /// - Parameter seeds: older versions of the data that this node may have and can start from, keyed by data id.
   package func incomingTree(
     of id: String, name: String, sizeBytes: Int64, group: Set<String>, seeds: [String: ReplicaSeed]
   ) async throws -> IncomingTree {
@@ -67,7 +67,7 @@ package struct ReplicaDirectory: Sendable {
     manifest.copy?.trees.removeAll { $0 == .incoming }
     if manifest.copy?.trees.isEmpty == true { manifest.copy = nil }
     try await save(manifest)
-    // Reuse the member's directory from an earlier replica, if any. The rename fails harmlessly if the new id has data.
+    // Reuse directories that an earlier copy stored under old ids. The rename fails harmlessly if the new id has data.
     for (id, seed) in seeds {
       rename(try directory(of: seed.dataID, in: .incoming), try directory(of: id, in: .incoming))
     }
@@ -89,7 +89,7 @@ package struct ReplicaDirectory: Sendable {
         + advice)
   }
 
-  /// The size of the data if it is stored in both trees; nil when one of them is empty.
+  /// The size of the data if it is stored twice, in `incoming` and `spare`; nil if either directory is empty.
   package var doubledBytes: Int64? {
     let isDoubled = ReplicaManifest.Tree.allCases.allSatisfy { !VolumeDirectories.names(in: "\(path)/\($0)").isEmpty }
     return isDoubled ? replica(at: .now)?.sizeBytes : nil
@@ -114,10 +114,10 @@ package struct ReplicaDirectory: Sendable {
     }
   }
 
-  /// Ends a transfer durably.
-  /// - Parameter contents: the description of the new copy. Pass nil if the files are not from one point in time; the
-  ///   earlier copy then remains the replica.
-  /// - Parameter moment: a lower bound for that point in time.
+  /// Ends a transfer, and syncs the result to disk.
+  /// - Parameter contents: the description of the new copy. Pass nil if the received files are not a consistent
+  ///   snapshot; the previous copy then remains the replica.
+  /// - Parameter moment: the earliest time at which that snapshot can have been taken.
   package func commit(_ contents: ReplicaContents?, token: UInt64, moment: NodeTime) async throws {
     var manifest = manifest
     let old = manifest.copy
@@ -176,11 +176,11 @@ package struct ReplicaDirectory: Sendable {
     }
   }
 
-  /// Writes the manifest durably. A cancelled caller still waits, so that two writes never overlap.
+  /// Writes the manifest durably. Waits for the write even if the task is cancelled, so that two writes never overlap.
   func save(_ manifest: ReplicaManifest) async throws {
     try await BlockingExecutor.run {
       guard ReplicaManifest.read(manifestFile) != manifest else {
-        // Sync anyway: a daemon may have been killed between its rename and its sync.
+        // The file is up to date, but the daemon that renamed it into place may have been killed before syncing.
         return try VolumeDirectories.syncBlocking([path])
       }
       try Self.makeDirectory(path)
@@ -198,8 +198,8 @@ package struct ReplicaDirectory: Sendable {
     return "\(path)/\(id).json"
   }
 
-  /// A member's file type; nil unless it is a directory or regular file. A symbolic link is refused, because it would
-  /// let a container mount any path of the node.
+  /// The file type of the data `id` in `tree`, or nil unless it is a directory or a regular file. A symbolic link is
+  /// refused, because it would let a container mount any path of the node.
   func type(of id: String, in tree: ReplicaManifest.Tree) -> UInt32? {
     guard let parent = try? Inode(open(try directory(of: id, in: tree), Inode.pathOnly | O_CLOEXEC)),
       let type = try? FileStamp(MirrorPass.topName, in: parent)?.type

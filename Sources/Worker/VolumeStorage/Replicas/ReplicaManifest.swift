@@ -1,12 +1,13 @@
 import ClusterModel
 import Foundation
 
-/// The JSON file that says which of a replica's two trees are complete. A change commits when this file is replaced.
+/// A JSON file that records which of a replica's two directory trees hold a complete copy. A change to the replica
+/// takes effect when this file is replaced.
 struct ReplicaManifest: Codable, Equatable, Sendable {
   enum Tree: String, Codable, CaseIterable {
     /// The tree that rsync writes to.
     case incoming
-    /// A local copy of `incoming`, which stays whole during a transfer.
+    /// A local copy of `incoming`. The spare stays complete while a transfer modifies `incoming`.
     case spare
   }
 
@@ -14,7 +15,7 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
     var contents: ReplicaContents
     /// The trees that hold the whole copy.
     var trees: [Tree]
-    /// The data ids of the members that are a single file.
+    /// The data ids of those group members that are regular files rather than directories.
     var files: Set<String>
     var confirmedAt: NodeTime
 
@@ -50,10 +51,10 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
   var token: UInt64?
   var copy: Copy?
   var replaced: Replaced?
-  /// Where each member goes, by its data id on the primary. Nil until a promotion has begun.
+  /// The volume that each group member becomes, keyed by its data id on the primary. Nil until a promotion has begun.
   var targets: [String: Target]?
 
-  /// The new data ids of the targets that do not go to the trash.
+  /// Maps each data id on the primary to the new data id on this node. Omits data that goes to the trash.
   var promotedIDs: [String: String] { targets?.filter { $0.value.record.deletedAt == nil }.mapValues(\.dataID) ?? [:] }
 
   /// Nil when the file is missing, damaged or of an unknown version.

@@ -1,11 +1,11 @@
 import ClusterModel
 import Foundation
 
-/// Data that this node still has from before a member's primary changed. A new replica starts as a copy of this data,
-/// so only the differences are sent.
+/// An old copy of a volume or path, left on this node from before the data got a different primary. A new replica
+/// starts from this copy, so only the differences are sent.
 package struct ReplicaSeed: Sendable {
   let dataID: String
-  /// The member's host path on this node; nil if the member was a volume.
+  /// The host path of the old copy on this node; nil if the data was a volume.
   let hostPath: String?
 
   package init(dataID: String, hostPath: String?) {

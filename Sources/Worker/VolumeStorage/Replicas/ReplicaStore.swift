@@ -32,7 +32,8 @@ package final class ReplicaStore: Sendable {
       path: "\(try directories.path(group)).replica", directories: directories, copies: copies, room: room)
   }
 
-  /// Whether a second copy of `size` bytes must be removed to leave room for the services and for `extraBytes` more.
+  /// Whether disk space is short: with a second copy of `size` bytes kept, writing `extraBytes` more would use space
+  /// that the services need.
   package func isShort(withCopyOf size: Int64, extraBytes: Int64) -> Bool {
     (try? room.bytes(besideCopyOf: size)).map { $0 <= extraBytes } ?? false
   }
@@ -44,7 +45,7 @@ package final class ReplicaStore: Sendable {
     return log.flatMap { $0.subject == subject ? $0 : nil } ?? VerificationLog(subject: subject)
   }
 
-  /// Saves the log, ignoring failure: the next daemon would only repeat some work.
+  /// Saves the log and ignores errors. A lost log only makes the daemon repeat some verification after a restart.
   package func save(_ log: VerificationLog, of group: String) async {
     try? await BlockingExecutor.run {
       try replaceFile(try file(of: group, Self.verified), with: JSONEncoder().encode(log))
@@ -85,7 +86,8 @@ package final class ReplicaStore: Sendable {
     return await copies.isUnwritable(directory.path, ownFile: directory.manifestFile)
   }
 
-  /// Moves files of a point-in-time copy to the trash, as `NAME-differed`, before the next pass would overwrite them.
+  /// Saves the given files of a point-in-time copy by moving them to the trash, as `NAME-differed`. The next update of
+  /// the copy would otherwise overwrite them.
   package func keep(_ entries: [Data], of copy: OriginalData) async throws {
     var record = VolumeCopy(dataID: VolumeID.random().rawValue, name: "\(copy.name.pathNames.last ?? "")-differed")
     record.deletedAt = NodeTime.now.date

@@ -2,9 +2,10 @@ import ChildProcess
 import ClusterModel
 import Foundation
 
-/// Runs one end of rsync 3.2 or later on a connected socket. Neither end takes arguments from the other.
+/// Runs the sending or receiving side of rsync 3.2 or later on a connected socket. Each side builds its own command
+/// line, and accepts no arguments from its peer.
 package struct Rsync: Codable, Equatable, Sendable {
-  /// How long a transfer may be silent before it ends.
+  /// A transfer fails after this long without any traffic.
   package static let timeoutSeconds = 120
   /// The range of block sizes: from a database page to rsync's maximum.
   private static let blockRange = (8 << 10)...(128 << 10)
@@ -35,7 +36,7 @@ package struct Rsync: Codable, Equatable, Sendable {
   private var options: [String] {
     var block = Self.blockRange.lowerBound
     while block < Self.blockRange.upperBound, largestFileBytes / block > 1 << 20 { block *= 2 }
-    // The second X also copies rsync's own attributes, which the volume of a backup server may contain.
+    // Unlike -X, -XX also copies rsync's own extended attributes, which a backup server's volume may contain.
     return [
       "--archive", "--hard-links", "--acls", "-XX", "--numeric-ids", "--modify-window=-1", "--inplace",
       "--delete-before", "--force", "--compress", "--compress-level=1", "--timeout=\(Self.timeoutSeconds)",
@@ -58,7 +59,7 @@ package struct Rsync: Codable, Equatable, Sendable {
     return try await run(.sender, arguments, in: tree, over: socket, mayChange: mayChange, progress: progress)
   }
 
-  /// Updates `data` in the directory.
+  /// Receives files into the entry named `data` inside `directory`.
   func receive(into directory: OriginalData, over socket: Int32, mayChange: Bool) async throws {
     let arguments = ["--server", Self.capabilities] + options + [".", "/volume/"]
     _ = try await run(.receiver, arguments, in: directory, over: socket, mayChange: mayChange) { _ in }
@@ -84,7 +85,7 @@ package struct Rsync: Codable, Equatable, Sendable {
     let words = Program.firstLines(of: exit.errors)
     // Do not throw on the receiver. The sender gets the same status along with the file names, and will not commit.
     if side == .receiver, status == Self.partialTransfer { return false }
-    // Tolerate only a file that shrank while it was read. Other errors would recur after the writers have stopped.
+    // Tolerate only the error for a file that shrank during the read. Stopping the writers would not fix other errors.
     if mayChange, status == Self.partialTransfer, words.contains("No data available") { return false }
     throw Self.failure(status, words: words, name: tree.name)
   }

@@ -12,9 +12,9 @@ enum RsyncJail {
     case receiver
   }
 
-  /// The script that builds the jail and runs rsync. Its standard input is the connection. A lock makes a receiver wait
-  /// until a killed predecessor has stopped writing. The jail is mounted over /sys, which always exists and never holds
-  /// data.
+  /// The script that builds the jail and runs rsync. Its standard input is the connection. A receiver locks the tree,
+  /// so it waits until an earlier, killed receiver has stopped writing. The jail is mounted over /sys, because that
+  /// directory always exists and never holds user data.
   private static let script = """
     set -eu
     side=$1 tree=$2 identity=$3

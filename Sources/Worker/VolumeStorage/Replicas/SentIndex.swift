@@ -9,7 +9,8 @@ package struct SentIndex: Equatable, Sendable {
   /// The file's format. Format 1, of Warren 0.3.0, may list files that arrived damaged, so it is ignored.
   private static let format: UInt64 = 2
 
-  /// The index is valid for a receiver that has either token. The two differ while a transfer is unacknowledged.
+  /// The index is valid if the receiver reports either of these two tokens. They differ only while a transfer is
+  /// unacknowledged.
   let tokens: [UInt64]
   let fingerprints: Set<UInt64>
 

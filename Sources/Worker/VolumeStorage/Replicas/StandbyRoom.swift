@@ -7,7 +7,7 @@ final class StandbyRoom: Sendable {
 
   init(root: String) { self.root = root }
 
-  /// The bytes that may still be written while a second copy of `size` bytes is kept.
+  /// How many more bytes a standby may write to this disk, given that it keeps a second copy of `size` bytes.
   func bytes(besideCopyOf size: Int64) throws -> Int64 {
     let isShared = try sharesBlocks.withLock { known in
       let isShared = try known ?? FileContents.supportsReflinks(in: root)

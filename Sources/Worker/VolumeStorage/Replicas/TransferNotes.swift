@@ -1,15 +1,15 @@
 import Foundation
 import Synchronization
 
-/// Notes that a standby node keeps about a replica's large files, taken during the transfer that updated them. With
+/// Digests of a replica's large files, which the standby node notes down while a transfer updates those files. With
 /// these notes, the next transfer reads each file twice instead of six times. See docs/design/copies.md.
 ///
-/// A note only saves work, and the verification of both trees still reads the files. A note is used only if its
-/// transfer was committed, and only while its file still has the stamp that was verified.
+/// A note only saves work: verification still reads the files of both trees. A note is used only if its transfer was
+/// committed, and only if the file's `FileStamp` has not changed since the file was verified.
 package final class TransferNotes: Sendable {
   /// What a `BlockTransfer` knows about a file that it has updated.
   struct Blocks: Sendable {
-    /// The key under which `digests` were computed.
+    /// The cryptographic key with which `digests` were computed.
     let key: Data
     let size: Int
     /// The file's version before the transfer.
@@ -26,7 +26,8 @@ package final class TransferNotes: Sendable {
     let digest: Data
   }
 
-  /// The limit on the total size of noted files. Notes take 0.1 % of that, and up to 0.2 % more for scattered writes.
+  /// Notes are kept for at most this many bytes of files. The notes need 0.1 % of the files' size in memory, and up to
+  /// 0.2 % more if the writes are scattered.
   static let mostFileBytes = 32 << 30
 
   private struct Note {
@@ -35,7 +36,7 @@ package final class TransferNotes: Sendable {
   }
 
   private struct State {
-    /// The notes of the last committed transfer. Like `pending`, they are keyed by the file in `incoming`.
+    /// The notes of the last committed transfer, keyed by the identity of each file in the `incoming` tree.
     var committed: [FileStamp.Identity: Note] = [:]
     var pending: [FileStamp.Identity: Note] = [:]
   }
@@ -44,7 +45,7 @@ package final class TransferNotes: Sendable {
 
   package init() {}
 
-  /// How many more bytes of files this transfer may take notes for.
+  /// The part of `mostFileBytes` that the current transfer has not used yet.
   var room: Int { Self.mostFileBytes - state.withLock { $0.pending.values.map(\.blocks.size).reduce(0, +) } }
 
   var hasPending: Bool { state.withLock { !$0.pending.isEmpty } }
@@ -57,7 +58,7 @@ package final class TransferNotes: Sendable {
     }
   }
 
-  /// The last transfer's note about a file that has not changed since.
+  /// The last committed transfer's note about a file, or nil if the file has changed since that transfer.
   func committed(_ version: FileStamp.Version) -> (blocks: Blocks, proof: Proof)? {
     guard let note = state.withLock({ $0.committed[version.identity] }), let proof = note.proof else { return nil }
     return proof.version == version ? (note.blocks, proof) : nil
@@ -67,7 +68,6 @@ package final class TransferNotes: Sendable {
 
   func add(_ proof: Proof) { state.withLock { $0.pending[proof.version.identity]?.proof = proof } }
 
-  /// Keeps this transfer's notes for the next one.
   func commit() { state.withLock { $0 = State(committed: $0.pending) } }
 
   func discard() { state.withLock { $0 = State() } }

@@ -7,7 +7,8 @@ import SystemPackage
 
 /// Finds the files of a tree that may differ from what was last sent.
 ///
-/// rsync compares sizes and mtimes, which a writer can preserve. A fingerprint covers a file's path, inode and ctime.
+/// rsync's own check of size and mtime is not enough, because a writer can preserve both. So the scan compares
+/// fingerprints, which are hashes that include a file's path, inode and ctime.
 package struct TreeScan: Sendable {
   /// An entry whose digest must be the same on both nodes.
   package struct Check: Sendable {
@@ -17,7 +18,7 @@ package struct TreeScan: Sendable {
     let isInSlice: Bool
   }
 
-  /// Entries that are compared in the same way.
+  /// Entries that are verified with one `DigestRequest`.
   package struct Batch: Sendable {
     package let checks: [Check]
     package let request: DigestRequest
@@ -26,14 +27,14 @@ package struct TreeScan: Sendable {
   }
 
   private static let batchSize = 2000
-  /// How old a stamp in a point-in-time copy must be to be trusted. This is longer than a tick of the kernel's clock.
+  /// A file in a point-in-time copy is trusted only if its ctime is at least this old: more than one kernel clock tick.
   package static let copySettleTime = Duration.milliseconds(30)
   private static let settleTime = Duration.seconds(2)
   private static let smallestHoleBytes = 64 << 10
 
-  /// The fingerprints that can be trusted, meaning that any later change to the entry is certain to change them.
+  /// The trusted fingerprints. A fingerprint is trusted if any later change to its file is certain to change it.
   package private(set) var fingerprints: Set<UInt64> = []
-  /// The unchanged files that have hard links, then the changed files.
+  /// Lists first the unchanged files that have hard links, and then all changed files.
   package private(set) var files: [ListedFile] = []
   package private(set) var isChanged = false
   package private(set) var changedBytes: Int64 = 0
@@ -63,8 +64,8 @@ package struct TreeScan: Sendable {
     }
   }
 
-  /// The scan for a second rsync run, in which the receiver does not ask for `Rsync.makesHoles`.
-  /// - Parameter finished: the paths of files that need no second comparison.
+  /// Returns this scan with no file marked as sparse, so that a second rsync run does not use `Rsync.makesHoles`.
+  /// - Parameter finished: the paths to leave out, because they need no second comparison.
   package func withoutHoles(except finished: Set<Data>) -> TreeScan {
     var scan = self
     scan.files.removeAll { finished.contains($0.path) }

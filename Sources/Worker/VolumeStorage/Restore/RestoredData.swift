@@ -4,7 +4,7 @@ import SystemPackage
 
 /// Puts fetched snapshots on a node's disks. Calls with the same id must not overlap.
 package struct RestoredData: Sendable {
-  /// Writes a snapshot's top entry into this directory.
+  /// Writes the top-level file or directory of a snapshot into `directory`.
   package typealias Download = (_ directory: String) async throws -> Void
 
   /// The name of a marker file beside a volume's `data`. It marks a volume that stands for a single file rather than a
@@ -39,8 +39,8 @@ package struct RestoredData: Sendable {
     }
   }
 
-  /// Stages the files beside their path. After a failure, `undo` removes them.
-  /// - Parameter writers: for each path that is being written to, the name of one such service.
+  /// Downloads a snapshot into a staging directory beside the path to restore. After a failure, `undo` removes it.
+  /// - Parameter writers: maps each path that services write to, to the name of one of those services.
   package func stagePath(_ fetch: SnapshotFetch, writers: [String: String], download: Download) async throws {
     let staged = try await blocking(fetch.volume.path) { try prepare(fetch, writers: writers) }
     let top = try await Self.fetch(fetch, in: staged.work, allowsFile: !staged.isMountPoint, download)
@@ -48,8 +48,8 @@ package struct RestoredData: Sendable {
     try await VolumeDirectories.syncFileSystem(of: staged.work)
   }
 
-  /// A `Download` that takes its files from the trash. Within one file system it creates hard links, which need no time
-  /// or room.
+  /// A `Download` that takes its files from the trash. Within one file system it creates hard links, which are quick
+  /// and use no extra space.
   /// - Parameter requireRoom: called with the size before the files are copied to another file system.
   package func takeFromTrash(
     _ fetch: SnapshotFetch, into directory: String, requireRoom: (Int64) throws -> Void
@@ -63,7 +63,7 @@ package struct RestoredData: Sendable {
     }
     let target = "\(directory)/\(fetch.snapshot.top)"
     let arguments = ["--archive", "--no-target-directory", source, target]
-    // Test by making a hard link, because links fail even between two mounts of one device.
+    // Try a real hard link. Comparing devices is not enough, because a link between two mounts of one device fails.
     let probe = "\(directory)/.link"
     if link("\(try directories.trash.path(id))/name", probe) == 0 {
       unlink(probe)
@@ -72,7 +72,7 @@ package struct RestoredData: Sendable {
       try requireRoom(try await DiskUsage.bytes(of: source) ?? 0)
       try await Program.run("cp", ["--reflink=auto"] + arguments, to: "copy the files of \(fetch.volume.name)")
     }
-    // A purge begins by renaming the directory. So if the directory still exists, no file was missed.
+    // Purging a trash entry begins by renaming it. If the entry is still there, no file was deleted during the copy.
     guard directories.trash.contains(id) else { throw gone }
   }
 
@@ -183,7 +183,7 @@ package struct RestoredData: Sendable {
     return true
   }
 
-  /// Downloads a snapshot and returns its top entry, which must not be a link: that could expose any path of the node.
+  /// Downloads a snapshot and returns its top entry. Refuses a symbolic link, which could expose any path of the node.
   private static func fetch(
     _ fetch: SnapshotFetch, in parent: String, allowsFile: Bool, _ download: Download
   ) async throws -> String {
@@ -201,7 +201,7 @@ package struct RestoredData: Sendable {
     throw WarrenError(.dataLoss, "\(subject) holds neither a directory nor a file; choose another with --at")
   }
 
-  /// Runs blocking work to its end even if the caller is cancelled, so that the next step never overlaps it.
+  /// Runs blocking work to completion even if the caller is cancelled, so that two restore steps never overlap.
   private func blocking<Value: Sendable>(
     _ path: String, _ work: @escaping @Sendable () throws -> Value
   ) async throws -> Value {

@@ -6,10 +6,11 @@ import SystemPackage
 
 /// Restored files that are staged to replace a path. They are on the same file system as the path. All calls block.
 ///
-///     .warren-restore-ID/new/       what is to be put into `directory` .warren-restore-ID/old/       what was taken
-/// out of it .warren-restore-ID/incoming/  `new`, renamed once all is taken out
+///     .warren-restore-ID/new/       the restored entries, which will be moved into `directory`
+///     .warren-restore-ID/old/       the entries that were moved out of `directory`
+///     .warren-restore-ID/incoming/  the name of `new` after all old entries have been moved out
 ///
-/// Every step is a rename, and the names tell how far a switch has come, so it can be undone after a crash.
+/// Every step is a rename. These names show how far the replacement got, so it can be undone after a crash.
 struct StagedPath: Codable, Sendable {
   static let prefix = ".warren-restore-"
 
@@ -33,7 +34,7 @@ struct StagedPath: Codable, Sendable {
   var old: String { "\(work)/old" }
   private var incoming: String { "\(work)/incoming" }
 
-  /// - Parameter fetched: the restored directory or file.
+  /// Moves the restored directory or file at `fetched` into the staging directory `new`.
   func take(_ fetched: String) throws {
     if !isMountPoint { try checked(mkdir(new, 0o700)) }
     try checked(rename(fetched, isMountPoint ? new : "\(new)/\(name)"))

@@ -3,8 +3,8 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// Compares a kept copy with its original before a backup reads it, because an update that relies on timestamps would
-/// miss corruption.
+/// Compares the contents of a copy with its original before a backup reads the copy. The copy is updated by comparing
+/// timestamps, which would not reveal corruption.
 package enum CopyComparison {
   private static let batchSize = 2000
 
@@ -18,7 +18,7 @@ package enum CopyComparison {
     ofCopyAt path: String, from original: OriginalData, since: Timestamp?
   ) async throws -> [String] {
     let copy = OriginalData(ownPath: path, name: original.name)
-    // A file's time may come from a clock that ticks only once a second.
+    // Start two seconds early, because file timestamps may have a resolution of only one second.
     let limit = since.map { Int($0.nanosecondsSinceEpoch) - 2_000_000_000 } ?? .min
     do {
       let files = try await ThreadCancellation.run { cancellation in

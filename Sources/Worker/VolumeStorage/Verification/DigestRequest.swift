@@ -6,7 +6,7 @@ import SystemPackage
 
 /// A list of entries whose digests two sides compute independently, for comparison. See docs/design/copies.md.
 package struct DigestRequest: Codable, Sendable {
-  /// The digests' key, which both sides share. Each request has a new one.
+  /// The secret key with which both sides compute the digests. Each request has a new key.
   var key = SymmetricKey(size: .bits256).withUnsafeBytes { Data($0) }
   /// The entries' paths, in the form of `ListedFile.path`.
   let paths: [Data]
@@ -32,11 +32,12 @@ package struct DigestRequest: Codable, Sendable {
     }
   }
 
-  /// Compares a point-in-time copy with its original, and makes the next pass reread the entries that differ.
+  /// Compares a point-in-time copy with its original. Marks the entries that differ, so the next update rereads them.
   /// - Parameters:
   ///   - digests: the copy's digests.
-  ///   - isAtRest: whether the original has no writers. Otherwise only entries unchanged since the copy are compared.
-  /// - Returns: the paths that differ, and those whose original differs on the disk but matches in the page cache.
+  ///   - isAtRest: whether the original has no writers. If false, entries changed since they were copied are skipped.
+  /// - Returns: `differing`, the paths that differ, and `onlyOnDisk`, the paths where the copy matches the original in
+  ///   the page cache but not the original on disk.
   package func differences(
     between copy: OriginalData, with digests: [Data], and original: OriginalData, isAtRest: Bool
   ) async throws -> (differing: [Data], onlyOnDisk: [Data]) {

@@ -18,7 +18,7 @@ final class EntryDigester {
 
   private let key: SymmetricKey
   private let readsDisk: Bool
-  /// Whether to evict each file from the page cache, so that a repair, which uses cached reads, sees the data on disk.
+  /// Whether to evict each file from the page cache. A later repair reads through the cache, and must see the disk.
   var dropsCache = false
   private let cancellation: ThreadCancellation
   /// The read buffer, aligned for direct reads.
@@ -36,7 +36,7 @@ final class EntryDigester {
   /// A digester with the same key that reads through the page cache, and so sees what a service would read.
   var readingCache: EntryDigester { EntryDigester(key: key, readsDisk: false, cancellation: cancellation) }
 
-  /// The entry's digest, without times and extended attributes, which file systems keep differently.
+  /// The entry's digest. It omits timestamps and extended attributes, because file systems store those differently.
   func digest(of entry: Inode) throws -> Data {
     try cancellation.check()
     let stamp = try FileStamp(entry)
@@ -53,7 +53,7 @@ final class EntryDigester {
     return Data(hash.finalize().prefix(16))
   }
 
-  /// Hashes a file's contents. All-zero chunks are left out, so a hole need not be read, and hashes like written zeros.
+  /// Hashes a file's contents, skipping all-zero chunks. So holes need not be read, and hash the same as written zeros.
   private func addContents(of entry: Inode, size: Int, to hash: inout SHA256) throws {
     let file = try open(entry)
     defer {
@@ -86,7 +86,7 @@ final class EntryDigester {
     return file
   }
 
-  /// - Returns: how much of the buffer it has filled.
+  /// - Returns: the number of bytes read into `buffer`.
   private func read(_ file: Inode, at offset: Int, before size: Int) throws -> Int {
     var done = 0
     while done < min(Self.chunkBytes, size - offset) {

@@ -2,15 +2,15 @@ import FileCopy
 import Foundation
 import SystemPackage
 
-/// Opens the entries of a tree by their paths, and follows no link. Calls block.
+/// Opens the entries of a directory tree by path, without following symbolic links. All calls block.
 struct TreeEntries {
   private let top: Inode
-  /// The last directory that was opened. Paths come in the order of a walk, so the next entry is usually in it too.
+  /// The most recently opened directory. Paths arrive in traversal order, so the next entry is usually there too.
   private var last: (names: ArraySlice<RawPath>, directory: Inode?)?
 
   init(_ top: Inode) { self.top = top }
 
-  /// Opens an entry by a path in the form of `ListedFile.path`, which is checked because another node may have sent it.
+  /// Opens the entry at `path`, in the form of `ListedFile.path`. Rejects `..`, since the path may come from a peer.
   mutating func entry(at path: Data) throws -> Inode? {
     let names = path.split(separator: UInt8(ascii: "/")).map { RawPath($0) }.dropFirst()
     guard !path.contains(0), !names.contains(RawPath("..".utf8)) else { throw Errno.invalidArgument }

@@ -2,8 +2,8 @@ package import ClusterModel
 
 /// Decides which part of a replica is verified with the next transfer, and records the results. It does no I/O.
 ///
-/// Each entry has a fixed position from 0 to 1, by the hash of its path. A verification pass covers this range in
-/// slices, one slice per transfer, so that verification never holds up the standby's updates.
+/// The hash of each file's path gives the file a fixed position between 0 and 1. A verification pass covers this range
+/// in slices, one slice per transfer, so that verification never holds up the standby's updates.
 package struct VerificationLog: Codable, Equatable, Sendable {
   private struct Pass: Codable, Equatable {
     let began: NodeTime
@@ -15,7 +15,6 @@ package struct VerificationLog: Codable, Equatable, Sendable {
   private static let period = Duration.seconds(6 * 24 * 3600)
   private static let longestPass = Duration.seconds(24 * 3600)
 
-  /// Identifies the replica that this log is about.
   package let subject: String
   private var pass: Pass?
   private var lastBegan: NodeTime?
@@ -40,8 +39,8 @@ package struct VerificationLog: Codable, Equatable, Sendable {
     lastBegan = now
   }
 
-  /// Begins a pass when one is due. If differences were found, the next pass is due sooner, because they stay reported
-  /// until a pass finds none.
+  /// Begins a verification pass if one is due. After a pass that found differences, the next pass is due sooner,
+  /// because the differences are reported until a later pass is clean.
   package mutating func beginPassIfDue(now: NodeTime) {
     let period = differenceCount == 0 ? Self.period : Self.longestPass
     if pass == nil, lastBegan.map({ now.elapsed(since: $0) >= period }) ?? true { beginPass(now: now) }

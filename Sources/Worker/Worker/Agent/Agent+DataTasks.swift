@@ -2,9 +2,9 @@ import ClusterModel
 import Logging
 
 extension Agent {
-  /// Stops the tasks that mount data, and removes their containers and records, so that no later daemon starts them
-  /// again. Their data stays. Call this method instead of `run`. It is safe to repeat after a crash.
-  /// - Parameter patience: how long the engine may take to answer.
+  /// Stops the tasks that mount data, and removes their containers and journal records, so that they never restart. The
+  /// data is kept. Call this method instead of `run`. It is safe to repeat after a crash.
+  /// - Parameter patience: how long to wait for the container engine to answer.
   package func removeDataTasks(patience: Duration) async throws {
     let found = try await withDeadline(patience) { try await self.patiently { try await self.runtime.containers() } }
     let records = Self.complete(try await journal.load(), by: found).filter(\.mountsData)

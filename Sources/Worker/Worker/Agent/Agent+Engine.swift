@@ -2,8 +2,8 @@ package import ClusterModel
 import Logging
 
 extension Agent {
-  /// The timeout of the engine check before a session opens. It is short, so that a hung engine does not hold up the
-  /// session.
+  /// The timeout for checking the container engine before a session opens. It is short, so that a hung engine does not
+  /// delay the session.
   static let firstLook = Duration.milliseconds(500)
   /// The timeout of later engine checks, long enough for a busy machine.
   private static let nextLook = Duration.seconds(5)
@@ -57,7 +57,7 @@ extension Agent {
     engine = before.after(look) { WarrenError.message(of: $0) }
     if let problem = engine.problem {
       if before.problem == nil { logger.warning("runtime.not-answering", metadata: ["reason": "\(problem)"]) }
-      // A task that is being created now waits for the engine, so show that as its progress message.
+      // Tasks that are being created are blocked on the engine, so show the engine's problem as their progress message.
       for supervisor in supervisors.values { supervisor.send(.progress(problem)) }
     } else if before.problem != nil {
       logger.notice("runtime.answers", metadata: ["version": "\(node.description.runtimeVersion)"])

@@ -32,7 +32,7 @@ extension Agent {
     logger.info("worker.recovered", metadata: ["tasks": "\(records.count)", "containers": "\(found.count)"])
   }
 
-  /// Records the digest of a task's loaded image, if an earlier release started the task without recording it.
+  /// Stores the digest of a task's locally loaded image, if the Warren version that started the task did not store it.
   private func pinLoadedImage(of record: inout TaskRecord) async {
     let status = record.status
     guard status.imageDigest.isEmpty, !status.state.isTerminal, record.startedIn != nil || record.attempt > 0,
@@ -40,7 +40,7 @@ extension Agent {
     else { return }
     record.status.imageDigest = digest
     record.status.isImageLoaded = true
-    // On a full disk the node must still start. The task's next change saves the digest.
+    // Ignore errors, so that the node starts on a full disk. The digest is then saved with the task's next change.
     try? await journal.save(record)
   }
 
@@ -52,9 +52,9 @@ extension Agent {
       && status.health?.isReady ?? (record.task.readinessCheck == nil)
   }
 
-  /// Returns the journal's records, completed from any container that is newer than its record, because the journal may
-  /// have been lost or restored from an old copy. Each container stores its task, so this needs no manager and restarts
-  /// nothing.
+  /// Returns the journal's records, updated from the containers in `found`. A container can be newer than its record if
+  /// the journal was lost or restored from an old copy. Each container stores a description of its task, so the update
+  /// needs no manager and restarts nothing.
   static func complete(_ journaled: [TaskRecord], by found: [RuntimeContainer]) -> [TaskRecord] {
     var records = journaled.indexed(by: \.task.id)
     for container in found {
@@ -72,8 +72,8 @@ extension Agent {
     return records.values.sorted(on: \.task.id)
   }
 
-  /// Sweeps for leftovers periodically and whenever the engine reconnects: a removal may have been interrupted, or
-  /// another program may have killed or created containers. Also removes unused images when their disk is nearly full.
+  /// Removes leftover containers periodically and whenever the engine reconnects. A removal may have been interrupted,
+  /// or another program may have killed or created containers. Also removes unused images if the disk is nearly full.
   func keepClean() async {
     let signal = ChangeSignal()
     await withDiscardingTaskGroup { group in

@@ -2,13 +2,13 @@ import ClusterModel
 import Logging
 
 extension Agent {
-  /// Marks later reports as sent before the reboot, so that the leader does not mistake them for the node's return.
+  /// Flags the coming reboot in all further reports, so that the leader does not conclude that the node is back.
   package func expectShutdown() { reboot = OrderedRestart(.reboot, deadline: .epoch) }
 
-  /// Stops every container with its own signal and timeout, because the machine is shutting down.
+  /// Stops every container with its configured stop signal and timeout, because the machine is shutting down.
   ///
-  /// The stops are neither journaled nor reported. After the next boot the tasks count as lost with their machine, so
-  /// they restart at once, whatever their exit codes were.
+  /// The stops are neither journaled nor reported. After the next boot it looks as if the machine had crashed, so the
+  /// tasks restart at once, whatever their exit codes were.
   package func stopContainersForShutdown() async {
     isShuttingDown = true
     for supervisor in supervisors.values { supervisor.detach() }
@@ -26,8 +26,7 @@ extension Agent {
     await reconcilers.shutDown()
   }
 
-  /// Returns groups of containers to stop one after the other, in reverse start order: dependants before their
-  /// dependencies.
+  /// Splits containers into groups that are stopped in turn, so that each container stops before its dependencies.
   static func stopOrder(_ containers: [TaskContainer]) -> [[TaskContainer]] {
     if containers.isEmpty { return [] }
     let needed = Set(containers.flatMap(\.task.startsAfter).map { $0.lowercased() })

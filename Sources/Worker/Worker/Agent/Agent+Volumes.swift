@@ -1,15 +1,15 @@
 import ClusterModel
 import VolumeStorage
 
-// The managers count a task as ended as soon as its node is down. Only the node knows when the container has really
-// stopped using its data, so the node itself delays the next task.
+// The managers consider a task ended as soon as its node is down, but its container may still be using its data. Only
+// the node knows when the container has stopped, so the node itself delays any task that needs the same data.
 extension Agent {
   /// The tasks that this node supervises; nil until startup recovery is complete.
   var heldTasks: Set<TaskID>? { hasRecovered ? Set(supervisors.keys) : nil }
 
   private static let pollInterval = Duration.milliseconds(100)
 
-  /// Waits until no stopping task conflicts with `task` over a volume, a written path or a slot.
+  /// Waits for the stopping tasks that conflict with `task`: those that share its volume, writable host path or slot.
   /// - Parameter progress: receives the reason for the wait, and an empty string when the wait is over.
   func awaitPredecessors(of task: ClusterTask, progress: @Sendable (String) -> Void) async throws {
     var reported = ""
@@ -53,8 +53,8 @@ extension ClusterTask {
     if let path = old.writtenHostPaths.first(where: { own.contains(where: $0.overlaps) }) {
       return "\(waiting); it still writes to \(path)"
     }
-    // Check both directions: after a restore, the task that created an anonymous volume can start again while its
-    // successor still mounts that volume.
+    // Check both directions. After a restore the order can be reversed: the task that created an anonymous volume
+    // starts again, while the task that inherited the volume is still stopping.
     let inherited = old.volumes.first { uses(data: $0.dataID) }
     if let volume = volumes.first(where: { old.uses(data: $0.dataID) }) ?? inherited {
       return "\(waiting); it still uses volume \(volume.name)"

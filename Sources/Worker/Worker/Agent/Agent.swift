@@ -24,8 +24,8 @@ package actor Agent {
     /// Returns the fraction of the backoff delay to wait, so that workers that lost the same manager do not all
     /// reconnect at once.
     package var jitter: @Sendable () -> Double = { .random(in: 0.5...1) }
-    /// The intervals between health checks of the engine, while it answers and while it does not. Nil turns these
-    /// periodic checks off; the engine is still checked before each session.
+    /// The intervals between health checks of the container engine, while it is healthy and while it is not. Nil
+    /// disables the periodic checks; the engine is still checked before each session.
     package var engineLooks: (whileWell: Duration, whileIll: Duration)? = (.seconds(5), .seconds(1))
     /// The interval between sweeps for leftovers. With nil they run only at startup and when the engine reconnects.
     package var sweepInterval: Duration? = .seconds(600)
@@ -52,10 +52,9 @@ package actor Agent {
   private(set) var hasRecovered = false
   /// Assignments that arrived during recovery. Their tasks are applied when it is complete.
   private var backlog: [Assignment] = []
-  /// When the current session opened; nil without a session.
   private var sessionSince: Timestamp?
   var hasSession: Bool { sessionSince != nil }
-  /// Whether the worker has recovered and has a session. This is the worker's readiness.
+  /// Whether the worker is ready: its startup recovery is complete, and it has a session with a manager.
   package var isConnected: Bool { hasRecovered && hasSession }
   var engine = EngineState.unknown
   var diskPressure = ""
@@ -99,10 +98,9 @@ package actor Agent {
     outbox.latest(of: supervisor.id) ?? supervisor.firstStatus
   }
 
-  /// The node's tasks, ended ones included, as they were first assigned.
+  /// All tasks on this node, including ended tasks, each in the version that was first assigned.
   var tasks: [ClusterTask] { supervisors.values.map(\.firstTask) }
 
-  /// The tasks that run, each with its latest status.
   var runningTasks: [ClusterTask] {
     supervisors.values.compactMap { supervisor in
       var task = supervisor.firstTask
@@ -135,8 +133,8 @@ package actor Agent {
       : WarrenError(.unavailable, "This node is still recovering its tasks; try again")
   }
 
-  /// Stops and forgets all tasks, for a node that has been removed from the cluster.
-  /// - Returns: whether all were gone within `patience`.
+  /// Stops and forgets all tasks. Called when the node has been removed from the cluster.
+  /// - Returns: whether all tasks were gone within `patience`.
   package func dismiss(within patience: Duration) async -> Bool {
     let pause = Duration.milliseconds(100)
     // Polling is enough: this takes a few rounds, and happens once in the life of a process.
@@ -154,7 +152,7 @@ package actor Agent {
   /// The images of the tasks that are here, ended ones included.
   package var images: Set<String> { Set(supervisors.values.map(image)) }
 
-  /// The images of the tasks that have not ended, and those that their rollbacks need.
+  /// The images of the tasks that have not ended, and the images that those tasks would roll back to.
   var neededImages: Set<String> {
     Set(supervisors.values.filter { $0.container != nil }.flatMap { [image(of: $0), $0.firstTask.rollbackImage] })
   }
@@ -193,11 +191,11 @@ package actor Agent {
         await self.reportEngine()
         await self.keepClean()
       },
-      // The session does not wait for recovery: if the engine hangs, the session is how the manager learns of it.
+      // Open the session without waiting for recovery, so that the manager can be told if the engine hangs.
       { await self.keepSession(births) },
       { await self.watchEngine() },
       {
-        // Run both in one child task: `reconcilers.run` may return early, and any child that ends stops all others.
+        // `reconcilers.run` may return early, which would make `firstToEnd` cancel everything. So also await `retries`.
         async let retries: Void = self.state.retryWrites()
         await self.reconcilers.run()
         await retries
@@ -213,7 +211,7 @@ package actor Agent {
       var loss: (any Error)?
       do { try await holdSession(births) } catch { loss = error }
       if Task.isCancelled { return }
-      // Keep backing off after a short session, or a manager that drops sessions would be dialled ten times a second.
+      // Reset only after a long session. Otherwise a manager that drops sessions would be dialled ten times a second.
       if let since = sessionSince, now() - since > Self.lasting { backoff.reset() }
       sessionSince = nil
       var metadata: Logger.Metadata = ["node": "\(configuration.node.id)", "retry_in": "\(backoff.delay)"]
@@ -260,7 +258,7 @@ package actor Agent {
       { try await self.sendReports() },
       {
         for try await assignment in assignments {
-          // Save the dependencies first, so that they reach the journal before any task that needs them.
+          // Journal the secrets, network records and plans first, before any task that depends on them.
           await self.state.save(assignment)
           await self.reconcilers.take(assignment)
           await self.apply(assignment, births)
@@ -286,8 +284,7 @@ package actor Agent {
       if updates.isEmpty { continue }
       do { try await session.report(configuration.node.id, updates) } catch {
         outbox.putBack(updates)
-        // Keep the session if the manager's disk is full, because the manager can still serve logs and commands over
-        // it.
+        // Keep the session if the manager's disk is full: requests for logs and commands still work over the session.
         guard (error as? WarrenError)?.code == .resourceExhausted else { throw error }
         try await clock.sleep(for: .seconds(1))
       }
@@ -317,12 +314,12 @@ package actor Agent {
       status.since = now()
       return outbox.addOnce(TaskStatusUpdate(taskID: task.id, status: status))
     }
-    // After a restore the task's bindings may name outdated data. The manager resends the task once the bindings are
-    // verified.
+    // After a restore, the task may be bound to outdated data. The manager sends the task again after verifying its
+    // volume bindings.
     if task.awaitsVerification { return }
     watch(TaskRecord(assigned: task), found: nil, births)
-    // If the journal was lost, a task that seems new may already have a `nextImage` to prefetch. `TaskMachine` acts on
-    // that field only in an `assigned` event, so send one.
+    // A task that looks new can already have a `nextImage` to prefetch, if the journal was lost. `TaskMachine` reads
+    // `nextImage` only from an `assigned` event, so send that event.
     if task.nextImage != nil { supervisors[task.id]?.send(.assigned(task)) }
   }
 

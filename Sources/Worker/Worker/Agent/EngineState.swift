@@ -8,11 +8,10 @@ enum EngineState: Equatable {
   var isWell: Bool { if case .well = self { true } else { false } }
   var problem: String? { if case .ill(let problem) = self { problem } else { nil } }
 
-  /// Returns the state after another health check.
   func after(_ look: Result<String, any Error>, words: (any Error) -> String) -> EngineState {
     switch look {
     case .success(let version): .well(version: version)
-    // Keep the first message while the failure lasts, so that the node is not written to the store on every check.
+    // Keep the first error message. A changing message would update the node in the cluster store on every check.
     case .failure(let error): problem == nil ? .ill(words(error)) : self
     }
   }

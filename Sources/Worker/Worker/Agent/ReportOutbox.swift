@@ -41,7 +41,7 @@ final class ReportOutbox: Sendable {
 
   func latest(of task: TaskID) -> TaskStatus? { state.withLockedValue { $0.latest[task] } }
 
-  /// Queues the latest status of every task for a new session, whose manager may have none of them.
+  /// Queues the latest status of every task. Called for a new session, because its manager may lack these statuses.
   func sendAllAgain() {
     change { state in
       for (task, status) in state.latest { state.queue(task, status) }

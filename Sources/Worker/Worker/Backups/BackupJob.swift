@@ -5,7 +5,7 @@ import Orchestration
 import Restic
 import VolumeStorage
 
-/// One run of a backup plan. Each of the plan's items ends with a result in the ledger.
+/// One run of a backup plan. It records a result in the `BackupLedger` for each item of the plan.
 ///
 /// Each run of restic derives its key, which costs more than the backup of a small volume. So restic runs once for each
 /// item, and a fixed number of times for the whole job.
@@ -19,7 +19,7 @@ struct BackupJob: Sendable {
     let warning: String
   }
 
-  /// The time limit of a dump command, so that one that hangs does not block the node's other backups for ever.
+  /// The time limit of a dump command. Without it, a hung command would block the node's other backups forever.
   private static let dumpTimeout = Duration.seconds(12 * 3600)
 
   let plan: BackupPlan
@@ -123,8 +123,7 @@ struct BackupJob: Sendable {
     return rest
   }
 
-  /// Backs up one group. Only the `copy` method has groups of several items, so the other methods use the group's first
-  /// item.
+  /// Backs up one group of items. A group has a single item unless its backup method is `copy`.
   private func save(_ group: [Item]) async throws {
     try Task.checkCancellation()
     if let busy = group.first(where: \.isInTransit) {
@@ -154,15 +153,15 @@ struct BackupJob: Sendable {
     }
   }
 
-  /// Returns a cutoff time: only files copied after it must be compared with the data, because restic reads only the
-  /// files that have changed since its parent snapshot.
-  /// - Returns: the time of the oldest parent snapshot in the group; nil if restic may read all files.
+  /// The time of the group's oldest parent snapshot, or nil if restic may read all files. restic reads only the files
+  /// that changed since the parent snapshot, so only files copied after this time need to be compared with the
+  /// original.
   private func lastUpload(of group: [Item]) -> Timestamp? {
     let times = group.compactMap { parent(of: $0, kind: .copy)?.time }
     return times.count == group.count ? times.min() : nil
   }
 
-  /// Warns if the node's restic would fill the holes of sparse files, and the disk has no room for that.
+  /// Returns a warning if a restore would not fit on the disk, because this node's restic cannot restore sparse files.
   private func holesWarning(about claim: Restic.Upload, at path: String) async -> String {
     guard let allocated = claim.snapshot.allocatedBytes, let free = DiskSpace(of: path)?.freeBytes,
       claim.sizeBytes / 2 > allocated, claim.sizeBytes > free, (try? await restic.restoresHoles()) == false
@@ -182,7 +181,7 @@ struct BackupJob: Sendable {
         }
       }
     } catch let error as WarrenError where error.code == .notFound {
-      // No task is running to make a dump, but then nothing writes to the files either, so copy them instead.
+      // The dump needs a running task, and there is none. So nothing is writing to the files, and a copy is safe.
       try await copy([item])
     } catch is DeadlineExceeded {
       throw WarrenError(.deadlineExceeded, "the backup command did not end within 12 hours; try it with 'service exec'")

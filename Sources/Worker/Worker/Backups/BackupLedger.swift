@@ -1,12 +1,12 @@
 import ClusterModel
 import Logging
 
-/// The results of the node's backups. They are also kept in memory, so a full disk under the journal does not lose
-/// them.
+/// The results of the node's backups. They are kept both in the journal and in memory, so that they are not lost when
+/// the journal's disk is full.
 actor BackupLedger {
   static let interruption = "the backup was interrupted, because Warren stopped on its node; it will be tried again"
-  /// The maximum number of records in a report. Even with a 2 KiB error each, they fit the 32 KiB limit of task
-  /// reports.
+  /// The maximum number of records in a report. Even if each record has a 2 KiB error message, the report stays within
+  /// the 32 KiB limit that task reports have.
   private static let recordsPerReport = 12
 
   private(set) var records: [BackupRecord.ID: BackupRecord] = [:]
@@ -23,7 +23,7 @@ actor BackupLedger {
     table = JournalTable("backup records", journal.backupRecords, logger: logger)
   }
 
-  /// Loads the records from the journal, once. If records were lost, their backups simply become due.
+  /// Loads the records from the journal, once. If a record is lost, its backup just runs again.
   func load() async {
     if isLoaded { return }
     isLoaded = true
@@ -33,8 +33,8 @@ actor BackupLedger {
     }
   }
 
-  /// Keeps only the records with these ids, and reports them again, because the leader may lack them after a new
-  /// session or a change of plan.
+  /// Deletes all records except those with these ids. Then reports the remaining records again, because the leader may
+  /// lack them after a new session or a change of plan.
   func keep(_ ids: Set<BackupRecord.ID>) async {
     let removed = records.keys.filter { !ids.contains($0) }
     for id in removed { records[id] = nil }

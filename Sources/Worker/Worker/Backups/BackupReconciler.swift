@@ -6,7 +6,7 @@ import Restic
 /// Makes the node's backups from the plans in its journal, one at a time for each destination. It needs no manager:
 /// the results are journaled too, and reported when there is a session.
 package actor BackupReconciler: NodeReconciler, BackupOperations {
-  /// Returns once the leader has stored the records.
+  /// Sends backup results to the leader, and returns once the leader has stored them.
   package typealias Report = @Sendable ([BackupRecord]) async throws -> Void
 
   private struct Request {
@@ -16,7 +16,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
     var progress: Progress
   }
 
-  /// The interval between checks for due backups. The wall clock may jump, so one long sleep would not do.
+  /// How often to check for due backups. Sleeping until the due time would miss jumps of the wall clock.
   private static let interval = Duration.seconds(5)
   private static let mostRequests = 32
 

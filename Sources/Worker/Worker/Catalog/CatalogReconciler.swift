@@ -4,9 +4,9 @@ package import DockerAPI
 import LogFiles
 package import Logging
 
-/// Serves the Docker API from the journaled catalog while a task of this node uses it.
+/// Serves the read-only Docker API while a task on this node uses it. The answers come from the journaled `Catalog`.
 ///
-/// Tasks that may read logs get a second socket, which shows only this node's containers.
+/// Tasks that are allowed to read logs use a second socket, which shows only this node's containers.
 package actor CatalogReconciler: NodeReconciler {
   private let discovery: DockerEndpoint
   private let monitoring: DockerEndpoint
@@ -33,21 +33,20 @@ package actor CatalogReconciler: NodeReconciler {
     self.logger = logger
   }
 
-  /// Sets the source of resource usage. The initializer cannot take the source, because the source needs the agent, and
-  /// the agent needs this reconciler.
+  /// Sets the function that measures resource usage. This cannot be an argument of the initializer: the function needs
+  /// the agent, and the agent is created with this reconciler.
   package func measure(with usage: @escaping ContainerMonitor.Usage) { measured = usage }
 
   package func take(_ state: Assignment) async {
     _ = catalog.apply(state.catalog, isComplete: state.isComplete)
     containers.apply(state)
-    // Adopt the socket only after the catalog is loaded, because requests may be waiting in its backlog.
+    // Load the catalog before taking over the previous daemon's socket, because requests may be queued there.
     if !exchange(&hasLookedForSockets, with: true) { await discovery.adopt(with: server(readsLogs: false)) }
     if state.isComplete, catalog.records.isEmpty { await leave() }
   }
 
   /// Waits until it is cancelled, and then stops serving both sockets.
   package func run() async {
-    // Only waits for the cancellation; the duration does not matter.
     while (try? await Task.sleep(for: .seconds(3600))) != nil {}
     for endpoint in [discovery, monitoring] { await endpoint.stop() }
   }
@@ -58,7 +57,7 @@ package actor CatalogReconciler: NodeReconciler {
     if await !monitoring.isServing { await monitoring.adopt(with: server(readsLogs: true)) }
     var broken: Set<String> = []
     for container in running.map(\.container) where container.task.spec.usesDockerAPI {
-      // The process that held the socket open has ended. Only a new container can mount the replacement socket.
+      // An unserved socket means that the process holding it open died. Only a new container can mount a new socket.
       guard container.task.status.state != .stopping, await !endpoint(of: container.task).isServing else { continue }
       logger.warning("docker-api.socket-lost", metadata: ["container": "\(container.id)"])
       broken.insert(container.id)
@@ -75,7 +74,7 @@ package actor CatalogReconciler: NodeReconciler {
       let path = try await endpoint(of: task).open(with: server(readsLogs: task.spec.container.options.readsDockerLogs))
       inputs.mounts.append(Mount(kind: .bind, source: path, target: target, readOnly: true))
     }
-    // Record the container before it exists, so that an event stream cannot miss one that exits at once.
+    // Record the container before creating it, so that Docker API events include a container that exits at once.
     await started(request.container)
     return try await create(inputs)
   }

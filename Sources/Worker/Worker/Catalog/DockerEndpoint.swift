@@ -16,12 +16,12 @@ actor DockerEndpoint {
 
   var isServing: Bool { serving != nil }
 
-  /// Serves the socket of an earlier daemon, if there is one.
+  /// Resumes serving on the socket that the previous daemon process left open, if there is such a socket.
   func adopt(with server: DockerServer) {
     if let descriptor = socket.adopt() { serve(descriptor, with: server) }
   }
 
-  /// - Returns: the path to mount into a container.
+  /// Creates and serves the socket if needed, and returns the path to mount into a container.
   func open(with server: DockerServer) async throws -> String {
     if serving == nil {
       let task = opening ?? Task { serve(try await socket.create(), with: server) }

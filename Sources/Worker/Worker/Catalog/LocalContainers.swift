@@ -1,8 +1,7 @@
 import ClusterModel
 
-/// This node's tasks, as a Docker daemon would show its containers. Unlike in the cluster's catalog, a container counts
-/// as running before it is ready, and jobs are included, because users need the logs of starting containers and jobs
-/// most.
+/// Presents this node's tasks as the containers of a Docker daemon. Unlike the cluster's `Catalog`, this view includes
+/// jobs, and shows a container as running before it is ready. Those are the containers whose logs users need most.
 struct LocalContainers {
   private var assigned: [TaskID: ClusterTask] = [:]
   /// The tasks that have a container, by container id.
@@ -49,7 +48,7 @@ struct LocalContainers {
     return catalog
   }
 
-  /// Returns the task in the given state, reduced to the fields that the catalog may show.
+  /// Returns the task with its state set to `state`, and with only the fields that the Docker API may expose.
   private static func shown(_ task: ClusterTask, as state: TaskState) -> ClusterTask {
     var copy = CatalogRecord.shown(task)
     copy.status.state = state

@@ -11,7 +11,7 @@ import Sockets
 /// The answer is the token plus the account key's thumbprint (RFC 8555, 8.1), so the node needs no record of pending
 /// orders. The answer is useful only to the holder of the account key.
 ///
-/// The proxy also asks this server whether its node is fit to take traffic (`AddressFitness`).
+/// The proxy also asks this server whether the node is healthy enough to receive traffic (`AddressFitness`).
 package actor ChallengeResponder: NodeReconciler {
   private let namespace: @Sendable (_ containerID: String) -> String
   private let isFit: @Sendable () async -> Bool

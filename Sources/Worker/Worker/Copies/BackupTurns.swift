@@ -1,16 +1,16 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Lets only one backup at a time use the point-in-time copy that the node keeps for each volume.
+/// The node keeps one reusable point-in-time copy of each volume. This type lets one backup at a time use that copy.
 struct BackupTurns: Sendable {
-  /// How long a backup waits for the kept copy before it makes its own. An upload to a slow destination may hold that
-  /// copy for hours.
+  /// How long a backup waits for the shared copy before it makes a separate copy. Another backup that uploads to a slow
+  /// destination may occupy the shared copy for hours.
   private static let longestWait = Duration.seconds(10)
   private static let pollInterval = Duration.milliseconds(100)
 
   private let taken = NIOLockedValueBox<Set<String>>([])
 
-  /// - Parameter body: receives a map from each data id to the id under which that data's copy must be made.
+  /// Calls `body` with a copy id for each data id: the data id itself, or a random id if the shared copy stays busy.
   func withCopyIDs<Value>(
     for ids: Set<String>, _ body: ([String: String]) async throws -> Value
   ) async throws -> Value {

@@ -5,7 +5,7 @@ package struct CopiedData: Hashable, Sendable {
   package var dataID: String
   /// The name to use in messages.
   package var name: String
-  /// The user's directory or file; nil for a volume in Warren's own directory.
+  /// The host path of the directory or file; nil for a volume that is stored in Warren's data directory.
   package var hostPath: String?
 }
 

@@ -5,8 +5,8 @@ import NIOConcurrencyHelpers
 import VolumeStorage
 
 extension DataCopier: NodeReconciler {
-  /// Periodically removes the idle copies that no backup plan keeps. Under disk pressure, also removes the kept copies.
-  /// Copies that are pinned for standbys stay.
+  /// Periodically removes unused point-in-time copies. Copies that a backup plan will reuse are removed only when the
+  /// disk is nearly full. Copies that are pinned for standbys are never removed.
   package func run() async {
     while (try? await ContinuousClock().tick(every: TrashPolicy.interval)) != nil {
       await removeIdle { id in
@@ -23,8 +23,8 @@ extension DataCopier: NodeReconciler {
     return []
   }
 
-  /// Records which data the container mounts. If the container would write to data that is being copied under a freeze,
-  /// this waits until the freeze ends.
+  /// Records which data the container mounts. If the writers of that data are frozen for a copy, and the container
+  /// would write to the data too, waits until the freeze ends.
   package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
     let created = try await create(request.inputs)
     guard let user = await user(request.container.task, volumes: request.inputs.volumes) else { return created }

@@ -3,8 +3,8 @@ import NIOConcurrencyHelpers
 package import VolumeStorage
 
 extension DataCopier: ReplicaSource {
-  /// How long replication waits for a backup to release the kept copy, before it makes a second copy. A backup may read
-  /// the kept copy for hours.
+  /// How long replication waits for a backup to finish with a volume's reusable copy, before it makes a second copy. A
+  /// backup may take hours.
   private static let backupWait = Duration.seconds(10)
 
   package func withStandbyCopy(

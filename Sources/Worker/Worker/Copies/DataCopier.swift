@@ -6,7 +6,7 @@ package import VolumeStorage
 
 /// Makes point-in-time copies of the node's data while its services run. See docs/design/copies.md.
 ///
-/// It is also a reconciler, which is how it learns which containers write to which data and must be frozen.
+/// As a `NodeReconciler` it sees each container's mounts, so it knows which containers to freeze for a copy.
 package struct DataCopier: DataCopying {
   static let pollInterval = Duration.milliseconds(50)
   private static let exportFreeze = Duration.seconds(5)
@@ -67,8 +67,8 @@ package struct DataCopier: DataCopying {
     } catch let error as WarrenError where !isCopied { throw Self.addingRemedies(to: error) }
   }
 
-  /// Makes a copy, and compares it with the data before calling `body`. A copy that differs is corrected and compared
-  /// once more.
+  /// Makes a copy, verifies it against the original, and calls `body`. If the copy differs, it is updated and verified
+  /// a second time.
   private func withComparedCopy<Value: Sendable>(
     of originals: [String: OriginalData], maxFreeze: Duration, since: Timestamp?,
     _ body: (DataCopy) async throws -> Value
@@ -90,11 +90,11 @@ package struct DataCopier: DataCopying {
     throw WarrenError(.failedPrecondition, "the copy keeps differing from the data in \(names); check the node's disk")
   }
 
-  /// Removes the idle copies. That is safe, because they only speed up the next backup.
+  /// Removes all copies that are not in use. This is safe, because they exist only to speed up the next backup.
   func removeIdleCopies() async { try? await store.removeIdle { _ in false } }
 
-  /// Makes the copies, freezing their writers for the last pass if needed, and passes them to `body`.
-  /// - Parameter originals: the data to copy, by the id under which each copy is kept.
+  /// Makes the copies and passes them to `body`. If needed, freezes the writing containers for the last copying pass.
+  /// - Parameter originals: the data to copy, keyed by the id under which each copy is stored.
   func withCopy<Value: Sendable>(
     of originals: [String: OriginalData], maxFreeze: Duration, isOfStandby: Bool = false,
     _ body: (DataCopy) async throws -> Value
@@ -149,7 +149,7 @@ package struct DataCopier: DataCopying {
       }
     }
     if originals.isEmpty { return }
-    // Clones stay on the disk and grow, so they must leave as much free space as a standby's copies do.
+    // Clones stay on the disk and grow. So pass `isOfStandby`, which requires as much free space as for a standby.
     try await withCopy(of: originals, maxFreeze: maxFreeze, isOfStandby: true) { copy in
       for clone in clones {
         guard let path = copy.paths[clone.target.dataID] else { continue }

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// Several volumes and paths as they were at one moment.
+/// A consistent point-in-time copy of several volumes and paths.
 package struct DataCopy: Sendable {
   /// The path of each copy, by data id: a directory or file named `data`. It must not be modified.
   package var paths: [String: String]

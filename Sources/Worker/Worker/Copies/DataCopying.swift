@@ -1,14 +1,13 @@
 package import ClusterModel
 
-/// Gives backups the data of this node in a form that can be read while its services run.
+/// Lets backups read this node's data while the services that use the data keep running.
 ///
 /// A path that a method passes to `body` is valid only until `body` returns.
 package protocol DataCopying: Sendable {
-  /// Copies all of `group` as of one point in time. The containers that write to this data are frozen for the last
-  /// pass.
-  /// - Parameter comparingSince: files copied since this time are verified against the data; nil verifies all.
-  /// - Throws: `dataLoss` when data is missing, `resourceExhausted` without room for the copy, and `deadlineExceeded`
-  ///   when `maxFreeze` is not enough.
+  /// Copies all of `group` as of one point in time. Containers that write to the data are frozen for the last pass.
+  /// - Parameter comparingSince: files copied since this time are verified against the original; nil verifies all.
+  /// - Throws: `dataLoss` if data is missing, `resourceExhausted` if the copy does not fit on the disk, and
+  ///   `deadlineExceeded` if the containers would have to stay frozen for longer than `maxFreeze`.
   func withCopy<Value: Sendable>(
     of group: [CopiedData], maxFreeze: Duration, comparingSince: Timestamp?,
     _ body: @Sendable (DataCopy) async throws -> Value
@@ -28,6 +27,6 @@ package protocol DataCopying: Sendable {
     of data: CopiedData, _ body: @Sendable (_ path: String) async throws -> Value
   ) async throws -> Value
 
-  /// Sets the data whose copies are kept after use, so that the next backup has to copy only the changes.
+  /// Sets which volumes and paths keep their copy after a backup, so that the next backup copies only the changes.
   func keepCopies(of dataIDs: Set<String>) async
 }

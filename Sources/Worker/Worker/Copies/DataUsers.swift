@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Tracks which containers mount which paths. A watch on a set of paths detects new containers that write to those
-/// paths, or blocks such containers during a freeze.
+/// Tracks which containers mount which paths. A caller can watch a set of paths, either to detect new containers that
+/// write to those paths, or to hold such containers back while the existing writers are frozen.
 struct DataUsers {
   struct User {
     var service: String
@@ -9,7 +9,7 @@ struct DataUsers {
     /// The paths that the container mounts writable and read-only, with symbolic links resolved.
     var written: [String] = []
     var read: [String] = []
-    /// The written paths that pass through a symbolic link, each with its resolved path.
+    /// Maps each writable path that contains a symbolic link to its resolved path.
     var links: [String: String] = [:]
     /// The writable mounts of host paths and of whole volumes.
     var binds: [Mount] = []
@@ -27,7 +27,7 @@ struct DataUsers {
   private var watches: [Int: Watch] = [:]
   private var lastWatch = 0
 
-  /// - Returns: false when the container has to wait, because it would write to data that is frozen.
+  /// Registers a container. Returns false instead if the container must wait, because it would write to frozen data.
   mutating func add(_ user: User, as id: String) -> Bool {
     let affected = watches.filter { user.writes(toAnyOf: $0.value.paths) }
     if affected.values.contains(where: \.blocksWriters) { return false }
@@ -40,13 +40,13 @@ struct DataUsers {
 
   func writers(of paths: [String]) -> Set<String> { Set(users.filter { $0.value.writes(toAnyOf: paths) }.keys) }
 
-  /// Whether a container writes at or below one of the paths. A container that mounts a parent directory, such as a
-  /// monitor of `/`, does not count, because a move does not stop it.
+  /// Whether a container has a writable mount at or below one of the paths. A mount of a parent directory does not
+  /// count (a monitoring agent may mount `/`), because moving the data does not stop such a container.
   func hasWriter(within paths: [String]) -> Bool {
     users.values.flatMap(\.written).contains { written in paths.contains { written.isWithin($0) } }
   }
 
-  /// Finds a writable mount whose source is below `given`, but resolves through a symbolic link to a place outside it.
+  /// Returns a writable mount source that appears to be below `given`, but that a symbolic link leads out of `given`.
   /// - Parameter real: the path `given`, with its links resolved.
   func escapingMount(below given: String, real: String) -> String? {
     users.values.flatMap(\.links).filter { $0.key.isWithin(given) && !$0.value.isWithin(real) }.map(\.key).min()

@@ -1,7 +1,7 @@
 import ClusterModel
 import Containerd
 
-/// A user's command that writes a database to its standard output.
+/// A user-supplied command that writes a database dump to its standard output.
 struct DumpCommand: Sendable {
   private static let notFound: Int32 = 127
   private static let keptErrorBytes = 300
@@ -31,7 +31,7 @@ struct DumpCommand: Sendable {
       try Task.checkCancellation()
       if code == 0 {
         if hasWritten { return }
-        // Empty output is an error: with `pg_dump --file`, for example, the dump would be missing from the backup.
+        // Treat empty output as an error. `pg_dump --file`, for example, succeeds but leaves nothing to back up.
         reason = "its command printed nothing; make it write the dump to its standard output"
         break
       }

@@ -6,8 +6,8 @@ package protocol ReplicaSource: Sendable {
   /// - Throws: `dataLoss` when the data is missing.
   func locate(_ data: CopiedData) async throws -> OriginalData
 
-  /// Like `DataCopying.withCopy`, but if a backup is using the kept copy, waits only briefly and then makes a second
-  /// copy.
+  /// Like `DataCopying.withCopy`, but does not wait long for a backup that is using a volume's reusable copy. After a
+  /// short wait it makes a second copy.
   func withStandbyCopy(
     of originals: [String: OriginalData], maxFreeze: Duration, _ body: @Sendable (DataCopy) async throws -> Void
   ) async throws
@@ -16,6 +16,6 @@ package protocol ReplicaSource: Sendable {
   /// - Throws: `conflict` when a writing container was created before `body` returned.
   func withoutWriters(of group: [CopiedData], _ body: @Sendable () async throws -> Void) async throws
 
-  /// Sets the data whose copies are kept for standbys.
+  /// Sets which volumes and paths keep their point-in-time copy between transfers to a standby.
   func keepStandbyCopies(of dataIDs: Set<String>)
 }

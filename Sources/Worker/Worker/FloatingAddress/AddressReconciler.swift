@@ -2,7 +2,7 @@ package import ClusterModel
 package import HostNetwork
 package import Logging
 
-/// Runs keepalived while the node has a plan for the floating address and a serving ingress proxy.
+/// Runs keepalived while the node is configured for the floating IP address and its ingress proxy is serving.
 package actor AddressReconciler: NodeReconciler {
   private static let interval = Duration.seconds(1)
 
@@ -21,8 +21,8 @@ package actor AddressReconciler: NodeReconciler {
   private var isPlanKnown = false
   /// The proxy containers that are serving; two during an update. Nil until the running containers are known.
   private var proxies: Set<String>?
-  /// The configuration that keepalived has loaded. Nil for an adopted process, because the previous daemon may have
-  /// died between writing the file and the reload.
+  /// The configuration that keepalived has loaded. Nil if a previous daemon started keepalived, because that daemon may
+  /// have died after writing the configuration file but before reloading keepalived.
   private var loaded: VRRPInstance?
   private var failure: String?
   private var reported: AddressStatus?
@@ -55,7 +55,7 @@ package actor AddressReconciler: NodeReconciler {
     for await _ in wakeUps.stream {
       repeat {
         await reconcile()
-        // The pause also spaces out reloads, which a keepalived that is still starting would miss.
+        // This pause also gives a newly started keepalived time to come up. Until then it would miss a reload.
         do { try await clock.sleep(for: Self.interval) } catch { return }
       } while plan != nil || failure != nil
     }
@@ -123,7 +123,7 @@ package actor AddressReconciler: NodeReconciler {
     return probe
   }
 
-  /// Runs one pass. Passes are serialized, and cancellation does not interrupt one.
+  /// Brings keepalived in line with the plan. Calls run one at a time, and run to completion even if cancelled.
   func reconcile() async {
     let pass = Task { [previous = lastPass] in
       await previous?.value
@@ -154,8 +154,8 @@ package actor AddressReconciler: NodeReconciler {
     loaded = wanted
   }
 
-  /// Checks by ARP whether another machine also answers for the address, if this node is unfit or cut off. VRRP cannot
-  /// resolve such a split brain, because the two holders do not hear each other.
+  /// If this node is unhealthy or partitioned, checks by ARP whether another machine also holds the address. VRRP
+  /// cannot resolve such a split brain, because neither holder receives the other's advertisements.
   private func lookForRival() async {
     guard let ip = plan?.ip, proxies != [], fitness.yieldsToOtherHolder, hasYielded || host.heldAddress == ip,
       let lan = host.interfaces.reaching(ip)

@@ -25,8 +25,8 @@ package actor IngressReconciler: NodeReconciler {
   }
 
   package func take(_ state: Assignment) async {
-    // After the journal was lost, the first state is empty and not marked complete. Leave a running proxy's
-    // configuration unchanged in that case.
+    // If the journal was lost, `state` is empty and incomplete at startup. Do not let that erase the configuration of a
+    // running proxy.
     guard state.isComplete || !state.ingress.isEmpty else { return }
     state.apply(\.ingress, to: &records) { $0 }
     if !refresh() { failures.send() }
@@ -39,7 +39,7 @@ package actor IngressReconciler: NodeReconciler {
     if !refresh() { failures.send() }
   }
 
-  /// Retries failed writes.
+  /// Retries failed writes of the proxy's configuration. Runs until cancelled.
   package func run() async {
     for await _ in failures.stream {
       var backoff = ExponentialBackoff(.milliseconds(100)...(.seconds(10)))
@@ -49,7 +49,7 @@ package actor IngressReconciler: NodeReconciler {
     await serving?.value
   }
 
-  /// Reports running proxies as broken if their directory was deleted, because they would get no more updates.
+  /// Returns the running proxies as broken if their `ProxyDirectory` was deleted, since updates could not reach them.
   package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
     directory.exists ? [] : Set(running.map(\.container).filter(\.task.isIngressProxy).map(\.id))
   }

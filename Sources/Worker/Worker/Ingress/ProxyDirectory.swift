@@ -4,7 +4,7 @@ import Listeners
 
 /// The files that are mounted into the ingress proxy. They include private keys, so they must be in memory, under /run.
 struct ProxyDirectory {
-  /// The outer directory. Only root may enter it, which protects the files on the node.
+  /// The outer directory. Only root may enter it, so other users of the host cannot read the files.
   let root: String
 
   /// The directory that the container mounts. Any user in the container may read it.
@@ -20,7 +20,7 @@ struct ProxyDirectory {
       try files.createDirectory(atPath: directory, withIntermediateDirectories: true)
       try files.setAttributes([.posixPermissions: mode], ofItemAtPath: directory)
     }
-    // Write the draft outside the directory that Traefik watches.
+    // Write the temporary file outside the directory that Traefik watches.
     let draft = "\(root)/draft"
     try configuration.write(to: URL(filePath: draft))
     guard chmod(draft, 0o644) == 0, rename(draft, path) == 0 else {
@@ -28,7 +28,7 @@ struct ProxyDirectory {
     }
   }
 
-  /// Opens the socket of the Docker API. While no daemon serves it, Traefik keeps its routes and tries again.
+  /// Listens on the proxy's Docker API socket. While Warren is down, Traefik keeps its routes and retries.
   func listen() throws -> CInt {
     let listener = try UnixListener(path: "\(mounted)/docker.sock", group: "root")
     chmod(listener.path, 0o666)

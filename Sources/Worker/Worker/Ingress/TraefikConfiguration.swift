@@ -1,10 +1,11 @@
 import ClusterModel
 import Foundation
 
-/// Traefik's dynamic configuration, as a pure function of the node's ingress records. It has two parts: a file with the
-/// certificates and the routes from `https`, and a Docker API catalog of the services that have labels.
+/// Traefik's dynamic configuration, as a pure function of the node's ingress records. It has two parts. A file holds
+/// the certificates and the routes of the services' `https` settings. The Docker API serves the services' Traefik
+/// labels.
 ///
-/// Users' labels stay out of the file, because one bad value makes Traefik reject the whole file.
+/// The labels are kept out of the file, because one invalid label would make Traefik reject the whole file.
 struct TraefikConfiguration {
   private typealias Section = [String: [String: Any]]
 
@@ -41,13 +42,13 @@ struct TraefikConfiguration {
     for route in routes { add(route, to: &routers, &services) }
     let middlewares: [String: Section] = [
       "warren-redirect": ["redirectScheme": ["scheme": "https", "permanent": true]],
-      // Traefik retries only requests that reached no task. Five attempts take longer than the mesh needs to detect a
-      // dead node, even if each one is a dial that times out.
+      // Traefik retries only requests that reached no task. Five attempts last long enough for the WireGuard mesh to
+      // detect a dead node, even if every attempt is a connection timeout.
       Self.retry: ["retry": ["attempts": 5, "initialInterval": "100ms"]],
       "warren-await-daemon": ["retry": ["attempts": 30, "initialInterval": "1s"]],
     ]
-    // Drop idle connections after 1 s. Servers close them after 2 s or more, and a request sent at that moment would
-    // fail.
+    // Close idle connections after 1 s, before the backend does (after 2 s or more). A request would fail if it were
+    // sent just as the backend closed the connection.
     let pool: [String: Any] = [
       "maxIdleConnsPerHost": 100, "forwardingTimeouts": ["dialTimeout": "2s", "idleConnTimeout": "1s"],
     ]
@@ -65,7 +66,7 @@ struct TraefikConfiguration {
   }
 
   private static var ownRouters: Section {
-    // A CDN may forward the challenge over HTTPS, so there is a second router without the `web` entry point.
+    // A CDN may forward an ACME challenge over HTTPS, so a second router is not restricted to the `web` entry point.
     let challenge: [String: Any] = ["rule": challengeRule, "priority": ownPriority, "service": "warren-challenge"]
     return [
       "warren-challenge": challenge.merging(["entryPoints": ["web"]]) { $1 }, "warren-secure-challenge": challenge,
@@ -76,9 +77,9 @@ struct TraefikConfiguration {
     ]
   }
 
-  /// Makes the health URL tell external load balancers whether the daemon considers the node fit for traffic. Traefik
-  /// polls the daemon for that answer, and retries while the daemon restarts. The node's own health checks are not
-  /// affected.
+  /// Adds routers so that the health URL tells external load balancers whether the node should receive traffic. Traefik
+  /// polls the Warren daemon for the answer, and retries while the daemon restarts. Health checks that Warren itself
+  /// sends to this URL are not affected.
   private static func addFitness(to routers: inout Section, _ services: inout Section) {
     let isLocal = "ClientIP(`127.0.0.0/8`) || ClientIP(`::1`)"
     let isOwn = "\(isLocal) || Host(`localhost`) || Header(`User-Agent`, `warren-health`)"
@@ -90,9 +91,9 @@ struct TraefikConfiguration {
       "entryPoints": ["web"], "rule": "Path(`\(IngressProxy.fitnessPath)`) && (\(isLocal))", "priority": ownPriority,
       "middlewares": ["warren-await-daemon"], "service": "warren-challenge",
     ]
-    // Traefik does not retry a sent request, so a poll fails if the daemon exits during it. The proxy is listed under
-    // two addresses, so that the node counts as unfit only if two polls fail. The polls run in sequence, so each gets
-    // half of the time limit.
+    // A poll fails if the daemon exits while answering, because Traefik does not retry a request that was sent. So the
+    // proxy polls itself at two loopback addresses, and the node is unhealthy only if both polls fail. The polls run in
+    // sequence, so each gets half of the time limit.
     let servers = ["http://127.0.0.1:80", "http://127.0.0.2:80"]
     let timeout = "\(AddressFitness.lifetime / .seconds(servers.count))s"
     let check = ["path": IngressProxy.fitnessPath, "interval": "2s", "timeout": timeout]
@@ -107,7 +108,7 @@ struct TraefikConfiguration {
       routers[name] = router
       services[name] = service(for: entry, of: route)
       guard route.isBehindProxy, let rule = router["rule"] else { continue }
-      // This name cannot collide with another router's, because no host name produces two underscores before a suffix.
+      // The suffix has two underscores, so the name cannot collide with a router name derived from a host name.
       routers["\(name)__forwarded"] = router.merging([
         "entryPoints": ["web"], "rule": "\(rule) && \(Self.forwardedRule)",
       ]) { $1 }
@@ -129,8 +130,8 @@ struct TraefikConfiguration {
   }
 
   var catalog: Catalog {
-    // This router uses a middleware from the file, so the proxy becomes healthy only after it has read both the
-    // configuration file and the catalog.
+    // Like all labelled routers, the health router gets its retry middleware from the configuration file. So the proxy
+    // becomes healthy only after it has read both that file and this catalog.
     var health = IngressRoute(
       id: "warren-health", name: "warren-health", virtualIP: IPv4Address(bytes: [127, 0, 0, 1]))
     health.labels = [
@@ -163,8 +164,8 @@ struct TraefikConfiguration {
     return .service(service)
   }
 
-  /// Returns the router for a host. Its rule excludes the requests that match a router from the service's Traefik
-  /// labels. Otherwise a password-protected path would be exposed whenever Traefik drops that path's router.
+  /// Returns the router for a host. Its rule excludes requests that match a router in the service's Traefik labels.
+  /// Otherwise, if Traefik dropped a router that requires a password, this router would expose the protected path.
   private static func router(for entry: HTTPSName, of route: IngressRoute, service: String) -> [String: Any] {
     let labelled = ruleKeys(of: route).filter {
       route.labels["\($0.dropLast("rule".count))entrypoints"]?.contains("websecure") == true

@@ -11,7 +11,7 @@ extension Journal {
     }
   }
 
-  /// Returns the highest `Cluster.founder` that the worker has seen, which identifies the newest group of managers.
+  /// Returns the highest `Cluster.founder` that the worker has seen. That value identifies the newest Raft group.
   package func founder() async throws -> UInt64 {
     try await database.read { database in
       try Int64.fetchOne(database, sql: "SELECT number FROM founder").map { UInt64(bitPattern: $0) } ?? 0

@@ -11,13 +11,12 @@ extension Journal {
   struct Rows<Record: Identifiable & Equatable & Sendable>: Sendable where Record.ID: Sendable {
     struct Contents {
       var records: [Record] = []
-      /// Sealed rows that cannot be opened, because they or their key are damaged.
+      /// The encrypted rows that cannot be decrypted, because the row or the key is damaged.
       var unreadable: [Record.ID] = []
     }
 
     /// Reads all rows. An unreadable row is skipped; a manager sends it again.
     let read: @Sendable () async throws -> Contents
-    /// Stores the changes in one transaction.
     let write: @Sendable (Changes<Record>) async throws -> Void
   }
 

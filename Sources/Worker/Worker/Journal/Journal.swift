@@ -12,8 +12,8 @@ import WarrenProto
 package final class Journal: Sendable {
   let database: DatabaseQueue
   private let reserve: DatabaseReserve
-  /// The file with the key that seals the journal's secrets. It is separate from the node's sealing keys, which change
-  /// with the node's role.
+  /// The file with the key that encrypts the journal's secrets. The node's other sealing keys are not used, because
+  /// they change with the node's role.
   let keyFile: PrivateFile
 
   /// Opens the journal, and creates it if it is missing.
@@ -58,11 +58,11 @@ package final class Journal: Sendable {
     try await database.writeWithoutTransaction { [reserve] in try reserve.renew($0) }
   }
 
-  /// Removes old rows from the write-ahead log. On a full disk they stay there until they are overwritten.
+  /// Removes old rows from the write-ahead log. If the disk is full, the rows stay until later writes overwrite them.
   func emptyWriteAheadLog() async {
     try? await database.writeWithoutTransaction { [reserve] in
       try $0.checkpoint(reserve.emptyingCheckpoint)
-      // Renew the reserve now: truncating the log released it, and the disk may fill before the next periodic renewal.
+      // Truncating the log freed the reserved space. Reserve it again now, before something else can fill the disk.
       try reserve.renew($0)
     }
   }
@@ -92,7 +92,7 @@ package final class Journal: Sendable {
   private struct Progress: Codable {
     var attempt: Int
     var hasStarted: Bool
-    /// Missing in rows of earlier versions, which recorded only `hasStarted`.
+    /// Nil in rows written by earlier versions of Warren, which recorded only `hasStarted`.
     var startedIn: BootID?
     var restarts: RestartDecider
     var next: TaskMachine.Next?
@@ -112,7 +112,7 @@ package final class Journal: Sendable {
       try database.execute(
         sql: "INSERT OR REPLACE INTO task (id, body, progress) VALUES (?, ?, ?)", arguments: [id, body, progress])
     }
-    // Empty the write-ahead log, which may still hold the row as it was before its credentials were sealed.
+    // The write-ahead log may still hold an older version of this row, with unencrypted volume credentials.
     if !task.sealedVolumes.isEmpty { await emptyWriteAheadLog() }
   }
 

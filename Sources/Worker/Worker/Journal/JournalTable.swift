@@ -57,7 +57,7 @@ actor JournalTable<Record: Identifiable & Equatable & Sendable> where Record.ID:
 
   private func unsaved() async throws -> Changes<Record> {
     guard isComplete else { return Changes(updated: Array(updated.values), removed: Array(removed)) }
-    // Write only the differences: each session begins with the complete state, and an idle node must write nothing.
+    // Write only what changed. Each new session resends the complete state, and an idle node must not write to disk.
     let contents = try await rows.read()
     let stored = Dictionary(contents.records.map { ($0.id, $0) }) { $1 }
     return Changes(

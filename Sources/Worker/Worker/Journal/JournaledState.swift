@@ -28,8 +28,8 @@ struct JournaledState: Sendable {
     standbys = JournalTable("standbys", journal.standbyPlans, logger: logger)
   }
 
-  /// Returns the journal's contents. They are not marked complete: the journal may have been lost, so a missing record
-  /// proves nothing.
+  /// Returns the journal's contents as an assignment with `isComplete` false. The journal may have been lost, so a
+  /// missing record does not mean that the record was deleted.
   func load() async throws -> Assignment {
     var state = Assignment()
     let secrets = try await journal.secrets.read()
@@ -45,8 +45,8 @@ struct JournaledState: Sendable {
     return state
   }
 
-  /// Writes the assignment, and leaves a failed write to `retryWrites`. A full disk must not block assignments, since
-  /// removing a task may be what frees space.
+  /// Writes the assignment. If that fails, `retryWrites` tries again later. A full disk must not block assignments,
+  /// because an assignment that removes a task may free space.
   func save(_ assignment: Assignment) async {
     if await !write(assignment) { failures.send() }
   }

@@ -1,8 +1,8 @@
-/// The desired state of a network namespace's fence. The cases are ordered strictest first, and the strictest of
-/// several goals applies.
+/// The desired state of a network namespace's fence, the firewall rule that drops traffic when a lease expires. The
+/// cases are ordered from strictest to most permissive. If a namespace has several goals, the strictest applies.
 enum FenceGoal: Comparable, Sendable {
   case closed
-  /// No grantor has answered yet. An existing fence is left alone, and closes when its timer expires.
+  /// No lease has been granted yet. An existing fence is left alone, and closes when its timer expires.
   case unchanged
   /// Open for one lease duration, counted from this time.
   case open(from: Duration)

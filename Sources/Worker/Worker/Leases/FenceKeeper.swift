@@ -11,17 +11,17 @@ import Orchestration
 package actor FenceKeeper {
   package typealias Write = @Sendable (FenceRules, _ namespace: String) async throws -> Void
 
-  /// One namespace's fence. It is a class so that a write in progress updates only this object, and never the fence of
-  /// a new namespace with the same name.
+  /// One namespace's fence. It is a class, so a write that finishes after the namespace was recreated updates the old
+  /// object, and not the fence of the new namespace.
   private final class Fence {
-    /// The ids of the kernel timers. Each is keyed by a time that was read just before the timer was started.
+    /// The ids of the kernel timers, keyed by the time just before each timer was started.
     var timers: [Duration: UInt32] = [:]
     var written: FenceRules?
     var failures = 0
     var lastError = ""
   }
 
-  /// A directory with an entry for each namespace that may have a fence, so that the next daemon can remove the fence.
+  /// A marker on disk for each namespace that may have a fence, so that a restarted daemon can find and remove fences.
   private let markers: DirectoryEntries
   private let write: Write
   private let logger: Logger
@@ -37,15 +37,15 @@ package actor FenceKeeper {
   func isArmed(_ namespace: String) -> Bool { fences[namespace]?.written != nil }
   func isOpen(_ namespace: String) -> Bool { isArmed(namespace) && fences[namespace]?.written != .close }
 
-  /// Returns why the namespace's rules cannot be written, but only after three failures. One failure is normal while a
-  /// container is removed.
+  /// Returns the last error from writing the namespace's rules, or nil until three writes have failed. A single failure
+  /// is normal while a container is being removed.
   func failure(of namespace: String) -> String? { fences[namespace].flatMap { $0.failures > 2 ? $0.lastError : nil } }
 
   /// Forgets the fence's state after the namespace was recreated without rules.
   func reset(_ namespace: String) { fences[namespace]? = Fence() }
 
-  /// Starts a new kernel timer in each namespace. Call this before requesting the leases, so that no timer outlasts the
-  /// lease that is then granted.
+  /// Starts a new kernel timer in each namespace. Call this before requesting the leases: a timer that starts before
+  /// the request cannot expire later than the lease.
   func startTimers(in namespaces: [String], now: Duration) async {
     await withDiscardingTaskGroup { group in
       for namespace in namespaces { group.addTask { await self.startTimer(in: namespace, now: now) } }
@@ -64,7 +64,7 @@ package actor FenceKeeper {
 
   private func startTimer(in namespace: String, now: Duration) async {
     let fence = fence(of: namespace)
-    // Use a random id, so as not to restart a timer that the previous daemon's rules still refer to.
+    // Use a random id. Reusing an id could restart a timer that the previous daemon's rules still depend on.
     let timer = UInt32.random(in: 1..<UInt32.max)
     fence.timers = fence.timers.filter { $0.key + LeaseTerms.duration > now }
     if await apply(.startTimer(timer, LeaseTerms.duration), to: fence, in: namespace) { fence.timers[now] = timer }

@@ -5,23 +5,23 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Renews the leases of the standby groups whose primary is this node, and lets containers use their data only as the
-/// leases allow. See docs/design/failover.md.
+/// Renews this node's leases on the data for which it is the primary, and lets containers use that data only as the
+/// leases allow. A "fence" drops a container's traffic when a kernel timer expires. See docs/design/failover.md.
 ///
-/// - Each round asks the leader and the standby's node. One grant is enough.
-/// - A round first starts a kernel timer, and then requests the lease. The fence switches to that timer only after a
-///   grant. A delay at any step therefore cannot extend a lease.
+/// - Each renewal round asks both the leader and the standby node. A grant from either is enough.
+/// - A round first starts a kernel timer, and then requests the lease. The fence switches to the new timer only after a
+///   grant. So a delay at any step cannot extend a lease.
 /// - `prepare` delays a container until `LeaseTable` allows it to start, and until its fence, if any, is open.
 /// - When a task's fence has to close, its container is also stopped.
-/// - A task whose plan has disappeared stays under these rules until the leader confirms that its data is current.
+/// - If a standby plan disappears, these rules still apply until the leader confirms that the task's data is current.
 package actor LeaseReconciler: NodeReconciler {
   package typealias AskLeader = @Sendable ([LeaseRequest]) async throws -> [LeaseAnswer]
   package typealias AskPeer = @Sendable ([UInt8], NodeID, StandbyPlan) async throws -> [UInt8]
 
   private struct Container {
     var value: TaskContainer
-    /// The network namespaces to fence. Empty for a container on the host's network. An adopted container may have
-    /// several, if the namespace that it joined is unknown.
+    /// The network namespaces to fence; empty on the host network. If a container found at startup shares the network
+    /// of another service, its exact namespace is unknown, so all of that service's namespaces are listed.
     var namespaces: [String]
   }
 
@@ -38,7 +38,7 @@ package actor LeaseReconciler: NodeReconciler {
   private let wakeups = ChangeSignal()
   private var table: LeaseTable
   private var file: LeasedDataFile
-  /// All containers. Those that need no lease are included, because their data may get a standby while they run.
+  /// All containers, even those that need no lease yet: their data may get a standby while they run.
   private var containers: [String: Container] = [:]
   private var stopped: Set<String> = []
   private var isRestored = false
@@ -83,7 +83,7 @@ package actor LeaseReconciler: NodeReconciler {
   ) async throws -> CreatedContainer {
     try await admit(request)
     let created = try await create(request.inputs)
-    // The namespace exists now and the process has not started, so this is the moment to set up the fence.
+    // Set up the fence now: the network namespace exists, but the container's process has not started yet.
     await add(request.container, in: request.inputs.networkOwner ?? request.container)
     try await admit(request)
     return created
@@ -99,8 +99,8 @@ package actor LeaseReconciler: NodeReconciler {
     table.keep(tasks)
   }
 
-  /// Whether the plan's writers are fenced, so that a copy made under it may be promoted by an automatic failover.
-  /// Waits a few seconds for the first grant.
+  /// Whether all containers that write to the plan's data are fenced. Only then may an automatic failover promote a
+  /// copy of the data. Waits a few seconds for the first lease to be granted.
   package func isFenced(_ plan: StandbyPlan) async -> Bool {
     guard plan.policy.failover == .auto, !plan.isTemporary else { return false }
     for _ in 0..<25 {
@@ -170,7 +170,7 @@ package actor LeaseReconciler: NodeReconciler {
 // Renewal.
 extension LeaseReconciler {
   package func run() async {
-    // Start with the containers in the journal, so that fences do not close while containerd is slow to list them.
+    // Take the containers from the journal at first. If containerd is slow to list them, their fences would expire.
     if !table.leases.isEmpty, let records = try? await journal.load(), !isRestored {
       let boot = BootID.current()
       let started = records.filter { $0.startedIn == boot && !$0.status.state.isTerminal }
@@ -227,7 +227,6 @@ extension LeaseReconciler {
     }
   }
 
-  /// The goal of each namespace that needs a fence.
   private var goals: [String: FenceGoal] {
     var goals: [String: FenceGoal] = [:]
     for container in containers.values {

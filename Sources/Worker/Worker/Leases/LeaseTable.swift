@@ -64,14 +64,14 @@ struct LeaseTable {
     for (id, lease) in leases where lease.covers(task) { leases[id]?.holder.adoptWriter() }
   }
 
-  /// Forgets the leased data of tasks that are neither assigned nor in `present`.
+  /// Removes the `LeasedData` entries of tasks that are neither assigned to this node nor in `present`.
   mutating func keep(_ present: Set<TaskID>) {
     leased = leased.filter { present.contains(TaskID($0.task)) || tasks[TaskID($0.task)] != nil }
     superseded.formIntersection(leased)
   }
 
-  /// Returns a request for each task whose leased data no longer has a plan. Only the leader can say whether that data
-  /// is still current.
+  /// Returns a release request for each task whose data once needed a lease, but no longer has a standby plan. Only the
+  /// leader knows whether that data is still current, or has failed over.
   func releaseRequests(running: Set<TaskID>) -> [LeaseRequest] {
     leased.filter { !isCovered($0) && (running.contains(TaskID($0.task)) || tasks[TaskID($0.task)] != nil) }
       .map { .release(task: TaskID($0.task), dataID: $0.dataID) }
@@ -127,6 +127,6 @@ struct LeaseTable {
 }
 
 extension ClusterTask {
-  /// All of the task's volumes and paths. Read-only ones count too, because a reader could serve superseded data.
+  /// All of the task's volumes and paths. Read-only mounts count too: after a failover they would serve stale data.
   fileprivate var dataBindings: [VolumeBinding] { volumes + paths }
 }

@@ -1,12 +1,12 @@
 import ClusterModel
 
-/// Records that a task uses data that has, or once had, a standby. The record outlives the standby plan, so that an old
-/// writer cannot start just because its plan is gone.
+/// Records that a task uses data that has, or once had, a standby. The record remains after the standby plan is
+/// removed. Otherwise the removal would let the task start on data that may have failed over.
 struct LeasedData: Hashable, Sendable, Codable {
   var task: String
   var dataID: String
-  /// The host path, if the data is a stack's relative path; otherwise empty. It is recorded because such a path may lie
-  /// inside another path that has a standby.
+  /// The host path, if the data is a relative path of a stack, such as `./data`; otherwise empty. Such a path may lie
+  /// inside another path that has a standby, and then needs that path's lease.
   var path: String
 
   init(_ task: TaskID, _ binding: VolumeBinding) {

@@ -2,8 +2,8 @@ import ClusterSecurity
 import FoundationEssentials
 import Logging
 
-/// Stores `LeasedData` in a file of its own. If the journal is lost, tasks are recovered from their containers but
-/// plans are not, so only this file shows which tasks need a lease.
+/// Stores `LeasedData` in a file outside the journal. If the journal is lost, tasks are recovered from their
+/// containers, but standby plans are not. Only this file then shows which tasks need a lease.
 struct LeasedDataFile {
   private let file: PrivateFile
   private let logger: Logger

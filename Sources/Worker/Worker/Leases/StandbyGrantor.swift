@@ -4,14 +4,14 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Grants leases for the groups whose standby is on this node. It needs no manager.
+/// Grants leases to primary nodes whose data has its standby copy on this node. It works without a manager.
 package actor StandbyGrantor: NodeReconciler, LeaseOperations {
   private let journal: Journal
   private let stopwatch: Stopwatch
   private let newGrantor: LeaseGrantor
   private var terms: [StandbyPlan.ID: LeaseTerms] = [:]
-  /// The grant state of each group. An entry outlives its plan, because the plan may return while a grant is still
-  /// valid.
+  /// The grant state of each standby group. An entry is kept after its standby plan is removed, because the plan may be
+  /// assigned again while a granted lease is still valid.
   private var grantors: [StandbyPlan.ID: LeaseGrantor] = [:]
 
   package init(node: NodeID, journal: Journal, clock: any Clock<Duration> = .continuous) {
@@ -27,7 +27,7 @@ package actor StandbyGrantor: NodeReconciler, LeaseOperations {
   /// Answers the lease request of a peer that has authenticated with the group's key. An empty answer is a refusal.
   package func answer(_ bytes: [UInt8], inGroup group: String) -> [UInt8] {
     guard let terms = terms[group], let request = try? Warren_V1_LeaseRequest(serializedBytes: bytes) else { return [] }
-    // Assume that the requester is the primary: each epoch has one primary, and no other node uses that epoch.
+    // A request with the current epoch must come from the primary, because no other node uses that epoch.
     let answer = grantors[group, default: newGrantor].answer(
       terms.primary, epoch: request.epoch, terms: terms, now: stopwatch.elapsed)
     return (try? answer.wire.serializedBytes()) ?? []
@@ -40,8 +40,8 @@ package actor StandbyGrantor: NodeReconciler, LeaseOperations {
 }
 
 extension Journal {
-  /// Returns the group's lease terms as stored on disk, which is what the next daemon would find. A reconciler may have
-  /// newer terms, because it also receives plans that could not be written to the journal.
+  /// Returns the group's lease terms as stored on disk, which are the terms that would survive a restart. The terms in
+  /// memory may be newer, because reconcilers also receive plans that could not be written to the journal.
   func leaseTerms(ofGroup group: String) async -> LeaseTerms? {
     try? await standbyPlans.read().records.first { $0.id == group }?.group.leaseTerms
   }

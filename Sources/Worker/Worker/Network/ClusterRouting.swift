@@ -2,10 +2,10 @@ package import ClusterModel
 package import HostNetwork
 package import Logging
 
-/// Reconciles the node's part of the cluster network with its journaled view: addresses, mesh, virtual IPs and DNS.
+/// Keeps this node's addresses, WireGuard mesh, virtual IPs and DNS in line with the network records in the journal.
 ///
-/// It starts from the journal, so a reboot while no manager is reachable takes the same path as any other start. The
-/// network that it has set up keeps working while the daemon is stopped.
+/// It always starts from the journal, so a reboot needs no special handling when no manager is reachable. The network
+/// that it has set up keeps working while the daemon is stopped.
 package actor ClusterRouting {
   private struct Attachment {
     var task: TaskID
@@ -20,19 +20,17 @@ package actor ClusterRouting {
   private let logger: Logger
   private var router: ServiceRouter
   private var loss = PeerLoss()
-  /// The address blocks of dead nodes whose connections have yet to be reset.
+  /// The address blocks of dead nodes. Connections to these blocks have not been reset yet.
   private var lostBlocks: [IPv4Subnet] = []
   /// The local containers that take connections, with their addresses.
   private var serving: [String: IPv4Address] = [:]
-  /// All local containers, with their addresses.
   private var attached: [String: Attachment] = [:]
   /// The containers that have been taken out of service before their stop, but still answer requests.
   private var draining: [String: IPv4Address] = [:]
-  /// The UDP ports that local tasks publish.
   private var publishedUDPPorts: Set<UInt16> = []
-  /// The nodes of each standby plan. Tunnels to them stay open.
+  /// The nodes of each standby plan. The WireGuard tunnels to these nodes are kept open.
   private var standbyNodes: [String: [NodeID]] = [:]
-  /// Whether the node's running containers are known. No pass changes the network before that.
+  /// Whether the node's running containers are known. Until they are, `reconcile` leaves the network unchanged.
   private var isRestored = false
   private var lastPass: Task<Void, any Error>?
   private var reported: NetworkReport?
@@ -44,8 +42,7 @@ package actor ClusterRouting {
   /// Yields when `backends` has changed.
   package nonisolated var backendChanges: AsyncStream<Void> { backendSignal.stream }
 
-  /// The addresses of the serving tasks behind each virtual IP. Services with a task on the host's network are left
-  /// out.
+  /// The serving tasks' addresses, by virtual IP. Omits a service if any of its tasks uses the host network.
   package var backends: [IPv4Address: [IPv4Address]] {
     Dictionary(backendsByService.values.map { ($0.virtualIP, $0.tasks) }) { $1 }
   }
@@ -95,12 +92,12 @@ package actor ClusterRouting {
   /// Returns the facts about this machine's network that the managers need.
   func underlay() async -> Underlay {
     var underlay = Underlay(publicKey: publicKey, port: await mesh.report.port, beside: network.configuration)
-    // Survey the remote hosts only once per daemon. A later survey would miss an administrator who has logged out, and
-    // the cluster could then allocate that administrator's address.
+    // Look for remote hosts only once per daemon run. A later search would miss an administrator who has logged out
+    // since, and the cluster could then allocate that administrator's IP address for its own use.
     underlay.remoteHosts = surveyed?.remoteHosts ?? RemoteHosts.find(nameServers: network.configuration.nameServers)
     if router.peers[node] != nil, let surveyed {
-      // Routes matter only until the node has its address block. Reporting later changes would write to the Raft log
-      // for nothing.
+      // The node's routes matter only until it has an address block, and it has one now. Reporting later changes would
+      // cause needless writes to the Raft log.
       underlay.routes = surveyed.routes
     } else if router.peers[node] == nil {
       let bridge = network.configuration.bridge
@@ -114,8 +111,8 @@ package actor ClusterRouting {
     return underlay
   }
 
-  /// Sets the network up around the containers that a starting worker has found.
-  /// - Parameter writeRules: writes the node's tables for the first time.
+  /// Sets up the network at startup, including the containers that are already running.
+  /// - Parameter writeRules: writes the node's firewall tables for the first time.
   func restore(_ running: [AdoptedContainer], writeRules: @Sendable () async throws -> Void) async throws {
     let addresses = network.addresses.filter { !network.configuration.subnet.contains($0.value) }
     attached = [:]
@@ -126,14 +123,14 @@ package actor ClusterRouting {
     publishedUDPPorts.formUnion(running.flatMap(\.container.task.udpHostPorts))
     if router.range != nil {
       try await join()
-      // The kernel still has the previous daemon's rules, which may route to any known task, so announce all as in use.
+      // The previous daemon's kernel rules may still route to any known task, so tell the peers that all are in use.
       await mesh.announce(serving: Set(serving.values), inUse: router.known, tasks: ownTasks)
       await mesh.follow(plan, reservedPorts: publishedUDPPorts)
       try await mesh.settle()
       try await route(isDeferred: true)
     }
     try await writeRules()
-    // Without a view of the network, do not replace the resolver: a running one still has the last known zone.
+    // Without network records, leave a running DNS resolver alone: it still serves the last known zone.
     if router.range != nil {
       let containers = running.map(\.container).compactMap { container in
         addresses[container.id].map { (container.id, resolverClient(container.id, at: $0, of: container.task)) }
@@ -146,8 +143,8 @@ package actor ClusterRouting {
 
   /// Attaches a container, and returns when its rules are in place and its DNS lookups are answered.
   func attach(_ container: TaskContainer, at address: IPv4Address, progress: @Sendable (String) -> Void) async throws {
-    // The task is unknown only after the journal was lost. Then wait for a manager, unless the kernel still has the
-    // rules of an earlier daemon.
+    // The router lacks this task only if the journal was lost. In that case wait for a manager to send the network,
+    // unless the previous daemon's rules are still in the kernel.
     if !router.knows(container.task.id), await !network.firewall.hasClusterRules() {
       progress("waiting for a manager to send the cluster network")
       while !router.knows(container.task.id) { try await Task.sleep(for: .milliseconds(200)) }
@@ -182,7 +179,7 @@ package actor ClusterRouting {
     try await reconcile()
   }
 
-  /// Withdraws the container, and returns when no other node routes new connections to it.
+  /// Removes the container from its service's backends, and waits until no other node sends it new connections.
   /// - Parameter isPatient: whether to wait for a peer whose daemon is restarting.
   /// - Returns: whether the container was serving.
   func drain(_ container: String, isPatient: Bool) async throws -> Bool {
@@ -230,7 +227,7 @@ package actor ClusterRouting {
     PeerTasks(Dictionary(attached.values.map { ($0.address, $0.task) }) { $1 }, draining: Set(draining.values))
   }
 
-  /// Runs one pass. Passes are serialized, and each applies everything that has changed until it starts.
+  /// Applies all pending changes to the network. Calls run one at a time.
   private func reconcile() async throws {
     let previous = lastPass
     let pass = Task {
@@ -274,7 +271,7 @@ package actor ClusterRouting {
       }
       await resolver.apply(update)
       noteBackends(in: update)
-      // Announce only after the rules are written, because a peer stops a task as soon as no node uses it.
+      // Announce only after writing the rules: a peer stops a draining task once no node claims to route to it.
       if !isDeferred { await mesh.announce(serving: addresses, inUse: inUse, tasks: tasks) }
     }
     if !lostBlocks.isEmpty { await network.firewall.resetConnections(of: exchange(&lostBlocks, with: [])) }

@@ -9,7 +9,7 @@ struct NameFiles: Sendable {
   let network: NodeNetwork
   let logger: Logger
 
-  /// Writes all three files. `hosts` lacks the container's address until `writeHosts` adds it.
+  /// Writes `hosts`, `hostname` and `resolv.conf`. The container's own address is added later, by `writeHosts`.
   func write(for container: TaskContainer, hostname: String) throws {
     let mode = container.task.spec.network
     let resolver =
@@ -37,7 +37,7 @@ struct NameFiles: Sendable {
     let addresses = network.addresses
     for id in directories.names {
       let hasNamespace = FileManager.default.fileExists(atPath: network.namespacePath(id))
-      // A namespace without an address has no network, or is just being connected.
+      // Skip a container whose namespace has no address: either it has no network, or it is still being connected.
       guard
         let text = hasNamespace
           ? addresses[id].map({ network.configuration.subnet.contains($0) ? bridged : routed }) : own
@@ -65,7 +65,6 @@ struct NameFiles: Sendable {
     files.with(container.task.spec.container.options, gateway: "\(network.configuration.subnet.gateway)")
   }
 
-  /// A container's `/etc/resolv.conf`.
   private func resolverText(isInClusterNetwork: Bool) -> String {
     isInClusterNetwork
       ? ResolverConfiguration.clusterText(host: HostFiles.nodeResolver())

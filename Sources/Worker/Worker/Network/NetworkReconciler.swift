@@ -3,8 +3,8 @@ package import HostNetwork
 package import Logging
 import NIOConcurrencyHelpers
 
-/// Gives each container its network namespace, address and name files, and routes published ports and virtual IPs to
-/// it.
+/// Gives each container a network namespace, an address, and its `hosts`, `hostname` and `resolv.conf` files. Routes
+/// published ports and virtual IPs to the container.
 package struct NetworkReconciler: NodeReconciler {
   package struct Configuration: Sendable {
     /// The directory for each container's `hosts`, `hostname` and `resolv.conf`.
@@ -12,7 +12,7 @@ package struct NetworkReconciler: NodeReconciler {
     package var node: NodeID
     /// The interval between checks for changes of the node's name servers; nil for never.
     package var namesInterval: Duration? = .seconds(5)
-    /// The interval between checks whether a host firewall has cut containers off; nil for never.
+    /// How often to check whether a firewall on the host blocks the containers' traffic; nil for never.
     package var firewallInterval: Duration? = .seconds(30)
     /// How often links, routes, reserved ports and silent peers are checked; nil for never.
     package var upkeepInterval: Duration? = .seconds(5)
@@ -25,8 +25,8 @@ package struct NetworkReconciler: NodeReconciler {
 
   /// How long a container keeps running after it was taken out of service, so that requests in flight can finish.
   private static let drainTime = Duration.milliseconds(500)
-  /// How long a task with `lingers` keeps running, so that a proxy can stop using it. Traefik polls at most once a
-  /// second, and then takes up to two more seconds to apply a change.
+  /// How long a task with `lingers` set keeps running after it leaves service, so that a proxy can stop using the task.
+  /// Traefik polls at most once a second, and then takes up to two more seconds to apply a change.
   private static let lingerTime = Duration.seconds(5)
 
   /// Nil for a node without a cluster network.
@@ -36,9 +36,9 @@ package struct NetworkReconciler: NodeReconciler {
   private let files: NameFiles
   private let clock: any Clock<Duration>
   private let logger: Logger
-  /// The containers whose ports were published while their process started.
+  /// The containers whose ports were already published in the `.starting` stage.
   private let publishedEarly = NIOLockedValueBox<Set<String>>([])
-  /// A stream that finishes with the first sweep, which completes the node's recovery.
+  /// A stream that finishes when startup recovery is complete, which is at the end of the first `sweep`.
   private let recovery = AsyncStream<Never>.makeStream()
 
   package init(
@@ -63,8 +63,8 @@ package struct NetworkReconciler: NodeReconciler {
       for await _ in recovery.stream {}
       if Task.isCancelled { return }
       if let interval = configuration.namesInterval {
-        // Run at once and repeatedly: after a power cut, the node and its containers may be up before the router that
-        // supplies the name servers.
+        // Check now and then periodically. After a power cut, containers may start before the LAN's router has told the
+        // node its name servers.
         group.addTask { repeat { files.renewNameServers() } while (try? await clock.tick(every: interval)) != nil }
       }
       if let interval = configuration.firewallInterval {
@@ -139,25 +139,25 @@ package struct NetworkReconciler: NodeReconciler {
     let wasPublishedEarly = publishedEarly.withLockedValue { $0.remove(container.id) != nil }
     switch stage {
     case .starting:
-      // Publish the ports before the process runs if no other task serves them, since clients would be refused anyway.
-      // If another task serves them, wait until this process runs.
+      // If no other task serves these ports, publish them early: clients would be refused in any case. Otherwise leave
+      // the ports with the other task until this container is serving.
       guard try await network.firewall.publishFirst(container.id, address: address, ports: ports) else { return }
       publishedEarly.withLockedValue { _ = $0.insert(container.id) }
     case .serving:
       if !wasPublishedEarly { try await network.firewall.publish(container.id, address: address, ports: ports) }
-      // Runs and containers on the bridge are never behind a virtual IP.
+      // One-off commands, jobs, and containers outside the cluster network are never behind a virtual IP.
       if container.task.run != nil { return }
       guard let routed = IPv4Address(address), routed == container.task.address else { return }
       try await cluster?.serve(container.id, at: routed)
     case .notServing:
       let hadPorts = try await network.firewall.withdraw(container.id)
       try await cluster?.withdraw(container.id)
-      // Forget the UDP flows, or a client that never pauses would keep sending to this container. The `.stopping` stage
-      // keeps the flows, because the container should still answer for a moment.
+      // Delete the tracked UDP flows, or a client that sends continuously would keep reaching this container. The
+      // `.stopping` stage keeps the flows, because a stopping container should still answer for a moment.
       if hadPorts, ports.contains(where: { $0.transport == .udp }) { await UDPFlows.forget(to: address) }
     case .stopping:
       do { try await drain(container) } catch  where !Task.isCancelled {
-        // Only log the failure, because the `.removing` stage withdraws the container again.
+        // Logging is enough, because the `.removing` stage tries again to take the container out of service.
         logger.warning("network.withdraw-failed", metadata: ["container": "\(container.id)", "error": "\(error)"])
       }
     case .removing:
@@ -213,8 +213,8 @@ package struct NetworkReconciler: NodeReconciler {
 
   private func drain(_ container: TaskContainer) async throws {
     let hadPorts = try await network.firewall.withdraw(container.id)
-    // Wait long for the peers only if the managers requested the stop. Otherwise the wait may be pointless, because
-    // peers keep routing to a service's last backend for as long as the managers want it to run.
+    // Wait long for peers to stop routing here only if the managers requested the stop. Otherwise the wait may be
+    // futile: peers keep routing to a service's last backend for as long as the managers want that task to run.
     let wasServing = try await cluster?.drain(container.id, isPatient: !container.task.isMeantToRun) == true
     if hadPorts || wasServing { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
   }
@@ -228,7 +228,7 @@ package struct NetworkReconciler: NodeReconciler {
 
   /// Restores the containers' connectivity after a host firewall was started or reloaded. Cheap if nothing changed.
   private func reopenFirewall() async {
-    // Debug level is enough: the next sweep does the same, and reports a failure more prominently.
+    // Log at debug level: the next `sweep` also reopens the firewall, and reports a failure more prominently.
     do { try await network.firewall.reopen() } catch {
       logger.debug("network.not-reopened", metadata: ["error": "\(error)"])
     }

@@ -7,11 +7,10 @@ struct DiskSurvey {
   let runtime: ContainerdRuntime
   let volumes: VolumeDirectories
   let tasks: [ClusterTask]
-  /// The running tasks, with their latest status.
   let running: [ClusterTask]
   let imagesInUse: @Sendable () async throws -> Set<String>
 
-  /// The maximum number of items in the answer. Beyond it, the smallest items are counted as `other`.
+  /// The maximum number of items in a report. If there are more, the smallest items are counted as `other`.
   private static let mostItems = 5000
 
   func report(_ query: DiskQuery) async -> DiskReport {
@@ -93,7 +92,7 @@ struct DiskSurvey {
     return logs + data + [TreeSizes.Tree(DiskItem(.copy, name: "the backup repositories' index"), at: cache)]
   }
 
-  /// The mounted paths on the node's own disks, except those that overlap Warren's directories and would count twice.
+  /// The bind-mounted host paths on `disks`. Omits paths that overlap Warren's directories, to avoid double counting.
   private func pathTrees(on disks: [UInt64: String], beside own: [String]) async -> [TreeSizes.Tree] {
     await volumes.pathTrees(excluding: own).compactMap { tree, device in
       var tree = tree

@@ -3,7 +3,7 @@ import Containerd
 import LogFiles
 import VolumeStorage
 
-/// Performs the requests that a manager sends outside the desired state, such as logs, exec, images and volumes.
+/// Handles a manager's direct requests to this node, such as for logs, exec, images and volumes.
 package struct WorkerOperations: NodeOperations {
   let agent: Agent
   let runtime: ContainerdRuntime
@@ -64,7 +64,7 @@ package struct WorkerOperations: NodeOperations {
         .failedPrecondition, "Task \(task) is not running (it is \(container.state)); see 'warren task inspect \(task)'"
       )
     }
-    // Check containerd first, so that a hang is reported in 5 s and not after the timeout for starting a command.
+    // Check containerd first, so that a hung containerd is reported after 5 s instead of after exec's own timeout.
     _ = try await runtime.version(within: .seconds(5))
     return try await runtime.containerStore.exec(in: container.id, command, input: input)
   }
@@ -160,7 +160,7 @@ package struct WorkerOperations: NodeOperations {
   /// The directories that the node writes to, whose disks must have space.
   package func directories() async -> [String] { await runtime.directories().all }
 
-  /// Keeps room for the journal and for containerd, so that tasks can be stopped and removed on a full disk.
+  /// Reserves disk space for the journal and containerd, so that tasks can still be stopped and removed on a full disk.
   package func renewReserve() async throws {
     await runtime.renewReserve()
     try await agent.journal.renewReserve()
@@ -228,7 +228,7 @@ package struct WorkerOperations: NodeOperations {
     try await volumes.directories.setSyncBase(base, of: data)
   }
 
-  /// Returns the images of all containers, and of all tasks on this node, because a task may need a new container soon.
+  /// Returns the images of all containers and tasks on this node. A task without a container may soon need its image.
   private func imagesInUse() async throws -> Set<String> {
     try await runtime.imagesInUse().union(await agent.images)
   }

@@ -5,7 +5,7 @@ package import Logging
 import NIOConcurrencyHelpers
 import Sockets
 
-/// Connects the two nodes of a standby group inside the WireGuard mesh. It needs only journaled state, and no manager.
+/// Connects a standby group's primary and standby nodes over the WireGuard mesh. It works without a manager.
 ///
 /// It listens only while the node has a standby plan, and accepts connections only from the addresses of other nodes.
 package final class PeerChannel: NodeReconciler {
@@ -20,7 +20,7 @@ package final class PeerChannel: NodeReconciler {
   }
 
   private static let timeoutSeconds = 5
-  /// The most concurrent handshakes from one node.
+  /// The maximum number of concurrent handshakes from one node.
   private static let mostHandshakes = 128
   private static let mostRequestBytes = 64 << 10
 
@@ -68,8 +68,8 @@ package final class PeerChannel: NodeReconciler {
     return try await connection.receive(atMost: Self.mostRequestBytes)
   }
 
-  /// Sets the handler for `request`. Any node that has the key of one of this node's plans is answered, whatever its
-  /// role in the group.
+  /// Sets the handler for other nodes' `request` calls. A caller only needs the key of one of this node's standby
+  /// plans. Its role in the standby group is not checked.
   package func answerRequests(_ answer: @escaping @Sendable (_ group: String, _ bytes: [UInt8]) async -> [UInt8]) {
     serve(.request) { group, _, connection in
       let request = try await connection.receive(atMost: Self.mostRequestBytes)

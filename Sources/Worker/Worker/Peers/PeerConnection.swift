@@ -6,7 +6,7 @@ import VolumeStorage
 
 /// A TCP connection to another node, which carries frames: a 32-bit length, then that many bytes.
 ///
-/// It reads nothing ahead, so its socket can be handed to rsync. A cancelled call closes the connection.
+/// It never reads beyond the current frame, so its socket can be handed to rsync. Cancelling a call closes the socket.
 final class PeerConnection: FrameChannel {
   static let mostFrameBytes = 32 << 20
 
@@ -42,7 +42,7 @@ final class PeerConnection: FrameChannel {
     }
   }
 
-  /// Runs a blocking socket call on a thread of its own, so that a lease request never waits behind a copy.
+  /// Runs a blocking socket call on a dedicated thread, so that a data transfer cannot delay a lease request.
   private func blocking<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
     do { return try await onOwnThread(work) } catch let error as SystemError {
       let reason = error.code == EAGAIN || error.code == EINPROGRESS ? "timed out" : error.description.lowercased()

@@ -2,7 +2,7 @@ import ClusterModel
 import Crypto
 import Foundation
 
-/// Both ends of a connection prove that they have a group's key. WireGuard encrypts the rest.
+/// A handshake in which both ends prove that they have a standby group's key. Encryption is left to WireGuard.
 ///
 ///     client: purpose, nonce, group
 ///     server: nonce
@@ -12,9 +12,9 @@ struct PeerHandshake: Sendable {
   /// The protocol that follows the handshake. An incompatible change to a protocol needs a new case.
   enum Purpose: UInt8, Sendable {
     case request = 1
-    /// The messages of one copy.
+    /// The control messages for sending one copy of the data.
     case replication
-    /// One run of rsync.
+    /// The data stream of one rsync run.
     case files
   }
 

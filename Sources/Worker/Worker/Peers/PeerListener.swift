@@ -15,8 +15,8 @@ enum PeerListener {
     let listener = try Socket(AF_INET, .stream)
     if fchown(listener.descriptor, PeerPort.owner, gid_t.max) == 0 { listener.set(SO_REUSEPORT, to: Int32(1)) }
     listener.set(SO_REUSEADDR, to: Int32(1))
-    // Allow binding to an address that the node does not have yet: after a boot, the journal is read before it is
-    // assigned.
+    // After a boot, the listener starts from the journal before the node has its mesh address. IP_FREEBIND allows
+    // binding to that address anyway.
     listener.set(IP_FREEBIND, level: Int32(IPPROTO_IP), to: Int32(1))
     try listener.bind(to: address)
     try listener.listen()

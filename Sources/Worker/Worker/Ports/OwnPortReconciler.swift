@@ -1,19 +1,19 @@
 package import ClusterModel
 package import Logging
 
-/// Moves Warren's own listeners to their fallback ports (`OwnPort.secondPort`) while tasks publish the default ones,
-/// and back afterwards.
+/// Lets tasks publish ports that Warren itself listens on. While a task publishes such a port, Warren's listener moves
+/// to a fallback port (`OwnPort.secondPort`). It moves back afterwards.
 package actor OwnPortReconciler: NodeReconciler {
-  /// Asks the leader whether the other nodes reach the second port. The error `failedPrecondition` means no; any other
-  /// error means that there is no answer yet.
+  /// Asks the leader whether the other nodes can reach the fallback port. Throws `failedPrecondition` if they cannot.
+  /// Any other error means that the answer is not known yet.
   package typealias Check = @Sendable (OwnPort) async throws -> Void
 
-  /// The delay before Warren takes a port back, long enough for a replacement task to arrive.
+  /// How long Warren waits before it returns to a freed default port, in case a replacement task needs the port.
   static let takeBackDelay = Duration.seconds(3)
   static let retryDelay = Duration.seconds(10)
   static let reconnectDelay = Duration.seconds(1)
 
-  /// Yields an element whenever a port was given up or taken back.
+  /// Emits an element whenever one of Warren's listeners moves to its fallback port or back.
   package nonisolated var changes: AsyncStream<Void> { changed.stream }
 
   private let holders: [any PortHolder]
@@ -24,10 +24,10 @@ package actor OwnPortReconciler: NodeReconciler {
   private let changed = ChangeSignal()
   private var demand = PortDemand()
   private var yielded: [OwnPort.Use: OwnPort] = [:]
-  /// Why the last attempt to give up or take back each port failed.
+  /// For each listener, the error of its last failed move between the default and the fallback port.
   private var problems: [OwnPort.Use: WarrenError] = [:]
   private var wakeUps: [ChangeSignal] = []
-  /// Whether the running containers are known. No port moves before that, since an unknown container may publish it.
+  /// Whether the running containers are known. Until then no listener moves, since any port might be published.
   private var isRestored = false
 
   package init(
@@ -45,7 +45,7 @@ package actor OwnPortReconciler: NodeReconciler {
       try await holder.move(port)
       yielded[port.use] = port
     }
-    // Drop the recorded ports whose listener no longer exists, as after a demotion or when a flag now sets the address.
+    // Forget recorded ports that have no holder now, for example after a demotion, or because a flag sets the address.
     if yielded.count != recorded.count { try? record.write(Array(yielded.values)) }
   }
 
@@ -110,8 +110,8 @@ package actor OwnPortReconciler: NodeReconciler {
     }
   }
 
-  /// Moves the holder's listener between its two ports as the published ports change. After startup nothing else moves
-  /// the listener, so moves never overlap.
+  /// Moves the holder's listener between its default and fallback ports as tasks publish or release the default port.
+  /// After startup only this loop moves the listener, so moves never overlap.
   private func follow(_ holder: any PortHolder) async {
     let wakeUp = ChangeSignal()
     wakeUps.append(wakeUp)
@@ -131,7 +131,7 @@ package actor OwnPortReconciler: NodeReconciler {
 
   private func yield(_ port: OwnPort, of holder: any PortHolder) async throws {
     if port.isClusterPort { try await check(port) }
-    // The mesh may have opened its device on another port meanwhile.
+    // While `check` ran, the WireGuard mesh may have opened its device on a different port.
     guard await holder.ownPort == port else { return }
     var port = port
     port.isYielded = true
@@ -145,7 +145,7 @@ package actor OwnPortReconciler: NodeReconciler {
     if demand.wants(port) { return }
     var returned = port
     returned.isYielded = false
-    // Clear the entry before the move, so that a container prepared meanwhile waits until the port is given up again.
+    // Clear the entry before moving, so that a new container that needs the port waits until it is yielded again.
     yielded[port.use] = nil
     do { try await holder.move(returned) } catch {
       yielded[port.use] = port

@@ -1,11 +1,11 @@
 import ClusterModel
 
-/// The host ports that are published on this node: by its tasks, and as mesh ports by tasks anywhere. It does no I/O.
+/// The host ports that this node must publish: those of its own tasks, and the routing-mesh ports of all tasks.
 struct PortDemand {
   private var tasks: [TaskID: [PublishedPort]] = [:]
   private var endpoints: [NetworkRecord.ID: [PublishedPort]] = [:]
-  /// The ports of each container, by its id. They are tracked apart from tasks, because a container outlives its
-  /// assignment while it stops, and may run without one after the journal was lost.
+  /// The published ports of each container, by container id. A container can exist without an assigned task: while it
+  /// stops, or after the journal was lost.
   var containers: [String: [PublishedPort]] = [:]
 
   mutating func apply(_ state: Assignment) {

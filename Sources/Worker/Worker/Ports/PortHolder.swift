@@ -5,7 +5,7 @@ package import Listeners
 /// A part of the daemon that listens on a port, and can give that port up to a task.
 package protocol PortHolder: Sendable {
   var use: OwnPort.Use { get }
-  /// The holder's default and second ports; nil when it cannot give up its port.
+  /// The holder's default and fallback ports; nil if the holder cannot move to another port.
   var ownPort: OwnPort? { get async }
   /// Releases the default port if `port.isYielded` is set, and otherwise listens on it again.
   func move(_ port: OwnPort) async throws

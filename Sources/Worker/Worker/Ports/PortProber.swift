@@ -35,7 +35,7 @@ package struct PortProber: Sendable {
     async let usesAdvertisedHost = Self.accepts(port.port, onAnyOf: [probe.host])
     if await Self.accepts(port.secondPort, onAnyOf: [probe.host]) { return true }
     if await usesAdvertisedHost { return false }
-    // A worker may be able to reach a manager only at its configured address, such as that of a NAT.
+    // The advertised host is unreachable. A worker behind NAT, for example, may reach a manager only at a seed address.
     return await Self.accepts(port.secondPort, onAnyOf: seedHosts)
   }
 

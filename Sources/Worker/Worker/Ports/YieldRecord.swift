@@ -10,7 +10,7 @@ package struct YieldRecord: Sendable {
 
   package init(dataDirectory: String) { directory = "\(dataDirectory)/network" }
 
-  /// Empty when the file is missing or damaged: the node then asks a manager again.
+  /// Returns an empty list if the file is missing or damaged. The node then asks a manager again.
   package func read() -> [OwnPort] {
     (try? file.read().map { try JSONDecoder().decode([OwnPort].self, from: Data($0)) }) ?? []
   }

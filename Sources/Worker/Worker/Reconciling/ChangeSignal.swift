@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Wakes the one reader of `stream`. Signals that arrive while it is busy count as one.
+/// Wakes the single reader of `stream`. Signals that arrive while the reader is busy are coalesced.
 struct ChangeSignal: Sendable {
   private let ends = AsyncStream.makeWakeUps()
 

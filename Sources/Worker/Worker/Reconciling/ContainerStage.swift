@@ -1,6 +1,6 @@
 /// A step in the life of a container, between `prepare` and `release`.
 package enum ContainerStage: Sendable {
-  /// The process is being started, and will serve at once. A container that must first become ready skips this stage.
+  /// The process is starting, and will serve at once. Containers that must first pass a readiness check skip this.
   case starting
   /// The container runs and takes new connections.
   case serving

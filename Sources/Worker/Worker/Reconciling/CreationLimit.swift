@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Limits how many containers are created concurrently. The limit covers the later reconcilers and the runtime.
+/// Limits concurrent container creations. The limit applies to the reconcilers after this one, and to the runtime.
 struct CreationLimit: NodeReconciler {
   private let gate: Gate
 

@@ -1,7 +1,7 @@
 import ClusterModel
 import Containerd
 
-/// Adds the node's devices to its description, so that a task goes only to a node that has them.
+/// Reports the node's devices, so that tasks are scheduled only on nodes that have the devices they need.
 struct DeviceReporter: NodeReconciler {
   private let inventory = DeviceInventory()
 

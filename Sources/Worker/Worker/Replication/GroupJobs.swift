@@ -1,6 +1,6 @@
 import NIOConcurrencyHelpers
 
-/// Serializes the jobs of each standby group. A new job cancels the earlier ones that are preemptible.
+/// Runs the jobs of each standby group one at a time. A new job cancels the group's earlier preemptible jobs.
 final class GroupJobs: Sendable {
   private struct Job {
     var number: Int

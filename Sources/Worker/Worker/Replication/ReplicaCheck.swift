@@ -4,7 +4,7 @@ import VolumeStorage
 
 /// Verifies a transfer by comparing digests that the primary and the receiver each compute from their own files.
 struct ReplicaCheck: Sendable {
-  /// The files that differ. The copy was not committed, and the next one sends them again.
+  /// An error that lists the files that differ. The transfer was not committed, and the next transfer resends them.
   struct Difference: Error {
     var names: [String] = []
     var fingerprints: Set<UInt64> = []
@@ -47,8 +47,8 @@ struct ReplicaCheck: Sendable {
     var outvoted: [Data] = []
     for (index, check) in batch.checks.enumerated() {
       guard own[index] != theirs[index] || miscopied.contains(check.path) else { continue }
-      // If the local copy and the replica agree, and the original has not been written since it last matched them, then
-      // the original is probably the damaged one. Save the copy's version to the trash.
+      // The local copy and the replica agree, and the original has not been written since it last matched them. So the
+      // original has probably been corrupted. Preserve the copy's version of the file in the trash.
       let isOutvoted = batch.isUnchanged && own[index] == theirs[index]
       if isOutvoted { outvoted.append(check.path) }
       found.names.append(tree.name(of: check.path) + (isOutvoted ? Self.onPrimary : ""))

@@ -10,8 +10,8 @@ actor ReplicaFeeder {
     var plan: StandbyPlan
     var status: ReplicaStatus
     var schedule = ReplicationSchedule()
-    /// Whether the last transfer read the live data, not a point-in-time copy. The final transfer reads the same
-    /// source, because that leaves the fewest files to compare.
+    /// Whether the last transfer read the live data rather than a point-in-time copy. The final transfer uses the same
+    /// source, because then the fewest files need comparing.
     var wasSentLive = false
     var verification: VerificationLog
     /// The size of the data at the last copy; nil until this daemon has made one.
@@ -19,14 +19,14 @@ actor ReplicaFeeder {
     var hasLocalCopy = false
   }
 
-  /// How long a request is retried, so that the plan can arrive on both nodes and their tunnel can open.
+  /// How long a sync request is retried. The standby plan may not have reached both nodes, or their tunnel is not up.
   private static let requestWait = Duration.seconds(10)
   private static let pollInterval = Duration.milliseconds(200)
   private static let mostLivePasses = 4
-  /// The freeze limit of the final copy. A long limit is harmless, because the writers have usually stopped by then.
+  /// How long containers may be frozen for the final copy. The limit is generous, since they have usually stopped.
   private static let finalFreeze = Duration.seconds(600)
   private static let shutdownLimit = Duration.seconds(180)
-  /// The bytes of unchanged files that one copy verifies, for a scheduled copy and for a requested copy.
+  /// How many bytes of unchanged files are verified with each scheduled transfer, and with each requested transfer.
   private static let idleSliceBytes: Int64 = 256 << 20
   private static let requestedSliceBytes: Int64 = 8 << 30
   private static let mostRepairs = 2
@@ -57,8 +57,7 @@ actor ReplicaFeeder {
     groups.values.filter { !$0.plan.isTemporary && !$0.plan.isPromoting && $0.plan.standbyNode != nil }
   }
 
-  /// Updates the groups from their plans.
-  /// - Parameter plans: the plans that name this node as the primary.
+  /// Adds, updates and removes standby groups to match `plans`, which are the plans with this node as the primary.
   func follow(_ plans: [String: StandbyPlan]) {
     for (id, group) in groups where plans[id]?.continues(group.plan) != true {
       jobs.preempt(id)
@@ -105,7 +104,7 @@ actor ReplicaFeeder {
     }
   }
 
-  /// Removes local point-in-time copies if the disk lacks room for the services plus `extraBytes`.
+  /// Removes local point-in-time copies if writing `extraBytes` would leave too little disk space for the services.
   func giveWay(toBytes extraBytes: Int64) async {
     for group in scheduled where group.hasLocalCopy {
       guard store.isShort(withCopyOf: group.sizeBytes ?? 0, extraBytes: extraBytes) else { continue }
@@ -119,7 +118,7 @@ actor ReplicaFeeder {
     }
   }
 
-  /// Sends the stopped containers' last writes, so that a failover after a shutdown loses nothing.
+  /// Sends the latest data to the standbys at shutdown, after the containers stop, so that a failover loses nothing.
   func sendLastCopies() async {
     await withDiscardingTaskGroup { tasks in
       for plan in scheduled.map(\.plan) { tasks.addTask { await self.sendLastCopy(plan) } }
@@ -156,8 +155,8 @@ actor ReplicaFeeder {
     throw WarrenError(.unavailable, "the volume's node does not know this copy yet; try again")
   }
 
-  /// Verifies the whole replica, slice by slice. Each slice is part of a normal copy, so the standby stays current
-  /// meanwhile.
+  /// Verifies the whole replica, one slice of its files at a time. Each slice is verified during a normal transfer, so
+  /// the standby stays up to date meanwhile.
   private func verify(_ request: ReplicaSync, _ report: @escaping FetchReport) async throws {
     await record(in: try group(for: request).plan) { $0.beginPass(now: .now) }
     var repairs = 0
@@ -178,7 +177,7 @@ actor ReplicaFeeder {
     throw WarrenError(.unimplemented, "the standby's node cannot compare files; upgrade Warren there")
   }
 
-  /// Returns the next slice of unchanged files to verify. Nil if none is due, or if no copy has measured the data yet.
+  /// The next slice of unchanged files to verify. Nil if no verification is due, or the data's size is not known yet.
   private func slice(of plan: StandbyPlan, bytes: Int64) -> Range<Double>? {
     guard let group = groups[plan.id], let size = group.sizeBytes else { return nil }
     return group.verification.slice(ofAbout: bytes, of: size, every: plan.policy.interval)
@@ -207,8 +206,7 @@ actor ReplicaFeeder {
     return true
   }
 
-  /// Sends the live data repeatedly, for as long as each pass finds at most half as many changed bytes as the previous
-  /// one.
+  /// Sends the live data in repeated passes. Stops once a pass fails to halve the number of changed bytes.
   private func sendLive(_ plan: StandbyPlan, _ report: @escaping FetchReport) async throws {
     var last = Int64.max
     for _ in 0..<Self.mostLivePasses {
@@ -267,7 +265,7 @@ actor ReplicaFeeder {
 
   private func noteProgress(_ progress: ReplicaStatus.Progress, of id: String, by method: ReplicaSender.Method) {
     groups[id]?.status.progress = progress
-    // Record the local copy now: a first transfer may take hours, and `giveWay` must be able to remove it meanwhile.
+    // Set `hasLocalCopy` early. A first transfer may take hours, and `giveWay` may need to remove the copy meanwhile.
     guard case .copy = method, let group = groups[id] else { return }
     groups[id]?.hasLocalCopy = true
     groups[id]?.sizeBytes = group.sizeBytes ?? progress.totalBytes

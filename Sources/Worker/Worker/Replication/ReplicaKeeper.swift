@@ -2,8 +2,8 @@ import ClusterModel
 import Logging
 import VolumeStorage
 
-/// The standby's side of replication: it receives copies, promotes replicas, and retires those that have lost their
-/// plan.
+/// The standby node's side of replication. It receives copies, promotes replicas, and retires replicas that no longer
+/// have a standby plan.
 actor ReplicaKeeper {
   private let store: ReplicaStore
   private let logger: Logger
@@ -44,8 +44,8 @@ actor ReplicaKeeper {
   }
 
   func promote(_ promotion: ReplicaPromotion) async throws -> Replica {
-    // A member without a copy may start empty only in a failover without the primary. In that case the user has already
-    // accepted the data loss.
+    // A volume that was never copied may be promoted empty only in a failover without the primary, because then the
+    // user has already accepted the data loss.
     let allowsEmpty = plans[promotion.group]?.isPromoting == true
     let replica = try await jobs.run(promotion.group, isPreemptible: false) { [store] in
       try await store.directory(of: promotion.group).promote(promotion, allowsEmpty: allowsEmpty, now: .now)
@@ -54,8 +54,8 @@ actor ReplicaKeeper {
     return replica
   }
 
-  /// Retires the replicas that have no plan. Call it only after a manager has sent all plans, because the journal may
-  /// have been lost.
+  /// Retires the replicas that have no standby plan. Call this only after a manager has sent the complete state. Before
+  /// that, a plan may be missing only because the journal was lost.
   func retireUnplanned() async {
     for id in store.replicaGroups where plans[id] == nil {
       do { try await jobs.run(id, isPreemptible: false) { try await self.retire(id) } } catch {
@@ -65,7 +65,7 @@ actor ReplicaKeeper {
     }
   }
 
-  /// Removes the second tree of replicas if the disk lacks room for the services plus `extraBytes`.
+  /// Deletes one of each replica's two trees, if writing `extraBytes` would leave too little space for the services.
   func giveWay(toBytes extraBytes: Int64) async {
     for id in plans.keys {
       guard let directory = try? store.directory(of: id), let size = directory.doubledBytes,
@@ -83,7 +83,7 @@ actor ReplicaKeeper {
       var answer = ReplicationMessage.done
       do {
         let begin = try await link.receive()
-        // Check the plan before `jobs.run` too, so that a superseded primary cannot preempt the current one's transfer.
+        // Check the sender before `jobs.run`, so that a former primary cannot cancel the current primary's transfer.
         _ = try await plan(of: group, admitting: begin, from: sender)
         try await jobs.run(group, isPreemptible: true) { try await self.receive(group, begin, from: sender, link) }
       } catch {
@@ -109,7 +109,7 @@ actor ReplicaKeeper {
     connections[group] = sink
     defer { connections[group] = nil }
     var directory = try store.directory(of: group)
-    // Put the notes back only after a success, because a failed transfer may leave files that differ from them.
+    // Take the notes out, and store them again only on success. After a failed transfer they may not match the files.
     directory.notes = notes.removeValue(forKey: group) ?? TransferNotes()
     try await ReplicaReceiver(plan: plan, directory: directory, link: link, connections: arrivals).run()
     if plans[group]?.continues(plan) == true { notes[group] = directory.notes }

@@ -3,20 +3,20 @@ import Foundation
 import Sockets
 import VolumeStorage
 
-/// Receives one copy of a group into its replica.
+/// Receives one transfer of a standby group's data, and writes it to the replica on this node.
 struct ReplicaReceiver: Sendable {
   let plan: StandbyPlan
   let directory: ReplicaDirectory
   let link: ReplicationLink
-  /// The group's connections for rsync.
+  /// The incoming connections that the primary opens for rsync.
   let connections: AsyncStream<PeerConnection>
 
   /// Receives the copy. The caller has already read the `begin` message.
   func run() async throws {
     try Rsync.requireProgram()
     let token = try await directory.begin(epoch: plan.epoch, keepsCopy: !plan.isTemporary, now: .now)
-    // Take the time before answering. The primary reads its data only afterwards, so the replica's age is never
-    // understated, whatever the primary's clock says.
+    // Read this node's clock before answering. The primary reads its data only after the answer, so the replica never
+    // appears newer than it is, whatever the primary's clock says.
     let moment = NodeTime.now
     let hasSpare = directory.hasSpare
     try await link.send(.ready(token: token, checks: true))
@@ -68,7 +68,7 @@ struct ReplicaReceiver: Sendable {
     let usesBlocks = offersBlocks == true && tree.wantsBlocks
     try await link.send(.accepted(rsync: tree.rsync, ticket: ticket, blocks: usesBlocks))
     for await connection in connections {
-      // Skip a connection with the wrong ticket: it may be a late one from an earlier copy.
+      // Skip a connection that sends the wrong ticket. It may belong to an earlier transfer and have arrived late.
       guard (try? await connection.receive(atMost: ticket.utf8.count)) == Array(ticket.utf8) else { continue }
       connection.socket.setTimeout(seconds: 0)
       defer { connection.socket.shutDown() }

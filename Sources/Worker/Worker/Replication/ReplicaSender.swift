@@ -3,14 +3,14 @@ import NIOConcurrencyHelpers
 import Sockets
 import VolumeStorage
 
-/// Sends one copy of a group from its primary.
+/// Performs one transfer of a standby group's data, from the primary to the standby node.
 struct ReplicaSender: Sendable {
   enum Method: Equatable {
     /// Send from a point-in-time copy.
     case copy(maxFreeze: Duration)
-    /// Send from the data while it is being written. This yields no usable replica, and only shortens the next copy.
+    /// Send the data while it is being written. The result is not a usable replica; it only shortens the next transfer.
     case live
-    /// Send from the data itself, whose writers have stopped.
+    /// Send the original data, after the containers that write to it have stopped.
     case stopped
   }
 
@@ -20,24 +20,23 @@ struct ReplicaSender: Sendable {
     /// The size of the files that rsync had to compare; nil when it did not run.
     var changedBytes: Int64?
     var sizeBytes: Int64 = 0
-    /// False when the receiver is too old to compute digests.
+    /// Whether the transfer was verified. False if the receiver's version of Warren cannot compute digests.
     var isChecked = false
     /// See `ReplicaCheck.Difference`.
     var namesOnlyOnDisk: [String] = []
   }
 
-  /// The error when the point-in-time copy needs a longer freeze or more disk space. Nothing was sent.
+  /// Thrown if the point-in-time copy would need a longer freeze or more disk space. No data was sent.
   struct CopyFailure: Error {
     var error: WarrenError
   }
 
-  /// How a copy is made, besides its method.
   struct Options: Sendable {
     /// The slice of the unchanged files that this copy also verifies. See `VerificationLog`.
     var slice: Range<Double>?
     /// Whether to verify at idle priority, because nothing waits for the result.
     var isIdle = false
-    /// Whether this is the last copy, for which the writers are stopped.
+    /// Whether this is the final transfer, which runs after the containers that write to the data have stopped.
     var isFinal = false
   }
 
@@ -89,7 +88,7 @@ struct ReplicaSender: Sendable {
     var originals: [String: OriginalData] = [:]
     for volume in plan.volumes {
       do { originals[volume.dataID] = try await source.locate(CopiedData(volume)) } catch let error as WarrenError {
-        // Skip a volume that has never had data. The plan may be outdated, so the receiver checks this too.
+        // Skip a missing volume that has never had data. This plan may be outdated, so the receiver checks that too.
         guard error.code == .dataLoss, !volume.hasData else { throw error }
       }
     }
@@ -136,7 +135,7 @@ struct ReplicaSender: Sendable {
     let isUnchanged = changed.isEmpty && fingerprints == sent
     let next = (isUnchanged ? token : nil) ?? UInt64.random(in: 0..<1 << 53)
     if !isUnchanged {
-      // Before the transfer, reduce the index to the unchanged files, which stay equal on both nodes even if it fails.
+      // First drop the changed files from the index, so that the index is still correct if the transfer fails.
       try await store.save(SentIndex(fingerprints.intersection(sent), token: next, or: token), of: plan.id)
     }
     let total = changed.values.map(\.changedBytes).reduce(0, &+)
@@ -152,7 +151,7 @@ struct ReplicaSender: Sendable {
     }
     let difference = try await compare(trees, scans, mayChange: method == .live, session.check)
     fingerprints.subtract(difference.fingerprints)
-    // In a live pass files are expected to differ. They simply count as changed in the next pass.
+    // With `.live`, differences are expected and are no error. The next pass sends those files again.
     if !difference.names.isEmpty, method != .live {
       try await store.save(SentIndex(fingerprints.intersection(sent), token: next, or: token), of: plan.id)
       throw difference
@@ -190,7 +189,7 @@ struct ReplicaSender: Sendable {
   ) async throws -> Bool {
     let first = try await runRsync(tree, id: id, scan, mayChange: mayChange, link, progress: progress)
     guard let second = first.secondRun else { return first.isComplete }
-    // The first run may have left old bytes; see `Rsync.makesHoles`. A second run compares the changed files again.
+    // A `--sparse` run can leave stale bytes (see `Rsync.makesHoles`), so run rsync again on the changed files.
     return try await runRsync(tree, id: id, second, mayChange: mayChange, link) { _ in
       try await progress(scan.changedBytes)
     }.isComplete
@@ -223,8 +222,8 @@ struct ReplicaSender: Sendable {
         try await progress(done &+ $0)
       }
     } catch {
-      // If the receiver cut the transfer off, wait for its error, which explains the failure better than the broken
-      // connection does.
+      // If the receiver closed the connection, give its error message time to arrive over `link`. That message explains
+      // the failure better than this connection error.
       if (error as? WarrenError)?.code == .unavailable { try await Task.sleep(for: Self.reasonWait) }
       throw error
     }

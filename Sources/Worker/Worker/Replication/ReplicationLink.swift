@@ -2,8 +2,8 @@ import ClusterModel
 import Foundation
 import Sockets
 
-/// The control connection of one copy. Both ends send empty frames as heartbeats, so a silent peer is detected at any
-/// step, however long that step takes.
+/// The control connection of one transfer to a standby. Both ends send empty frames as heartbeats, so a dead peer is
+/// detected even during a long step.
 struct ReplicationLink: Sendable {
   private static let heartbeat = Duration.seconds(3)
   private static let silenceSeconds = 20
@@ -11,7 +11,7 @@ struct ReplicationLink: Sendable {
   private let connection: PeerConnection
   private let inbox: AsyncStream<ReplicationMessage>
 
-  /// Cancels `body` when the other end fails, closes the connection or falls silent.
+  /// Runs `body` with a link, and cancels it if the peer fails, closes the connection or stops sending heartbeats.
   static func run<Value: Sendable>(
     over connection: PeerConnection, _ body: @escaping @Sendable (ReplicationLink) async throws -> Value
   ) async throws -> Value {
@@ -46,7 +46,7 @@ struct ReplicationLink: Sendable {
     return try await receive()
   }
 
-  /// Sends a message whose answer is `done`.
+  /// Sends a message, and waits for the answer `done`.
   func tell(_ message: ReplicationMessage) async throws {
     guard case .done = try await ask(message) else { throw ReplicationMessage.unexpected }
   }

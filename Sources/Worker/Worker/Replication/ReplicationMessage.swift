@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import VolumeStorage
 
-/// The messages of one copy, as JSON.
+/// The control messages of one transfer from a primary to its standby. They are encoded as JSON.
 ///
 /// The primary sends `begin`, which is answered with `ready`. For each changed volume it sends `volume`, `files` and
 /// `transfer`. `transfer` is answered with `accepted`, and after rsync with `done`. Each `check` is answered with

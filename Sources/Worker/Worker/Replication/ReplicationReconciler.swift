@@ -2,9 +2,9 @@ package import ClusterModel
 package import Logging
 import VolumeStorage
 
-/// Keeps standbys up to date from the plans in the journal, so it needs no manager. See docs/design/copies.md.
+/// Keeps standby copies up to date. It follows the journaled plans, so it needs no manager. See docs/design/copies.md.
 package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
-  /// At most one copy starts in each tick, so that the freezes of many groups do not compete.
+  /// At most one transfer starts per tick, so that many groups do not freeze their containers at the same time.
   private static let tick = Duration.milliseconds(500)
   private static let diskCheckInterval = Duration.seconds(2)
 
@@ -19,7 +19,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private var isWatchingDisks = false
   private var nextDiskCheck = Duration.zero
 
-  /// - Parameter isFenced: returns whether the plan's writers are fenced; see `LeaseReconciler.isFenced`.
+  /// - Parameter isFenced: whether the containers that write to a plan's data are fenced; see `LeaseReconciler`.
   package init(
     volumes: VolumeReconciler, source: any ReplicaSource, peers: PeerChannel, logger: Logger,
     isFenced: @escaping @Sendable (StandbyPlan) async -> Bool
@@ -77,7 +77,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     do { return try await keeper.promote(promotion) } catch { throw store.explain(error) }
   }
 
-  /// Removes the extra copies that are kept for standbys, if the disk lacks room for the services plus `extraBytes`.
+  /// Removes the extra copies kept for standbys, if writing `extraBytes` would leave too little space for the services.
   package func giveWay(toBytes extraBytes: Int64) async {
     guard store.isShort(withCopyOf: .max, extraBytes: extraBytes) else { return }
     await feeder.giveWay(toBytes: extraBytes)

@@ -1,15 +1,15 @@
 import ClusterModel
 
-/// Decides when a group's next copy is due. Its times are uptimes. A new schedule is due at once.
+/// Decides when a standby group is next copied. Times are measured as uptime. A new schedule is due immediately.
 struct ReplicationSchedule {
   enum Result {
     case copied
-    /// The copy succeeded, but an automatic failover cannot use it yet.
+    /// The copy succeeded, but its writers were not fenced yet, so an automatic failover cannot use it.
     case unfenced
     /// The receiver did not answer. A retry is cheap, because no container is frozen until the receiver answers.
     case unreachable
     case failed
-    /// The freeze reached its limit. Each retry stalls the writers for that long, and will probably fail too.
+    /// The copy hit the time limit for freezing containers. A retry freezes them as long again, and probably fails too.
     case frozeTooLong
   }
 
@@ -21,7 +21,7 @@ struct ReplicationSchedule {
     switch result {
     case .copied:
       self = ReplicationSchedule()
-      // Pause even if copies take longer than the interval, so that the writers catch up and a backup can use the copy.
+      // Always pause between copies, so that frozen containers can catch up and a backup can use the local copy.
       due = max(start + interval, end + min(interval / 2, .seconds(10)))
     case .unreachable: due = end + min(unreachable.next(), interval)
     case .unfenced, .failed: due = end + min(costly.next(), interval)

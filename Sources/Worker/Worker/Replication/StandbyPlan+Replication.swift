@@ -7,8 +7,8 @@ extension StandbyPlan {
   /// Identifies the replica that the primary sends to. It changes with the epoch, the standby's node or the members.
   var replicaName: String { "\(epoch) \(standbyNode ?? "") \(dataIDs.sorted().joined(separator: " "))" }
 
-  /// The places on the standby's node that may hold each member's data from before the primary changed, by data id.
-  /// rsync then sends only the differences.
+  /// For each data id, where the standby node may still have an old copy from before the primary changed. Starting from
+  /// that copy, rsync sends only the differences.
   var seeds: [String: ReplicaSeed] {
     volumes.reduce(into: [:]) { seeds, volume in
       guard let former = group.formerMembers[volume.id] else { return }
@@ -16,7 +16,7 @@ extension StandbyPlan {
     }
   }
 
-  /// Whether the change from `old` makes a copy due at once.
+  /// Whether this plan differs from `old` in a way that requires an immediate transfer.
   func needsCopy(after old: StandbyPlan) -> Bool {
     policy != old.policy || volumes.map(\.hasData) != old.volumes.map(\.hasData)
   }

@@ -45,7 +45,7 @@ struct SnapshotRestorer: Sendable {
 
   func switchPath(_ id: String, _ step: PathSwitchStep, now: Timestamp) async throws -> String {
     try await exclusively(id) {
-      // Wait for old writers here, because the managers count a task as ended as soon as its node is down.
+      // Wait for stopping tasks that still write to the path. Managers treat a task as ended once its node is down.
       while step == .install, let path = try data.path(of: id),
         try await activeTasks(onlyUnwanted: true).contains(where: {
           $0.spec.writtenPaths.contains(where: path.overlaps)
@@ -73,15 +73,15 @@ struct SnapshotRestorer: Sendable {
   /// The disk space that a restore leaves free for the running services.
   private static func reserve(of disk: DiskSpace?) -> Int64 { Int64(min((disk?.totalBytes ?? 0) / 50, 256 << 20)) }
 
-  /// Restores the snapshot into `directory`. It fails rather than fill the disk, which running services still write to.
+  /// Restores the snapshot into `directory`. Fails before the disk is full, because running services need space too.
   private func download(
     _ fetch: SnapshotFetch, into directory: String, report: @escaping FetchReport
   ) async throws -> [String] {
     do {
       let restic = Restic(fetch.access, .volumes)
       let disk = DiskSpace(of: directory)
-      // A restore drill must leave more space free. Otherwise the disk would count as low, and Warren would delete the
-      // trash and the standbys' copies for a mere drill.
+      // A test restore must leave more space free. Otherwise it could push the disk below the low-space threshold, and
+      // Warren would delete the trash and the standbys' copies just for a test.
       let reserve = fetch.isScratch ? Int64(min((disk?.totalBytes ?? 0) / 100 * 15, 10 << 30)) : Self.reserve(of: disk)
       let room: @Sendable () -> Int64 = { Int64(clamping: DiskSpace(of: directory)?.freeBytes ?? .max) - reserve }
       let (total, holesAdvice) = try await need(of: fetch, in: restic, room: room())
@@ -105,7 +105,7 @@ struct SnapshotRestorer: Sendable {
         },
         { try await restic.restore(fetch.snapshot, into: directory, isPartial: fetch.isPartial) })
     } catch let error as WarrenError where [.unavailable, .conflict].contains(error.code) {
-      // Change the error code, because the leader would mistake these two codes for a lost session and retry.
+      // Use another code: the leader takes `unavailable` and `conflict` to mean a lost session, and would retry.
       throw WarrenError(.failedPrecondition, error.message)
     }
   }

@@ -2,7 +2,7 @@ import ClusterModel
 import Containerd
 import NIOConcurrencyHelpers
 
-/// The processes of attached runs, by container id. The supervisor waits here until the client has attached.
+/// The processes of one-off commands that a client attaches to, by container id.
 struct Attachments: Sendable {
   private static let clientLimit = Duration.seconds(20)
 
@@ -21,7 +21,7 @@ struct Attachments: Sendable {
     return try await process.attach(size: size, input: input)
   }
 
-  /// Waits until the run's client has attached. Returns at once for a container that is not an attached run.
+  /// Waits until the client has attached to the container. Returns at once if the container expects no client.
   func waitForClient(of id: String) async throws {
     guard let process = process(id) else { return }
     do { try await withDeadline(Self.clientLimit) { try await process.waitForClient() } } catch is DeadlineExceeded {

@@ -1,17 +1,16 @@
 import ClusterModel
 
-/// The health of one attempt of a task, computed from its probes' outcomes, and the delay until each next probe. It
-/// reads no clock.
+/// Computes a container's health from the results of its probes, and the delay before each next probe. It reads no
+/// clock.
 ///
-/// - A check passes on one success, and fails after `retries` counted failures in a row.
-/// - A probe that the node could not start, as on a full disk, never counts.
-/// - Until a check's first success, failures in its start period are ignored, and later failures count at most once per
-///   interval.
+/// - A check passes on one success, and fails after `retries` consecutive failures.
+/// - A probe that the node could not start, for example on a full disk, is not counted.
+/// - Before a check's first success, failures during its start period are ignored. After the start period, at most one
+///   failure is counted per interval.
 /// - A failed readiness check takes the task out of service. A failed liveness check restarts the container.
-/// - The image's check, or one with `waitsForFirstSuccess`, restarts the container only if that check has succeeded
-///   before.
+/// - The image's `HEALTHCHECK`, and any check with `waitsForFirstSuccess`, can restart the container only after that
+///   check has succeeded once.
 package struct Checkup: Sendable {
-  /// The purpose of a check.
   package enum Role: Sendable, Hashable {
     case readiness
     case liveness
@@ -22,7 +21,7 @@ package struct Checkup: Sendable {
   private struct Findings: Sendable {
     let check: HealthCheck
     var hasSucceeded = false
-    /// Whether the check passes; nil until its first success, or until enough failures have counted.
+    /// Whether the check passes. Nil until it first succeeds, or has failed `retries` times.
     var isWell: Bool?
     var failures = 0
     /// Before the first success, a failure counts only if it occurs at least one interval after this time.
@@ -51,11 +50,11 @@ package struct Checkup: Sendable {
     if findings.isEmpty { return nil }
   }
 
-  /// The roles that are probed.
+  /// The roles that need a probe of their own.
   var roles: [Role] { sharesProbe ? [.readiness] : [.readiness, .liveness, .image].filter { findings[$0] != nil } }
 
-  /// Whether one check decides both readiness and liveness, as a Compose `healthcheck` does. Two probes would run it
-  /// twice in each interval, and could disagree.
+  /// Whether readiness and liveness use the same check, as with a Compose `healthcheck`. They then share one probe,
+  /// because separate probes would run the check twice per interval and could disagree.
   private var sharesProbe: Bool {
     guard let readiness = check(.readiness), var liveness = check(.liveness) else { return false }
     liveness.waitsForFirstSuccess = readiness.waitsForFirstSuccess
@@ -68,8 +67,8 @@ package struct Checkup: Sendable {
     if role == .readiness, sharesProbe { take(outcome, of: .liveness, now: now) }
     guard var finding = findings[role] else { return }
     let passed = finding.takenAt.map { now - $0 } ?? .zero
-    // A negative or very long gap means that the wall clock was set, as on boards that learn the time from the network.
-    // Shift `countedUntil` by the same amount.
+    // A negative or very long gap means that the wall clock jumped, as when a machine first gets the time from the
+    // network. Shift `countedUntil` by the same amount.
     if passed < .zero || passed > (pause(role) + finding.check.timeout) * 3 + .seconds(60) {
       finding.countedUntil = finding.countedUntil + passed
     }
@@ -99,12 +98,12 @@ package struct Checkup: Sendable {
       state: state, isReady: isReady, output: roles.compactMap { findings[$0]?.output }.first { !$0.isEmpty } ?? "")
   }
 
-  /// The output of the check that requires a restart of the container; nil if none does.
+  /// If a failed check requires restarting the container, returns that check's output. Otherwise nil.
   var isDead: String? {
     for role in [Role.liveness, .image] {
       guard let finding = findings[role], finding.isWell == false else { continue }
-      // Some checks can cause a restart only after a first success: a database that is killed during its first import
-      // skips the rest of the import at its next start.
+      // Some checks must not restart a container that has never been healthy. For example, a database that is killed
+      // during its initial import skips the rest of the import at its next start.
       let isSpared = !finding.hasSucceeded && (role == .image || finding.check.waitsForFirstSuccess)
       if !isSpared { return finding.output }
     }

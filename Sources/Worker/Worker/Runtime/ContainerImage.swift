@@ -7,7 +7,7 @@ package struct ContainerImage: Sendable {
     @Sendable (_ path: String, _ body: @Sendable (String?) async throws -> Void) async throws -> Void
 
   package var prepared: PreparedImage
-  /// Usable only before the container is created.
+  /// Gives access to the image's directories. It may be called only before the container is created.
   package var withDirectory: WithDirectory
 
   package init(_ prepared: PreparedImage, withDirectory: @escaping WithDirectory) {

@@ -4,7 +4,7 @@ package import ClusterModel
 package struct ContainerInputs: Sendable {
   /// The network of a container, and the files that describe it.
   package struct Network: Sendable, Equatable {
-    /// The path of its namespace; nil for the node's own network.
+    /// The path of the network namespace; nil for the host network.
     package var namespace: String?
     package var hostsFile: String
     package var hostnameFile: String
@@ -14,20 +14,19 @@ package struct ContainerInputs: Sendable {
 
   /// Mounts to add to those in the task's spec.
   package var mounts: [Mount] = []
-  /// The host paths that were uploaded as configs, but whose originals are on this node and are mounted instead.
+  /// Host paths that other nodes receive as configs. This node has the originals, and mounts those instead.
   package var livePaths: [LivePath] = []
-  /// For a bind mount's source, the mount point to give the runtime instead. See `VolumeMounter.withPinned`.
+  /// Maps a bind mount's source to a symlink-safe mount point that replaces it. See `VolumeMounter.withPinned`.
   package var pinnedSources: [String: String] = [:]
   /// The sources in `mounts` that must be owned by the container's user.
   package var filesOfUser: [String] = []
   /// Environment variables as `KEY=VALUE`. They override those in the task's spec.
   package var env: [String] = []
-  /// The login for the image's registry.
   package var login: RegistryLogin?
-  /// The options of sealed volumes, with their credentials.
+  /// The decrypted options of the volumes whose options contain credentials.
   package var volumeOptions: [VolumeID: VolumeOptions] = [:]
   package var image: ContainerImage?
-  /// The volumes among `mounts`. They are stored with the container, in case the worker loses its journal.
+  /// The bindings of the volumes in `mounts`. They are stored with the container, in case the journal is lost.
   package var volumes: [VolumeBinding] = []
   /// The container whose network namespace this one joins.
   package var networkOwner: TaskContainer?

@@ -11,7 +11,7 @@ package protocol ContainerRuntime: Sendable {
   func isAbsence(_ error: any Error) -> Bool
   /// Whether the error means that the container can never run on this node, though it might on another.
   func isUnsuitable(_ error: any Error) -> Bool
-  /// Whether a disk that containers need is full, so that a failure to start one is not the container's fault.
+  /// Whether a disk that containers need is full. If so, a failed start is not the container's fault.
   func isDiskFull() async -> Bool
   /// Fetches the image if it is not on the node. Callers that want the same image share one download.
   func image(
@@ -19,7 +19,7 @@ package protocol ContainerRuntime: Sendable {
   ) async throws -> ContainerImage
   /// Fetches an image that no container needs yet.
   func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws
-  /// The digest of the image that the node has loaded from an archive under this name, if any.
+  /// The digest of the image with this name, if that image was loaded from an archive on this node.
   func loadedDigest(of image: String) async throws -> String?
   /// Creates the container without starting its process.
   /// - Parameter inputs: valid until this returns.
@@ -32,7 +32,7 @@ package protocol ContainerRuntime: Sendable {
   /// Runs a lifecycle hook to completion.
   /// - Throws: when the engine is unreachable.
   func run(_ hook: LifecycleHook, in container: TaskContainer) async throws -> ProbeOutcome
-  /// Returns when the process has ended, also across restarts of the engine.
+  /// Waits until the container's process exits, even if the engine restarts meanwhile.
   /// - Throws: `WarrenError(.notFound)` when the container is gone and its exit code is lost.
   func exit(of container: TaskContainer) async throws -> ExitStatus
   /// Sends the stop signal, waits for the grace period, and then kills. Returns the exit status, if the process ran.
@@ -53,9 +53,9 @@ package protocol ContainerRuntime: Sendable {
   /// - Parameter wanted: called after the listing, so that a container created meanwhile is not taken for a leftover.
   func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws
 
-  /// Removes unused images while their disk is nearly full. Cheap otherwise.
-  /// - Parameter needed: the images of the node's tasks, and those that their rollbacks need.
-  /// - Returns: a description of the disk pressure that remains; empty when there is none.
+  /// Removes unused images while their disk is nearly full. The call is cheap if the disk has space.
+  /// - Parameter needed: the images of the node's tasks, and the images that those tasks would roll back to.
+  /// - Returns: a message if the disk is still nearly full; otherwise an empty string.
   func collectImages(keeping needed: @Sendable () async -> Set<String>) async throws -> String
 
   /// Yields each time the engine is reachable again after an outage.
@@ -83,7 +83,7 @@ package struct CreatedContainer: Sendable, Hashable {
 }
 
 extension TaskStatus {
-  /// Copies the facts about the container that hold for all attempts of the task.
+  /// Copies from a new container the values that stay the same when the task restarts, such as the image digest.
   mutating func take(_ created: CreatedContainer) {
     (imageCheck, imageDigest) = (created.imageCheck, created.imageDigest)
     isImageLoaded = created.isImageLoaded
@@ -103,7 +103,7 @@ package struct TaskContainer: Sendable, Hashable {
   static func task(ofContainer id: String) -> TaskID? { id.lastIndex(of: "-").map { TaskID(String(id[..<$0])) } }
 }
 
-/// The containers and tasks that a sweep must keep.
+/// The containers and tasks that the removal of leftovers (`sweep`) must keep.
 package struct WantedContainers: Sendable, Hashable {
   package var containers: Set<String>
   /// The tasks whose logs and files are kept.
@@ -123,7 +123,7 @@ package struct RuntimeContainer: Sendable, Hashable {
 
   package var id: String
   package var state: State
-  /// The task and attempt that the container stored when it was created; nil if it has none that can be read.
+  /// The task and attempt that were stored with the container at creation; nil if they are missing or unreadable.
   package var origin: TaskContainer?
 
   package init(id: String, state: State, origin: TaskContainer? = nil) {

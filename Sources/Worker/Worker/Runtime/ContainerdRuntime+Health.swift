@@ -12,7 +12,7 @@ extension ContainerdRuntime {
       let frozen = try await containerStore.freezer.frozenTime(of: container.id)
       let outcome = try await probeOnce(container, check, for: role)
       if outcome.isSuccess { return outcome }
-      // Probe again if a freeze overlapped the probe, because such a failure says nothing about the container's health.
+      // If the container was frozen during the probe, the failure says nothing about its health, so probe again.
       if try await containerStore.freezer.frozenTime(of: container.id) == frozen { return outcome }
     }
   }
@@ -50,11 +50,11 @@ extension ContainerdRuntime {
       outcome.hasStarted = false
       return outcome
     }
-    // The timeout begins only now, because a busy node is slow to start a command.
+    // Start the timeout only after the command has started, because starting a command is slow on a busy node.
     do {
       return try await withDeadline(limit) { try await outcome(of: command, output) }
     } catch is DeadlineExceeded {
-      // If containerd itself hangs, this throws, so that the timeout does not count against the container.
+      // Check that containerd answers. If it hangs, this call throws, and the probe is not counted as a failure.
       _ = try await client.version(timeout: .seconds(2))
       return ProbeOutcome(isSuccess: false, output: "\(arguments[0]) took longer than \(limit)")
     }
@@ -81,7 +81,7 @@ extension PreparedImage {
     check.startPeriod = time(config.healthcheck?.startPeriod, or: .zero)
     check.startInterval = time(config.healthcheck?.startInterval, or: .seconds(5))
     check.retries = config.healthcheck?.retries.flatMap { $0 > 0 ? $0 : nil } ?? 3
-    // An invalid check comes from the image and not from the user, so it is ignored without an error.
+    // Silently ignore an invalid check, because it comes from the image and not from the user.
     return (try? check.validate("image")) == nil ? nil : check
   }
 }

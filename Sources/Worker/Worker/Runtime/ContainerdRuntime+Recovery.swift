@@ -6,7 +6,6 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// Lists the node's containers for recovery, and removes leftovers.
 extension ContainerdRuntime {
   package func containers() async throws -> [RuntimeContainer] {
     let addresses = network.addresses
@@ -18,8 +17,8 @@ extension ContainerdRuntime {
     return result
   }
 
-  /// Lists this node's containers, and retries for a few seconds while any state is unknown. On a busy machine a shim
-  /// may not answer in time.
+  /// Lists this node's containers. Retries for a few seconds if a container's state is unknown, because its containerd
+  /// shim may be slow to answer on a busy machine.
   private func settled() async throws -> [ContainerInfo] {
     for _ in 0..<5 {
       let found = try await ours()
@@ -32,10 +31,10 @@ extension ContainerdRuntime {
   private func state(of info: ContainerInfo, address: String) async throws -> RuntimeContainer.State {
     switch info.state {
     case .created, .leftover: return .created
-    // An unknown state counts as running, so that a healthy container is not taken for dead. If the container is dead,
-    // waiting for its exit reveals that.
+    // Treat an unknown state as running, so that a healthy container is not considered dead. If the container has in
+    // fact exited, the later wait for its exit reports that.
     case .running, .paused, .unknown: return .running(pid: info.pid, address: address)
-    // `wait` returns at once here, and gives a more detailed reason than the listing.
+    // For a stopped container `wait` returns at once, with a more detailed exit reason than `info` has.
     case .stopped:
       do { return .exited(try await containerStore.wait(info.id)) } catch let error as WarrenError
         where error.code == .notFound
@@ -70,16 +69,16 @@ extension ContainerdRuntime {
     for container in found where isOurs(container) && !kept.containers.contains(container.id) {
       await removeOrphan(container.id)
     }
-    // Also remove the containers of an earlier node id, in case this machine left the cluster while its daemon was not
-    // running. They would otherwise keep writing to volumes unnoticed. They are recognized by having logs in this data
-    // directory.
+    // Also remove containers that this machine created under an earlier node id, recognized by their logs in this data
+    // directory. They remain if the machine left the cluster while its daemon was down, and would keep writing to
+    // volumes unnoticed.
     for container in found where !isOurs(container) && container.labels[Label.task].map(logged.contains) == true {
       await removeOrphan(container.id)
     }
     for container in found where isOurs(container) && kept.containers.contains(container.id) {
       await removeCredentials(from: container)
     }
-    // `found` includes other programs' containers in this containerd namespace, so their cgroups are left alone.
+    // Remove only cgroups that have no container. Other programs' containers are in `found` too, and keep theirs.
     for id in grouped.subtracting(found.map(\.id)).subtracting(kept.containers)
     where containerStore.removeEmptyCgroups(id) {
       logger.info("container.removed-cgroup", metadata: ["container": "\(id)"])
@@ -92,7 +91,7 @@ extension ContainerdRuntime {
     for name in logged.subtracting(kept.tasks.map(\.rawValue)) { try logs.remove(name) }
   }
 
-  /// Removes the volume credentials that 0.2.0 wrote into a container's memo. After a failure the next sweep retries.
+  /// Removes the volume credentials that Warren 0.2.0 stored with a container. On failure, the next sweep retries.
   private func removeCredentials(from container: ContainerInfo) async {
     guard var task = Self.origin(of: container)?.task, task.hasClearCredentials else { return }
     task.removeCredentials()

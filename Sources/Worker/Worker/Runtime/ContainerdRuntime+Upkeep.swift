@@ -2,7 +2,7 @@ import ClusterModel
 import Containerd
 import DiskReserve
 
-/// The upkeep of the runtime's disk space: garbage collection of images, and containerd's reserve.
+/// Manages the runtime's disk space: removes unused images, and preallocates space for containerd's databases.
 extension ContainerdRuntime {
   /// containerd's databases, below its root directory. containerd must write to them even to remove a container.
   private static let databases = [

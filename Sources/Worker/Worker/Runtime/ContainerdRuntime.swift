@@ -34,7 +34,7 @@ package struct ContainerdRuntime: ContainerRuntime {
   let client: ContainerdClient
   let containerStore: Containers
   let images: ImageStore
-  /// The runtime only reads the network, for the addresses of existing containers and for probes.
+  /// Used only to look up existing containers' addresses and to run probes. The runtime never changes the network.
   let network: NodeNetwork
   let logs: DirectoryEntries
   let attachments = Attachments()
@@ -127,7 +127,7 @@ package struct ContainerdRuntime: ContainerRuntime {
       refresh: container.attempt == 0 && policy == .always,
       mayPull: policy != .never, login: login
     ) { update in
-      // Keep showing the last retry's reason, so that the message does not change with every progress update.
+      // Append the reason for the last retry to every later update too, so that the progress message stays stable.
       let reason = lastRetry.withLockedValue { reason in
         if update.isRetry { reason = "; \(update.message)" }
         return reason
@@ -138,7 +138,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     }
   }
 
-  /// Returns the recipe without the reconcilers' inputs, which is enough to name and label the container's snapshot.
+  /// Returns a recipe without the reconcilers' inputs. It has enough to name and label the container's snapshot.
   private func baseRecipe(_ container: TaskContainer, _ image: PreparedImage) -> ContainerRecipe {
     let task = container.task
     var recipe = ContainerRecipe(

@@ -12,12 +12,12 @@ package struct DiskSpace {
 
   /// Whether the disk is under pressure. Image removal starts at this threshold.
   package var isLow: Bool { freeBytes < min(totalBytes / 100 * 15, 10 << 30) || freeInodes < totalInodes / 20 }
-  /// Whether the disk is low on inodes and not on space. Space is checked too, because XFS reports few free inodes
-  /// whenever it has little space.
+  /// Whether the disk is low on inodes but not on space. XFS reports few free inodes whenever it has little space, so
+  /// the inode count alone would be misleading.
   package var lacksInodes: Bool { freeInodes < totalInodes / 20 && freeBytes >= totalBytes / 50 }
   /// Whether the disk is so full that containers can no longer write.
   package var isFull: Bool { freeBytes < 1 << 20 || (totalInodes > 0 && freeInodes < 16) }
-  /// Whether image removal can stop. This threshold is above `isLow`, so that the next pull does not restart removal.
+  /// Whether image removal can stop. This needs more free space than `isLow`, so one pull does not restart the removal.
   var isAmple: Bool { freeBytes >= min(totalBytes / 5, 12 << 30) && freeInodes >= totalInodes / 10 }
 }
 

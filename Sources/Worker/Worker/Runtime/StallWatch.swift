@@ -1,7 +1,7 @@
 import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Ends a `cp` that has waited a minute for its client, so that a vanished client cannot keep a task stopped.
+/// Aborts a `cp` command whose client has stalled for a minute, so that a dead client cannot keep a task stopped.
 struct StallWatch: Sendable {
   private static let limit = Duration.seconds(60)
   private static let interval = Duration.seconds(5)

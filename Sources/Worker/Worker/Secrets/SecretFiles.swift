@@ -6,7 +6,6 @@ import Foundation
 /// Each container gets a tmpfs of its own, which is detached from the host as soon as the container is created. From
 /// then on only the container's bind mounts refer to it, and the kernel frees it when the container ends.
 struct SecretFiles: Sendable {
-  /// The directory that holds the mount points.
   let directory: String
 
   /// Runs `create` with a read-only bind mount for each file.
@@ -19,7 +18,7 @@ struct SecretFiles: Sendable {
     try FileManager.default.createDirectory(
       atPath: root, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     defer { detach(root) }
-    // Not `noexec`: a config may be a script. `noswap` needs Linux 6.4, see tmpfs(5).
+    // `noexec` is not set, because a config may be a script. `noswap` needs Linux 6.4 (tmpfs(5)), so also try without.
     let isMounted = ["mode=0700,noswap", "mode=0700"].contains { (options: String) in
       options.withCString { mount("tmpfs", root, "tmpfs", UInt(MS_NOSUID | MS_NODEV), $0) } == 0
     }

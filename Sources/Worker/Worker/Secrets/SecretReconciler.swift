@@ -2,7 +2,7 @@ package import ClusterModel
 package import Logging
 import OCI
 
-/// Gives containers their secrets, configs and registry logins, and volumes their credentials.
+/// Provides the secrets, configs and registry logins that containers need, and the credentials that volumes need.
 package actor SecretReconciler: NodeReconciler {
   private struct Need {
     let id: SecretValue.ID
@@ -27,8 +27,8 @@ package actor SecretReconciler: NodeReconciler {
     guard state.isComplete || !state.secrets.isEmpty || !unsealed.isEmpty else { return }
     if state.isComplete { desired = [:] }
     for id in state.secrets.removed { desired[id] = nil }
-    // A 0.2.0 manager sends credentials only inside the binding. Keep them as a secret, because a task that is
-    // recovered from its container has no credentials in its bindings.
+    // A Warren 0.2.0 manager sends volume credentials only inside the task's volume binding. Keep a copy as a secret,
+    // because the task loses those credentials if it is recovered from its container.
     for binding in unsealed where desired[binding.credentialsID] == nil {
       let id = binding.credentialsID
       desired[id] = NodeSecret(id: id, name: binding.name, data: binding.options.encoded)

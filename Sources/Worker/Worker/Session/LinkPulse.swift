@@ -4,9 +4,9 @@ import GRPCSupport
 /// The worker's failure detector for one session. On each tick it decides whether to send a heartbeat, and whether the
 /// manager is lost.
 ///
-/// The worker gives up on a silent manager quickly only if another manager is known, and no work in progress would be
-/// lost. The detector counts ticks rather than time, so that a pause of this process does not look like the manager's
-/// silence.
+/// The worker abandons a silent manager quickly only if it knows another manager, and would lose no running work by
+/// switching. Silence is counted in ticks, not by a clock, so that a pause of this process is not blamed on the
+/// manager.
 struct LinkPulse {
   enum Beat: Equatable {
     case nothing, heartbeat
@@ -16,12 +16,12 @@ struct LinkPulse {
 
   /// The manager counts as lost after this many of its heartbeat intervals pass without a message (worker.proto).
   private static let patience = 3
-  /// How long a responsive manager may take to open a session: it stores the node, and may be waiting for a leader.
+  /// The time limit for opening a session. The manager must store the node, and may first have to wait for a leader.
   private static let opening = Duration.seconds(5)
   private static let patientOpening = Duration.seconds(30)
   private static let patientSilence = Duration.seconds(6)
-  /// The heartbeat interval and patience to use until the manager sends its settings. The patience is one tick longer
-  /// than usual, to allow for connecting.
+  /// The heartbeat interval, and the number of silent ticks to tolerate, until the manager sends its settings. One more
+  /// tick than usual is tolerated, to allow time for connecting.
   private static let first = (interval: Duration.milliseconds(500), patience: 4)
   private static let sensible = Duration.milliseconds(50)...Duration.seconds(60)
 
@@ -36,10 +36,9 @@ struct LinkPulse {
   private var sinceDial = Duration.zero
   /// The connection's byte count at the last tick; nil while there is no connection.
   private var receivedBytes: Int?
-  /// The ticks in which data arrived since the last complete message.
+  /// The number of ticks since the last complete message during which data arrived.
   private var receivingTicks = 0
 
-  /// How long the manager has been silent.
   var silence: Duration { interval * missed }
 
   /// Records that a complete message arrived from the manager.
@@ -65,7 +64,7 @@ struct LinkPulse {
     }
     receivedBytes = total
     missed += 1
-    // One tick with data may just be the last complete message. More than one means that a large message is in transit.
+    // Data in one tick may belong to the last complete message. Data in more ticks means a large message is arriving.
     let grace = grace(hasWork: hasOperations || receivingTicks > 1)
     if missed >= patience, silence >= grace { return .lost("it has been silent for \(silence)") }
     guard let workerInterval else {
@@ -79,12 +78,12 @@ struct LinkPulse {
     return .heartbeat
   }
 
-  /// Returns the minimum silence before the session may end. It is zero when switching managers is cheap.
+  /// How long the manager may be silent before the session ends. Zero if switching to another manager costs little.
   private func grace(hasWork: Bool) -> Duration {
-    // While dialling, wait longer only if the connection was accepted, since even a busy machine accepts connections.
+    // No session yet. Be patient only if the connection was accepted: a manager that is merely busy still accepts.
     guard let workerInterval else { return hasAlternative || receivedBytes == nil ? .zero : Self.patientSilence }
     guard hasAlternative else { return Self.patientSilence }
-    // The node may be marked down after four worker intervals, so leave enough time to reach another manager first.
+    // The node may be marked down after four missed heartbeats, so give up early enough to reach another manager.
     return hasWork ? workerInterval * 5 / 2 : .zero
   }
 }

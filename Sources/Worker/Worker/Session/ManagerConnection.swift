@@ -5,7 +5,7 @@ package import GRPCSupport
 /// A gRPC transport to one manager, with the traffic count and the connection error that gRPC does not expose.
 package struct ManagerConnection: Sendable {
   package enum Purpose: Sendable {
-    /// The manager sends heartbeats, so the connection needs no keepalive pings.
+    /// A worker session. The manager sends heartbeats on it, so the connection needs no keepalive pings.
     case session
     case call
   }

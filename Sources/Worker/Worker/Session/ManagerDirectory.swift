@@ -4,14 +4,14 @@ import HostNetwork
 
 /// The managers a worker knows of, and in which order it tries them.
 struct ManagerDirectory: Equatable {
-  /// The most addresses that are kept from a manager's list.
+  /// The maximum number of manager addresses that the worker keeps.
   static let most = 64
 
-  /// The addresses that the worker was started with. They are normally tried after the learned ones.
+  /// The addresses that the worker was started with. They are normally tried after the addresses in `learned`.
   let seeds: [String]
   /// The list of managers that the cluster last sent.
   private(set) var learned: [ManagerAddress] = []
-  /// The addresses that have failed since they last worked. A higher number means a more recent failure.
+  /// The addresses whose last attempt failed, each with a sequence number. A higher number is a more recent failure.
   private var failures: [String: Int] = [:]
 
   init(seeds: [String]) { self.seeds = seeds }
@@ -29,9 +29,8 @@ struct ManagerDirectory: Equatable {
     return true
   }
 
-  /// Whether the managers seem to be behind a NAT: the seed is public, but all learned addresses are private. Such
-  /// managers know only their private addresses. The worker would time out on each of those addresses, and be marked
-  /// down meanwhile.
+  /// Whether the managers seem to be behind a NAT: `seed` is a public address, but the managers advertise only private
+  /// addresses. If the worker tried those first, it would time out on each, and be marked down meanwhile.
   private func isBehindNAT(_ seed: String) -> Bool {
     func isPrivate(_ address: String) -> Bool {
       HostPort(address).flatMap { IPv4Address($0.host) }.map(RemoteHosts.isPrivate) ?? false
@@ -55,7 +54,7 @@ struct ManagerDirectory: Equatable {
       (address: $0.address, isLast: $0.weight <= 0, key: pow(random(), 1 / Double(max($0.weight, 1))))
     }
     let addresses = Set(learned.map(\.address))
-    // The keys of learned addresses are below 1, so a key above 1 sorts a seed before them.
+    // The sort keys of learned addresses are below 1, so a key above 1 puts a seed address first.
     let others = seeds.filter { !addresses.contains($0) }.map { seed in
       isBehindNAT(seed) ? (address: seed, isLast: false, key: 1 + random()) : (seed, !learned.isEmpty, random())
     }

@@ -7,7 +7,7 @@ import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
-/// The worker's end of a session to one manager, from the dial to the end.
+/// The worker's side of one session with one manager, from connecting until the session ends.
 final class ManagerLink: Sendable {
   typealias Stub = Warren_V1_WorkerSessions.Client<HTTP2ClientTransport.Posix>
   typealias Assignments = AsyncThrowingStream<Assignment, any Error>
@@ -33,10 +33,10 @@ final class ManagerLink: Sendable {
 
   let address: String
   var isOver: Bool { state.withLockedValue { $0.end != nil } }
-  /// Whether the session ended because it was forwarded to a manager that is no longer the leader.
+  /// Whether the session ended because the manager was forwarding it to a leader that has since lost its leadership.
   var hasLostItsLeader: Bool { state.withLockedValue { ($0.end as? WarrenError)?.reason == .leaderChanged } }
-  /// The manager's `Cluster.founder`, known once the session is open. It identifies the group of managers, and
-  /// increases when the cluster is recovered without some of them.
+  /// The manager's `Cluster.founder`, known once the session is open. It identifies the manager's Raft group, and
+  /// increases when a cluster recovery forms a new group.
   var founder: UInt64 { state.withLockedValue { $0.founder } }
   var silence: Duration { state.withLockedValue { $0.pulse.silence } }
   /// The reason why the session ended; nil while it lasts.
@@ -80,12 +80,10 @@ final class ManagerLink: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
           group.addTask { try await self.converse(Stub(wrapping: client), connection, dial) }
           group.addTask { try await self.watch() }
-          // End the session before the other child task finishes, since closing a connection to a dead manager may be
-          // slow.
+          // Mark the session as ended now. The other child task may take long to close a connection to a dead manager.
           do { try await group.next() } catch { end(error) }
           end(nil)
-          // Throw to cancel the other child task and the connection, since the session has ended and needs no more
-          // answers.
+          // Throwing cancels the other child task and the connection. The ended session needs no more answers.
           throw CancellationError()
         }
       }
@@ -105,8 +103,7 @@ final class ManagerLink: Sendable {
           for try await message in response.messages {
             guard let (start, over) = try await self.take(message) else { continue }
             group.addTask {
-              // End the session explicitly, because an error in this child task would not wake the loop that reads
-              // messages.
+              // Call `end` directly: an error thrown by this child task would not wake the loop that reads messages.
               do { try await self.perform(start, over: over, stub, dial) } catch { self.end(error) }
             }
           }
@@ -114,7 +111,7 @@ final class ManagerLink: Sendable {
         }
       }
     } catch let error as RPCError {
-      // gRPC does not report why a handshake failed, for example because of a wrong clock.
+      // gRPC hides the cause of a failed handshake, such as a wrong clock, so ask the connection for the cause.
       if error.code == .unavailable, let failure = connection.failure() {
         throw WarrenError(.unavailable, failure.message)
       }
@@ -127,8 +124,8 @@ final class ManagerLink: Sendable {
   ) async throws {
     switch start.request {
     case .importVolume, .loadImages, .syncFiles, .copyTo, .exportVolume, .exportImage, .copyFrom, .exec:
-      // Archives and commands get their own connection. On a slow link they would delay the session's heartbeats for
-      // too long, and their calls may end with a reset.
+      // Use a separate connection for archives and commands. On a slow link they would delay the session's heartbeats
+      // too much, and their calls may end with an HTTP/2 stream reset.
       let client = GRPCClient(transport: try dial(address, .call).transport)
       try await client.whileConnected { try await operations.perform(start, over: over, Stub(wrapping: client)) }
     default: try await operations.perform(start, over: over, stub)
@@ -205,7 +202,7 @@ extension ManagerLink {
   }
 
   /// Waits until the manager has registered the node.
-  /// - Throws: the reason why the session ended first.
+  /// - Throws: the session's error, if the session ends before that.
   func opened() async throws {
     try await withCheckedThrowingContinuation { continuation in
       let known: Result<Void, any Error>? = state.withLockedValue { state in
@@ -218,7 +215,7 @@ extension ManagerLink {
     }
   }
 
-  /// Asks for the pin of the cluster's certificate authority, on the session's connection. Nil without an answer.
+  /// Asks the manager for the pin (fingerprint) of the cluster's certificate authority. Nil if there is no answer.
   func authority() async -> String? {
     guard let client = state.withLockedValue({ $0.client }) else { return nil }
     var options = CallOptions.defaults

@@ -15,8 +15,8 @@ package actor NetworkSession: ManagerSession {
   /// Prepares a connection to the manager at `host:port`.
   package typealias Dial = @Sendable (String, ManagerConnection.Purpose) throws -> ManagerConnection
 
-  /// The size limit of one report. A follower forwards only whole messages to the leader, so on a slow link a larger
-  /// report would make the node seem silent.
+  /// The size limit of one report. A follower forwards a message to the leader only after receiving all of it. On a
+  /// slow link, a larger report would take so long that the leader would consider the node silent.
   private static let mostReportBytes = 32 << 10
 
   private let journal: Journal
@@ -28,19 +28,18 @@ package actor NetworkSession: ManagerSession {
   private var operations: (any NodeOperations)?
   private var directory: ManagerDirectory
   private var hasLoaded = false
-  /// The highest `Cluster.founder` seen so far, which identifies the newest group of managers.
+  /// The highest `Cluster.founder` seen so far. It identifies the newest Raft group, after a recovery or a restore.
   private var founder: UInt64 = 0
   private var link: ManagerLink?
-  /// Whether every manager that accepted a connection in the last round timed out. This machine or its link is then
-  /// probably slow, so the next round waits longer.
+  /// Whether, in the last call of `open`, every manager that accepted the connection then timed out. That suggests that
+  /// this machine or its link is slow, so the next call waits longer.
   private var wereAllTooSlow = false
   /// Why the last session ended, or the last round of attempts failed.
   package private(set) var lastFailure: String?
 
-  /// The address of the manager of the current session, or of the one that has just ended.
+  /// The address of the manager that has the current session, or that had the session that has just ended.
   package var manager: String? { link?.address }
   package var isOver: Bool { link?.isOver ?? true }
-  /// How long the manager has been silent.
   package var silence: Duration { link?.silence ?? .zero }
 
   /// - Parameters:
@@ -109,7 +108,7 @@ package actor NetworkSession: ManagerSession {
   }
 
   private func start(_ link: ManagerLink) async throws {
-    // An unstructured task, because the session outlives this call. It ends with the reader of its assignments.
+    // Use an unstructured task, because the session outlives this call. It ends when nobody reads its assignments.
     let session = Task { [dial] in await link.run(dial) }
     link.endsWithItsReader(session)
     try await withTaskCancellationHandler {
@@ -125,8 +124,8 @@ package actor NetworkSession: ManagerSession {
     }
   }
 
-  /// Records the `founder` of the manager that has just accepted the session.
-  /// - Throws: if a higher `founder` was seen before, which means that the cluster was recovered without this manager.
+  /// Records the `Cluster.founder` of the manager that has just accepted the session.
+  /// - Throws: if a higher value was seen before, which means that the cluster was recovered without this manager.
   private func note(founder heard: UInt64) async throws {
     if heard == founder { return }
     guard heard > founder else {
@@ -189,10 +188,10 @@ package actor NetworkSession: ManagerSession {
     }
   }
 
-  /// The pin of the cluster's certificate authority, as the session's manager knows it. Nil without an answer.
+  /// Asks the manager for the pin (fingerprint) of the cluster's certificate authority. Nil if there is no answer.
   package func authority() async -> String? { await link?.authority() }
 
-  /// Asks the session's manager whether this node may give up the port and move to its second port.
+  /// Asks the manager whether this node may move one of Warren's listeners to its fallback port. Throws if it may not.
   package func requireSecondPort(_ port: OwnPort, of node: NodeID) async throws {
     guard let link, !link.isOver else { throw WarrenError(.unavailable, "the worker has no session to a manager") }
     let client = GRPCClient(transport: try dial(link.address, .call).transport)
@@ -254,8 +253,8 @@ package actor NetworkSession: ManagerSession {
 }
 
 extension TaskStatusUpdate {
-  /// The update with its texts clipped to the length that the manager stores. A registry's whole error page could
-  /// otherwise make the report too large ever to be sent.
+  /// The update with its messages truncated to the length that the manager stores. A message may quote a registry's
+  /// whole error page, which could make the report too large to send.
   fileprivate var bounded: Warren_V1_TaskStatusUpdate {
     var update = wire
     update.status.message = update.status.message.clipped(toBytes: 4096)

@@ -13,7 +13,7 @@ struct OperationServer: Sendable {
 
   /// The node's implementation of the operations; nil while the node is still starting.
   let operations: (any NodeOperations)?
-  /// This node's id, with which results such as images are labelled.
+  /// This node's id. Results, such as lists of images, are labelled with it.
   let node: NodeID
   let logger: Logger
 
@@ -38,7 +38,7 @@ struct OperationServer: Sendable {
         try await writer.write(.with { $0.number = start.number })
         try await firstToEnd({ for await _ in stopped {} }, { try await report(start, inputs, writer) })
       } onResponse: { response in
-        // Check for a refusal here, because otherwise only an operation that reads input would notice it.
+        // Check here whether the manager refused the call. Otherwise only operations that read input would notice.
         if case .failure(let refusal) = response.accepted { throw refusal }
         arrival.yield(Inputs(response.messages.makeAsyncIterator()))
         arrival.finish()
@@ -51,7 +51,7 @@ struct OperationServer: Sendable {
     } catch let error as RPCError where error.code == .unauthenticated {
       throw WarrenError(error)
     } catch {
-      // Usually the manager is gone or has cancelled the operation, so it needs no report.
+      // Usually the manager is gone or has cancelled the operation, so the error is only logged.
       logger.debug("operation.cut-off", metadata: ["operation": "\(start.number)", "error": "\(error)"])
     }
   }
@@ -71,7 +71,7 @@ struct OperationServer: Sendable {
       throw WarrenError(.unavailable, "node \(node) is starting; it does not accept requests yet; try again")
     }
     switch start.request {
-    // These operations report their own start, after the checks that may reject them.
+    // These operations call `started` themselves, after the checks that may reject them.
     case .logs, .exec, .runBackup, .pullImage, .exportImage, .getGrantorStatus, nil: break
     default: try await started(writer)
     }

@@ -1,8 +1,7 @@
 import ClusterModel
 import Logging
 
-/// The steps in a container's life that involve both the reconcilers and the runtime. Each step calls them in the right
-/// order.
+/// Creates, starts, stops and removes containers, by calling the reconcilers and the runtime in the right order.
 struct ContainerLifecycle: Sendable {
   let runtime: any ContainerRuntime
   let reconcilers: ReconcilerList
@@ -18,7 +17,6 @@ struct ContainerLifecycle: Sendable {
     try await runtime.fetch(request, login: await reconcilers.login(for: request.reference))
   }
 
-  /// - Returns: the pid of its process.
   func start(_ container: TaskContainer, isPublished: Bool) async throws -> Int {
     guard isPublished else { return try await runtime.start(container) }
     async let announced: Void = reconcilers.transition(container, to: .starting)

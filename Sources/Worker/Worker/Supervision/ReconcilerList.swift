@@ -2,7 +2,7 @@ package import ClusterModel
 
 /// The reconcilers of a node. They set up in the order of the list, and tear down in reverse order.
 ///
-/// Teardown stops at the first error, so a reconciler never removes something that a later one in the list still uses.
+/// Teardown stops at the first error, so a reconciler never removes a resource that a later reconciler still uses.
 package struct ReconcilerList: NodeReconciler {
   private let elements: [any NodeReconciler]
 
@@ -18,8 +18,8 @@ package struct ReconcilerList: NodeReconciler {
     catalog: CatalogReconciler, ownPorts: OwnPortReconciler? = nil, network: NetworkReconciler,
     ingress: [any NodeReconciler] = [], address: AddressReconciler? = nil, parallelCreations: Int = 8
   ) {
-    // A pull needs the registry login, and volumes need the image. Steps that may wait long come before the creation
-    // limit, so that they do not count against it.
+    // Pulling an image needs the registry login from `secrets`, and volumes need the image. Steps that may wait long
+    // come before `CreationLimit`, so that a waiting container does not count against that limit.
     let waiting: [(any NodeReconciler)?] = [secrets, images, leases, volumes, copies, backups, catalog, ownPorts]
     // Teardown runs in reverse, so the floating address is given up before the network closes the proxy's ports.
     let last: [(any NodeReconciler)?] = [DeviceReporter(), CreationLimit(parallelCreations), network, address]

@@ -2,10 +2,10 @@ import ClusterModel
 import Containerd
 import NIOConcurrencyHelpers
 
-/// Gives `cp` access to the files of a stopped task. It creates a container that is never started, so that the files
-/// have the same mounts as when the task runs.
+/// Gives `cp` access to the files of a stopped task. It creates a container that is never started, so that `cp` sees
+/// the same mounts as the running task would.
 ///
-/// The container has the id of the task's next attempt, so a sweep keeps it, and recovery removes it after a crash.
+/// That container uses the id of the task's next attempt. So it is not removed as a leftover, except after a crash.
 final class StoppedTaskAccess: Sendable {
   private struct Stopped {
     var container: TaskContainer
@@ -19,8 +19,8 @@ final class StoppedTaskAccess: Sendable {
 
   init(_ surroundings: TaskSupervisor.Surroundings) { around = surroundings }
 
-  /// Blocks access until `resume`. The supervisor suspends access around each event, so a start or a removal waits for
-  /// any `cp` in progress.
+  /// Waits for any `cp` in progress, and then blocks access until `resume`. The supervisor calls this before it handles
+  /// each event, so that it never starts or removes the container during a `cp`.
   func suspend() async throws { try await gate.enter() }
 
   func resume(with machine: TaskMachine, after removal: Task<Void, Never>?) {

@@ -30,7 +30,7 @@ package final class TaskSupervisor: Sendable {
   private let around: Surroundings
   private let events: AsyncStream<TaskMachine.Event>
   private let mailbox: AsyncStream<TaskMachine.Event>.Continuation
-  /// The container whose network namespace this task has joined. Nil if there is none, or if the task was adopted.
+  /// The container whose network namespace this task joined. Nil if none, or if a previous daemon started the task.
   private let joined = NIOLockedValueBox<String?>(nil)
   private let wasToldToStop = NIOLockedValueBox(false)
   private let current: NIOLockedValueBox<String?>
@@ -52,7 +52,7 @@ package final class TaskSupervisor: Sendable {
   /// The id of the container that exists or is about to be created; nil once the task has ended.
   var container: String? { current.withLockedValue { $0 } }
 
-  /// Whether the task has been told to stop. This is true as soon as the event is sent, before the machine handles it.
+  /// Whether the task has been told to stop. It is true once the event is sent, even before `TaskMachine` handles it.
   var isUnwanted: Bool { !record.task.isMeantToRun || wasToldToStop.withLockedValue { $0 } }
 
   package func send(_ event: TaskMachine.Event) {
@@ -67,7 +67,7 @@ package final class TaskSupervisor: Sendable {
   /// Ends `run` and leaves the container as it is.
   func detach() { mailbox.finish() }
 
-  /// Returns when the task was forgotten, or on cancellation.
+  /// Runs the task's state machine until the manager has forgotten the task, or until cancelled.
   package func run() async {
     var machine = TaskMachine(record: record, boot: around.boot)
     mailbox.yield(.begin(found))
@@ -75,10 +75,10 @@ package final class TaskSupervisor: Sendable {
     defer { around.lifecycle.warnings.setReceiver(of: id, nil) }
     await withDiscardingTaskGroup { group in
       var creation: Task<Void, Never>?
-      // The latest removal. A creation waits for it, because `TaskMachine` removes leftovers before it creates.
+      // The latest container removal. `TaskMachine` may ask to remove and then create, so a creation waits for this.
       var removal: Task<Void, Never>?
-      // Each change to the published ports cancels and awaits the previous one, as do a stop and a removal. So the last
-      // change wins, and none takes effect after the container's end.
+      // The latest change to the published ports. The next change, a stop or a removal first cancels it and waits for
+      // it. So the last change wins, and no change takes effect after the container has ended.
       var publication: Task<Void, Never>?
       // The background retry of a journal write that failed.
       var backlog: Task<Void, Never>?
@@ -89,7 +89,7 @@ package final class TaskSupervisor: Sendable {
         download?.cancel()
       }
       events: for await event in events {
-        // Stop on cancellation: events from cancelled work say nothing about the container.
+        // Leave the loop if cancelled: events from cancelled work say nothing about the container's real state.
         guard (try? await stopped.suspend()) != nil else { break }
         defer { stopped.resume(with: machine, after: removal) }
         let actions = machine.handle(event, now: around.now())
@@ -100,8 +100,8 @@ package final class TaskSupervisor: Sendable {
           case .save:
             await end(backlog)
             let record = machine.record
-            // Wait for the journal write before creating, starting or scheduling a container. Other actions must not
-            // wait for a full disk, because a stop or a removal may be what frees space.
+            // Before a container is created, started or scheduled, retry the journal write until it succeeds. In other
+            // cases retry in the background: if the disk is full, a stop or a removal may be what frees space.
             let canWait =
               !actions.contains(where: \.runsSomething) || actions.contains(.stop) || actions.contains(.remove)
             if await !save(record, tries: canWait ? 1 : .max) { backlog = Task { await self.save(record) } }
@@ -192,8 +192,8 @@ package final class TaskSupervisor: Sendable {
     }
   }
 
-  /// Waits while the disk is full. Each further attempt would fail, and its reports would use up the space left for the
-  /// Raft log.
+  /// Waits while the disk is full. Further attempts to start the container would fail, and reporting those failures
+  /// would use up the space that remains for the Raft log.
   private func waitForRoom() async {
     while await around.runtime.isDiskFull() {
       send(.progress(Self.diskFullMessage))
@@ -225,8 +225,8 @@ package final class TaskSupervisor: Sendable {
     return nil
   }
 
-  /// Stops the container when the container whose network namespace it shares is gone or replaced, because that
-  /// namespace is then disconnected. The restart policy decides whether it starts again.
+  /// Stops a container that shares another container's network namespace, once that other container exits or is
+  /// replaced. The namespace is then disconnected. The restart policy decides whether the task starts again.
   private func stopWithNetworkOwner(_ container: TaskContainer) async {
     var known = joined.withLockedValue { $0 }
     while (try? await around.clock.sleep(for: .seconds(1))) != nil {
@@ -257,8 +257,8 @@ package final class TaskSupervisor: Sendable {
     }
   }
 
-  /// Maps an error of creating or starting to an event. An unreachable engine or a full disk is an interruption, and
-  /// does not count against the container.
+  /// Converts an error from creating or starting a container into an event. An unreachable engine or a full disk gives
+  /// `interrupted`, which does not count as a failure of the container.
   private func failure(_ error: any Error) async -> TaskMachine.Event {
     let message = WarrenError.message(of: error)
     if around.runtime.isUnsuitable(error) { return .rejected(message: message) }
@@ -376,8 +376,8 @@ package final class TaskSupervisor: Sendable {
 }
 
 extension TaskMachine.Action {
-  /// Whether the action must be journaled first. Otherwise a worker that crashes could leave a container that its
-  /// journal does not record, or start a container too many times.
+  /// Whether the task's record must be journaled before this action. Otherwise a crash of the worker could leave a
+  /// container that the journal does not know, or cause a container to be started too many times.
   fileprivate var runsSomething: Bool {
     switch self {
     case .create, .start, .wait: true

@@ -1,13 +1,13 @@
 import Foundation
 
-/// Identifies one boot of the machine. A container that was started in another boot ended with the machine, which does
-/// not count as a failure of the container.
+/// Identifies one boot of the machine. If a container was started during an earlier boot, the reboot ended it, and that
+/// does not count as a failure of the container.
 ///
 /// Linux gives each boot of the kernel an id (`/proc/sys/kernel/random/boot_id`, random(4)). A machine that is itself a
 /// container or a set of namespaces restarts without a new kernel, so the start time of PID 1 is part of the id too
 /// (proc(5), `starttime`). Neither depends on the wall clock.
 package struct BootID: RawRepresentable, Hashable, Sendable, Codable {
-  /// The id for a container whose record does not name its boot.
+  /// The value used when the boot in which a container started was not recorded.
   package static let unknown = BootID(rawValue: "")
 
   package var rawValue: String

@@ -26,7 +26,7 @@ extension TaskMachine {
 
   mutating func stayStopped(now: Timestamp) -> [Action] {
     phase = .waiting
-    // The managers reject a state that goes backwards within an attempt, so `waiting` needs a new attempt.
+    // Within one attempt, the managers accept only forward state changes. Going back to `waiting` needs a new attempt.
     if record.status.state > .waiting { record.attempt += 1 }
     return [.save, report(.waiting, ExitStatus.stoppedOnRequest, now)]
   }

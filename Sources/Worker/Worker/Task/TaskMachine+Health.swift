@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension TaskMachine {
-  /// Starts the health checks, and returns the first probe of each.
+  /// Starts the health checks, and returns an action that runs the first probe of each check.
   mutating func beginCheckup(at start: Timestamp, continuing health: TaskHealth? = nil) -> [Action] {
     let checkup = Checkup(of: container.task, startedAt: start, continuing: health)
     self.checkup = checkup
@@ -34,7 +34,8 @@ extension TaskMachine {
   private mutating func note(_ health: TaskHealth, _ lastLines: [String], now: Timestamp) -> [Action] {
     let before = record.status.health
     let isNews = before?.isReady != health.isReady || before?.state != health.state
-    // New log lines alone cause no report, and changed probe output causes at most one per `wordsInterval`.
+    // Report a health change at once, and a change of probe output at most once per `wordsInterval`. New log lines
+    // alone cause no report.
     guard isNews || (before?.output != health.output && now >= healthReportedAt + Self.wordsInterval) else { return [] }
     healthReportedAt = now
     record.status.health = health
@@ -43,13 +44,12 @@ extension TaskMachine {
     guard before?.isReady != health.isReady, !record.status.isStandby else {
       return isNews ? [.save, report] : [report]
     }
-    // When the task becomes unready, withdraw its ports before the save, which waits for the disk.
+    // When the task becomes unready, unpublish its ports first, because saving has to wait for the disk.
     return health.isReady ? [.save, .publish(true), report] : [.publish(false), .save, report]
   }
 
-  /// Reports at once that a task whose process has exited is not ready. The exit itself is reported only after the
-  /// container's removal, which takes seconds on a busy node, and a deploy or rollout must not count those seconds as
-  /// uptime.
+  /// Reports a task as not ready as soon as its process has exited. The exit is reported only after the container is
+  /// removed, which takes seconds on a busy node. A deploy or rollout must not count those seconds as uptime.
   mutating func reportNotReady(_ running: TaskStatus, after exit: ExitStatus) -> [Action] {
     if case .end(.complete, _)? = record.next { return [] }
     guard running.isUp else { return [] }
@@ -77,7 +77,7 @@ extension TaskMachine {
     return decide(.exited(code: -1), ranFor: max(ranFor, .zero), message: reason, now: now)
   }
 
-  /// Resumes a stop that a restart of the worker interrupted. Nil if the container is neither running nor exited.
+  /// Continues stopping a container after the worker has restarted. Nil if the container is neither running nor exited.
   mutating func resumeStopping(_ found: RuntimeContainer.State?, now: Timestamp) -> [Action]? {
     switch found {
     case .running:

@@ -2,7 +2,7 @@ import ClusterModel
 import Containerd
 
 extension TaskMachine {
-  /// How long after an out-of-memory kill the container's exit is still attributed to that kill.
+  /// If a container exits within this time after an out-of-memory kill, the kill counts as the cause of the exit.
   private static let memoryKillEffect = Duration.seconds(60)
 
   private var knownMemoryKills: MemoryKills? {
@@ -15,7 +15,8 @@ extension TaskMachine {
     return [.save, .report(record.status)]
   }
 
-  /// The exit of a container that the worker stopped. Earlier out-of-memory kills are reported, but not as the cause.
+  /// Returns the exit status of a container that the worker stopped. Earlier out-of-memory kills are recorded in the
+  /// task's status, but are not given as the cause of the exit.
   mutating func stopped(_ exit: ExitStatus, now: Timestamp) -> ExitStatus {
     _ = noteMemoryKills(exit.memoryKills, now: now)
     return exit.memoryKills > 0 ? exit.withoutMemoryKills : exit

@@ -1,9 +1,10 @@
 import ClusterModel
 
-/// The rules for a run, a task that starts at most once. The node enforces its timeout, even without managers.
+/// The rules for a "run": a one-off command or job, which starts at most once. The node enforces the run's timeout even
+/// if no manager is reachable.
 extension TaskMachine {
-  /// Returns a timer for the rest of the run's timeout. It never exceeds the whole timeout, even if the clock was set
-  /// back.
+  /// Returns a timer for the remaining part of the run's timeout. If the clock was set back, the timer is limited to
+  /// the full timeout.
   func timeoutTimer(ranFor: Duration = .zero) -> [Action] {
     guard let timeout = record.task.run?.timeout, timeout > .zero else { return [] }
     return [.wait(min(max(timeout - ranFor, .zero), timeout))]
@@ -14,7 +15,7 @@ extension TaskMachine {
     return stop(.timedOut, reason: "timed out after \(DurationText.format(timeout))", since: start, now: now)
   }
 
-  /// Resumes a run after a restart of the worker. An attached run is stopped, because the restart cut off its client.
+  /// Resumes a one-off command or job after a worker restart. If a client was attached, stops it: the client is gone.
   mutating func resumeRun(now: Timestamp) -> [Action] {
     guard case .running(let since) = phase, let run = record.task.run else { return [] }
     if run.isAttached { return stop(.other, reason: "its client was cut off", since: since, now: now) }

@@ -60,7 +60,7 @@ package struct TaskMachine: Sendable {
     /// Remove the files that were kept across the task's attempts, before any later action.
     case removeFiles
     case wait(Duration)
-    /// Fetch the image of the task's successor, and cancel any earlier fetch. Nil only cancels.
+    /// Prefetch the image of the task that will replace this task, and cancel any earlier fetch. Nil only cancels.
     case fetch(ImageRequest?)
     /// Delete the task's record, its logs and this state machine.
     case forget
@@ -100,10 +100,9 @@ package struct TaskMachine: Sendable {
   var healthReportedAt = Timestamp.epoch
   /// How long the container had run when the worker decided to stop it, for the restart policy.
   var ranFor = Duration.zero
-  /// The pending request for the successor's image. It is not journaled, because every new session repeats it.
+  /// The pending request to prefetch the replacement task's image. Not journaled, because each new session repeats it.
   private var imageRequest: ImageRequest?
 
-  /// - Parameter boot: the current boot of the node.
   package init(record: TaskRecord, boot: BootID) {
     self.record = record
     self.boot = boot
@@ -122,8 +121,8 @@ package struct TaskMachine: Sendable {
     switch (event, phase) {
     case (.begin(let found), .new): return begin(found, now: now)
     case (.assigned(let task), _):
-      // Accept new path bindings, because an upgrade adds them to running tasks. Keep the current bindings if the
-      // manager sends none (0.2.0), or if the new ones may be outdated (after a restore).
+      // Take the new host path bindings, because an upgrade of Warren adds them to running tasks. Keep the current ones
+      // if the manager sends none (Warren 0.2.0), or if the new bindings may be outdated after a restore.
       let keepsKnownPaths = task.paths.isEmpty || task.awaitsVerification
       let paths = keepsKnownPaths ? record.task.paths : task.paths
       let hasNewOrders = task.desiredState > record.task.desiredState || task.control != record.task.control
@@ -182,13 +181,13 @@ package struct TaskMachine: Sendable {
     case (.failed(let message), .creating), (.failed(let message), .starting): return couldNotStart(message, now: now)
     case (.rejected(let message), .creating):
       return remove(then: isWanted ? .end(.rejected, message: message) : .shutdown)
-    // A run's process may have started, and it must not start twice.
+    // A one-off command or job must not start twice, and its process may already have started. So do not retry.
     case (.interrupted(let message), .starting) where record.task.run != nil: return couldNotStart(message, now: now)
     case (.interrupted(let message), .creating), (.interrupted(let message), .starting):
       return remove(then: isWanted ? .restart(after: Self.delayAfterInterruption, message: message) : .shutdown)
     case (.exited(let exit), .running(let since)):
-      // Withdraw the ports before the save, which waits for the disk. Otherwise clients would be refused during the
-      // save, even though other tasks could serve them.
+      // Unpublish the ports first, because saving has to wait for the disk. Until the ports are unpublished, clients
+      // are refused even though other tasks could serve them.
       let takesTraffic = !record.task.spec.ports.isEmpty || record.task.address != nil
       let ports = takesTraffic ? [Action.publish(false)] : []
       let status = record.status
@@ -199,8 +198,8 @@ package struct TaskMachine: Sendable {
       record.status.lastExit = exit.map { stopped($0, now: now) } ?? record.status.lastExit
       return remove(then: .shutdown)
     case (.removed(let lines), .removing):
-      // Keep the last log lines for every restart: a program that prints its usage and exits with 0 may be
-      // crash-looping.
+      // Keep the last log lines on every restart, even after exit code 0. A crash-looping program may just print its
+      // usage and exit with 0.
       let isRestarted = if case .restart? = record.next { true } else { false }
       if isRestarted || record.status.lastExit?.code != 0 { record.status.lastExit?.lastLines = lines }
       return proceed(record.next ?? .shutdown, now: now)
@@ -210,8 +209,8 @@ package struct TaskMachine: Sendable {
     }
   }
 
-  /// Adds a warning to the status. Duplicates are dropped and the number is limited, so that a container cannot keep
-  /// the managers writing.
+  /// Adds a warning to the status. Drops duplicates and limits the number of warnings, so that a container cannot cause
+  /// endless writes on the managers.
   private mutating func warn(_ text: String) -> [Action] {
     if record.status.warnings.contains(text) || record.status.warnings.count >= TaskStatus.mostWarnings { return [] }
     record.status.warnings.append(text)
@@ -251,8 +250,8 @@ package struct TaskMachine: Sendable {
     }
   }
 
-  /// Adopts a running container. The journal's status may date from just before the process started, so that status's
-  /// time is used as the start time.
+  /// Takes over a container that was found running. The time of the journaled status serves as its start time, although
+  /// that status may have been saved just before the process started.
   private mutating func adopt(pid: Int, address: String, now: Timestamp) -> [Action] {
     phase = .running(since: record.status.since)
     record.status.state = .running
@@ -265,7 +264,7 @@ package struct TaskMachine: Sendable {
     return [.report(record.status), .watch] + ports + probes + unwantedIfSo(now: now)
   }
 
-  /// Resumes a restart delay. The wait never exceeds the longest possible delay, even if the clock was set back.
+  /// Continues a restart delay after a worker restart. The wait is capped, in case the clock was set back.
   private mutating func resumeWaiting(now: Timestamp) -> [Action]? {
     guard record.status.state == .waiting, let due = record.status.nextAttemptAt, due > now else { return nil }
     phase = .waiting
@@ -274,8 +273,8 @@ package struct TaskMachine: Sendable {
     ]
   }
 
-  /// Returns the next step towards the task's end if it is no longer wanted. Otherwise follows any requested stop,
-  /// start or restart.
+  /// If the task is no longer wanted, returns the next actions that shut it down. Otherwise returns the actions for any
+  /// requested stop, start or restart.
   private mutating func unwantedIfSo(now: Timestamp) -> [Action] {
     guard !isWanted else { return followControl(now: now) }
     switch phase {
@@ -317,8 +316,8 @@ package struct TaskMachine: Sendable {
     return decide(.exited(code: exit.code), ranFor: max(ranFor, .zero), message: exit.reason, now: now)
   }
 
-  /// Handles a container that is gone without an exit status. If the machine has rebooted since the start, the reboot
-  /// is taken as the cause.
+  /// Handles a container that is gone without an exit status. If the machine has rebooted since the container started,
+  /// the reboot is recorded as the cause.
   private mutating func lost(now: Timestamp) -> [Action] {
     let isMachines = record.startedIn != boot
     let reason = isMachines ? "lost when its machine went down" : "lost when its runtime went down"
@@ -331,7 +330,8 @@ package struct TaskMachine: Sendable {
   mutating func decide(_ outcome: RestartDecider.Outcome, ranFor: Duration, message: String, now: Timestamp) -> [Action]
   {
     if isInterrupted { return endInterruptedAttempt() }
-    // A lost lease is not the container's fault, so the restart policy does not apply. But a run never starts twice.
+    // A lost lease is not the container's fault, so restart regardless of the restart policy. One-off commands and jobs
+    // are the exception, because they never start twice.
     if record.status.lastExit?.cause == .lostLease, record.task.run == nil {
       return remove(then: .restart(after: .zero, message: message))
     }
@@ -378,8 +378,7 @@ package struct TaskMachine: Sendable {
 }
 
 extension TaskStatus {
-  /// Copies the state, attempt and message from `other`. Keeps the last exit, and keeps the pid, address and health
-  /// only in the states in which they apply.
+  /// Copies the state, attempt and message from `other`. Clears the pid, address and health if the new state has none.
   fileprivate mutating func keep(_ other: TaskStatus, now: Timestamp) {
     if other.state != state || other.attempt != attempt { since = now }
     state = other.state

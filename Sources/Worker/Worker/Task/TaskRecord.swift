@@ -1,23 +1,22 @@
 package import ClusterModel
 
-/// One task's row in the journal: all that the worker needs to resume the task after a crash or a reboot, without a
-/// manager.
+/// A task's row in the journal. It holds everything that the worker needs to resume the task after a crash or a reboot,
+/// without a manager.
 package struct TaskRecord: Sendable, Hashable {
   package var task: ClusterTask
   package var attempt: Int
-  /// The boot in which this attempt's process may have run; nil until it is about to start. It is journaled before the
-  /// start. If recovery finds no container, this field decides what happened. With nil, the container is started. With
-  /// the current boot, it has ended and the restart policy applies. With another boot, it was lost with its machine.
+  /// The boot during which this attempt's process was started. It is journaled just before the start, and is nil until
+  /// then. If recovery finds no container, this field shows what happened. Nil: the process never ran, so it is
+  /// started. The current boot: it exited, and the restart policy applies. An earlier boot: the reboot ended it.
   package var startedIn: BootID?
   package var restarts = RestartDecider()
-  /// The step that follows the removal of this attempt's container, set while the removal is in progress. By then
-  /// `restarts` has counted the attempt's outcome.
+  /// What to do after this attempt's container is removed. It is set during the removal, after `restarts` has counted
+  /// the attempt's outcome.
   package var next: TaskMachine.Next?
-  /// Why the worker last stopped a container of a task that is still wanted. Nil in journals before 0.4.0.
+  /// Why the worker last stopped a container although its task should run. Nil in journals from before Warren 0.4.0.
   package var stopCause: ExitStatus.Cause?
   package var status: TaskStatus
 
-  /// The container of the current attempt.
   var container: TaskContainer { TaskContainer(task: task, attempt: attempt) }
   package var containerID: String { container.id }
 
@@ -27,7 +26,7 @@ package struct TaskRecord: Sendable, Hashable {
     self.task = task
     attempt = task.status.state > .assigned ? task.status.attempt + 1 : task.status.attempt
     status = task.status
-    // The journal is lost, so assume that this run has started: a run must not start twice.
+    // The journal was lost. A one-off command or job must not start twice, so assume that this task has started.
     if task.run != nil, task.status.state > .assigned { startedIn = .unknown }
   }
 

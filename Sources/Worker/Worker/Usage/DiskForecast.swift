@@ -6,8 +6,8 @@ enum DiskForecast {
   private static let leastHours = 6
   private static let warningDays = 3
 
-  /// The days until the disk is full; 0 unless it fills steadily and will be full soon.
-  /// - Parameter wasWarning: extends the warning period by a day, so that the warning does not flap.
+  /// The days until the disk is full, or 0 (no warning) unless the disk is filling steadily and will be full soon.
+  /// - Parameter wasWarning: whether a warning is active. If so, the threshold is a day higher, to prevent flapping.
   static func daysUntilFull(after periods: [UsagePeriod], now: Timestamp, wasWarning: Bool) -> Int {
     let recent = periods.filter { (.zero...window).contains(now - $0.to) }.sorted(on: \.to)
     let byHour = Dictionary(recent.map { (Int((now - $0.to) / .seconds(3600)), $0) }) { $1 }
@@ -16,8 +16,8 @@ enum DiskForecast {
     }
     guard hours.count > leastHours, let first = hours.first, let last = hours.last else { return 0 }
     let rates = zip(hours, hours.dropFirst()).map { ($0.free - $1.free) / (($1.at - $0.at) / .seconds(86_400)) }
-    // Take the lower of the median and mean rates. The median ignores one large download, and the mean accounts for a
-    // log that grows steadily but is rotated.
+    // Use the lower of the median and the mean rate. A single large download inflates the mean but not the median. A
+    // log that grows steadily and is then rotated inflates the median but not the mean.
     let mean = (first.free - last.free) / ((last.at - first.at) / .seconds(86_400))
     let perDay = min(rates.sorted()[(rates.count - 1) / 2], mean)
     guard perDay > 0, case let days = last.free / perDay, days <= Double(warningDays + (wasWarning ? 1 : 0)) else {

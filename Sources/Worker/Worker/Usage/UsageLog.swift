@@ -10,7 +10,7 @@ struct UsageLog: Sendable {
   /// The index of the last number in an entry. A later release may append more numbers.
   private static let fields = 14
 
-  /// The marker at the end of a whole line. Without it, a torn line could end in a truncated number.
+  /// Ends every complete line. Without this marker, a partly written line could be read with its last number cut short.
   private static let end = "."
 
   let directory: String
@@ -27,7 +27,7 @@ struct UsageLog: Sendable {
   }
 
   /// Passes each recorded period to `take`, oldest first.
-  /// - Parameter services: the services to read; empty for all. The machine has the empty name.
+  /// - Parameter services: the services to read; empty for all. The name "" stands for the whole machine.
   func read(_ query: LogQuery, of services: Set<String>, _ take: (String, UsagePeriod) -> Void) async throws {
     for try await line in LogReader(directory: directory).lines(query) where line.bytes.last == Self.end.utf8.last {
       for entry in line.bytes.split(separator: UInt8(ascii: " ")) {

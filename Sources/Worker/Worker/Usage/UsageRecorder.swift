@@ -14,7 +14,7 @@ package final class UsageRecorder: Sendable {
   private let sums = NIOLockedValueBox(UsageSums())
   private let forecast = NIOLockedValueBox(0)
 
-  /// - Parameter directory: nil keeps no history.
+  /// - Parameter directory: where the history is stored; nil turns the history off.
   package init(directory: String?, warnings: TaskWarnings, now: @escaping @Sendable () -> Timestamp) {
     log = directory.map(UsageLog.init)
     self.warnings = warnings
@@ -30,7 +30,7 @@ package final class UsageRecorder: Sendable {
     var sampledAt = clock.now
     var forecastAt: ContinuousClock.Instant?
     defer { save() }
-    // Wait for recovery: until then the agent knows no containers, and all would count as new in the next sample.
+    // Wait until the agent has found its containers at startup. Otherwise the next sample would count them all as new.
     while await !node.agent.hasRecovered { try await clock.sleep(for: .seconds(1)) }
     while true {
       let sample = await node.usage()
@@ -63,7 +63,7 @@ package final class UsageRecorder: Sendable {
     {
       take(name, period)
     }
-    // Limit the number of points, because periods recorded while the clock was ahead could make the answer unbounded.
+    // Limit the number of points. If the clock was once ahead, the log may hold any number of periods in the future.
     return steps.map { name, steps in
       UsageSeries(service: name, periods: steps.sorted(on: \.key).prefix(UsageQuery.mostPoints + 1).map(\.value))
     }
@@ -72,9 +72,9 @@ package final class UsageRecorder: Sendable {
   private func add(_ sample: [ResourceUsage], after elapsed: Duration, disks: [String]) {
     let now = now()
     let free = disks.map { Int64(clamping: (DiskSpace(of: $0) ?? DiskSpace(of: disks[0]))?.freeBytes ?? 0) }
-    // Leave out the services of drills, which have new names each time.
+    // Leave out the temporary services of restore drills, which get new names each time.
     let rows = sample.filter { $0.owner?.stack.hasPrefix(Drill.stackPrefix) != true }
-    // Save the period at each step of the query resolution, so that no period spans two steps or a clock jump.
+    // Start a new period at each multiple of `UsageQuery.resolution`, so no period spans a boundary or a clock jump.
     let step = (now + (.zero - elapsed)).seconds / UsageQuery.resolution.components.seconds
     let begun = sums.withLockedValue { $0.periods[""]?.from }
     if begun.map({ $0.seconds / UsageQuery.resolution.components.seconds != step }) == true { save() }

@@ -5,9 +5,9 @@ struct UsageSums {
   /// The names under which the disks are recorded: those of the data directory, the volumes and the images.
   static let diskNames = ["/data", "/volumes", "/images"]
 
-  /// The periods since the last `take`, by service. The machine has the empty name.
+  /// The periods since the last `take`, by service name. The name "" stands for the whole machine.
   private(set) var periods: [String: UsagePeriod] = [:]
-  /// The previous sample, by container. The machine has the empty id.
+  /// The previous sample, by container id. The id "" stands for the whole machine.
   private var previous: [String: ResourceUsage]?
 
   /// - Parameters:

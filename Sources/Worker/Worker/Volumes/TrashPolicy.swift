@@ -11,7 +11,6 @@ struct TrashPolicy {
     case diskPressure = "disk pressure"
   }
 
-  /// The time between two calls of `tick`.
   static let interval = Duration.seconds(10)
   /// How often the entries' ages are written to disk.
   private static let agingInterval = Duration.seconds(3600)
@@ -24,7 +23,7 @@ struct TrashPolicy {
 
   var isUnderPressure: Bool { lowTicks > Self.ticksForImages }
 
-  /// - Returns: the time to add to the ages of the entries, when that is due.
+  /// Advances the policy by one `interval`. Once per `agingInterval`, returns the time to add to the entries' ages.
   mutating func tick(isDiskLow: Bool) -> Duration? {
     lowTicks = isDiskLow ? lowTicks + 1 : 0
     sinceAging += Self.interval
@@ -33,7 +32,7 @@ struct TrashPolicy {
     return sinceAging
   }
 
-  /// - Parameter isDiskLow: measured after the last removal, so that no more is removed than needed.
+  /// - Parameter isDiskLow: measure this again after each removal, so that no more entries are removed than needed.
   func reasonToRemove(_ entry: VolumeTrash.Entry, isDiskLow: Bool) -> Reason? {
     if entry.age >= VolumeCopy.trashPeriod { return .expired }
     return isUnderPressure && isDiskLow ? .diskPressure : nil

@@ -12,8 +12,8 @@ package struct VolumeReconciler: NodeReconciler {
   /// Throws when the source of a bind mount is missing or does not answer.
   package typealias CheckBinds = @Sendable (ContainerSpec) async throws -> Void
 
-  /// The most concurrent checks of one source. It is below the number of pending checks at which `NodePath` concludes
-  /// that a file system hangs.
+  /// The maximum number of concurrent checks of one bind source. It must stay below the number of pending checks that
+  /// `NodePath` treats as a hung file system.
   private static let parallelChecks = 32
 
   let mounter: VolumeMounter
@@ -27,7 +27,7 @@ package struct VolumeReconciler: NodeReconciler {
   /// may have started those tasks without recording their paths.
   private let writablePaths = AsyncStream<String>.makeStream()
   private let seenWritablePaths = NIOLockedValueBox<Set<String>>([])
-  /// One concurrency limit for each source, so that a file system that hangs delays only the tasks that mount it.
+  /// A concurrency limit for each bind source, so that a hung file system delays only the tasks that mount it.
   private let gates = NIOLockedValueBox<[String: Gate]>([:])
 
   /// - Parameters:
@@ -47,8 +47,8 @@ package struct VolumeReconciler: NodeReconciler {
     self.logger = logger
   }
 
-  /// Records the paths of tasks that have already started. Warren 0.2.0 did not record them, and their mount points are
-  /// needed after a reboot to detect a disk that is not mounted.
+  /// Records the host paths of tasks that have already started, because Warren 0.2.0 did not. After a reboot, each
+  /// path's recorded mount point reveals whether its disk is missing.
   package func take(_ state: Assignment) async {
     for path in state.tasks.updated.filter({ $0.status.state != .assigned }).flatMap(\.writablePaths)
     where seenWritablePaths.withLockedValue({ $0.insert(path).inserted }) {
@@ -64,7 +64,7 @@ package struct VolumeReconciler: NodeReconciler {
   package func run() async {
     let trash = mounter.directories.trash
     let collector = TrashCollector(trash: trash, logger: logger) {
-      // Do not purge the trash while point-in-time copies can free the space instead, because copies can be recreated.
+      // Spare the trash if removing point-in-time copies will free the space, because those copies can be recreated.
       DiskSpace(of: trash.root)?.isLow == true && !copies.willFreeRoom
     }
     await withDiscardingTaskGroup { group in
@@ -77,14 +77,14 @@ package struct VolumeReconciler: NodeReconciler {
   package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
     let task = request.container.task
     let image = try request.inputs.image.prepared("image")
-    // Check all paths before creating any, because a new directory on an empty mount point would hide a missing disk.
+    // Check all paths before creating any. A directory created where a disk is not mounted would hide the missing disk.
     for binding in task.paths + task.volumes {
       guard let path = binding.hostPath else { continue }
       try await reportingDelay("waiting for the file system of \(path)", to: request.progress) {
         try await paths.check(binding, of: task)
       }
     }
-    // One source may be a parent of another, so handle the sources that Warren creates first.
+    // Start with the sources that Warren creates, because creating one may also create another source as its parent.
     let binds = task.spec.container.mounts.filter { $0.kind == .bind }
     for mount in binds.filter(\.createsSource) + binds.filter({ !$0.createsSource }) {
       try await reportingDelay("waiting for the file system of \(mount.source)", to: request.progress) {
@@ -123,7 +123,7 @@ package struct VolumeReconciler: NodeReconciler {
   }
 
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws {
-    // The next sweep tries again. A leftover must not keep the worker from starting.
+    // Ignore errors, so that a leftover directory cannot keep the worker from starting. The next sweep tries again.
     try? await mounter.directories.removeLeftovers()
   }
 
