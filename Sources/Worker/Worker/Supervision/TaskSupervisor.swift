@@ -108,7 +108,7 @@ package final class TaskSupervisor: Sendable {
           case .report(let status): around.report(TaskStatusUpdate(taskID: id, status: status))
           case .create:
             let before = removal
-            let work = Task {
+            let work = Task.releasingMemory {
               await before?.value
               await self.create(container)
             }
@@ -122,7 +122,7 @@ package final class TaskSupervisor: Sendable {
             group.addTask { await self.probe(container, role, check, after: delay) }
           case .publish(let isPublished):
             let before = publication
-            let work = Task {
+            let work = Task.releasingMemory {
               await self.end(before)
               await self.publish(container, isPublished)
             }
@@ -136,7 +136,7 @@ package final class TaskSupervisor: Sendable {
             }
           case .remove:
             let before = publication
-            let work = Task {
+            let work = Task.releasingMemory {
               await self.end(before)
               await self.remove(container)
             }
@@ -144,7 +144,7 @@ package final class TaskSupervisor: Sendable {
             group.addTask { await work.waitForwardingCancellation() }
           case .fetch(let request):
             download?.cancel()
-            download = request.map { request in Task { await self.fetch(request) } }
+            download = request.map { request in Task.releasingMemory { await self.fetch(request) } }
           case .wait(let delay):
             group.addTask {
               guard (try? await self.around.clock.sleep(for: delay)) != nil else { return }
