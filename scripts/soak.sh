@@ -23,7 +23,8 @@ for part in "${parts[@]}"; do
       need_tests
       for profile in everyday everything; do
         step "data-$profile" env WARREN_DATA_PROFILE=$profile WARREN_DATA_SEEDS="$seed-$((seed + 1999))" \
-          "$products/warrenPackageTests.xctest" --testing-library swift-testing --filter DataModelTests/theRulesHold
+          "$products/warrenPackageTests.xctest" --testing-library swift-testing \
+          --filter DataModelTests/randomCommandsBreakNoDataRule
       done
       step standby-model env WARREN_STANDBY_SEEDS=16 "$products/warrenPackageTests.xctest" \
         --testing-library swift-testing --filter StandbyModelTests

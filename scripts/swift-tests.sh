@@ -17,7 +17,7 @@ needs_root=(
   'RaftStorageTests\.LogDiskFullTests'
   'HealthProbesTests\.(Connection|Descriptor)Tests'
   'ConsensusTests\.LeaderChangeTests/aLeaderOnAFullFileSystemStepsDownAndCatchesUp'
-  'ConsensusTests\.RaftMemberTests/fullDiskRefusesWritesAndRecovers'
+  'ConsensusTests\.RaftMemberTests/aMemberRefusesWritesOnAFullDiskAndRecovers'
 )
 root_tests=$(IFS='|' && echo "${needs_root[*]}")
 

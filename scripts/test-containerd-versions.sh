@@ -10,7 +10,8 @@ source scripts/cgroups.sh
 
 tests='IntegrationTests'
 if [ "${1:-}" = --smoke ]; then
-  tests='twoReplicasServeAPort|whatRunsIsAdopted|containersLiveOn|pullsAnonymously|outlivesWarren'
+  tests='twoReplicasServeAPort|aRestartedWorkerAdoptsRunning|containersSurviveAContainerdRestart'
+  tests+='|anImageIsPulledWithoutCredentials|containerdOutlivesTheDaemon'
   shift
 fi
 [ $# -gt 0 ] || set -- 1.6 1.7 2 crun

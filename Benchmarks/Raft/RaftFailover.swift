@@ -71,7 +71,7 @@ struct RaftFailover: AsyncParsableCommand {
         }
       }
     }
-    // Some load first; and at any moment between two heartbeats, which come every 50 ms.
+    // Let the load build up, and start the fault at a random moment between two heartbeats.
     try await Task.sleep(for: .milliseconds(.random(in: 200...300)))
     let start = clock.now
     switch fault {

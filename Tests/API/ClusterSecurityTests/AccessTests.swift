@@ -105,7 +105,7 @@ import Testing
     #expect(forwarded == needSessions.union(needPeers).union(needActivity))
   }
 
-  @Test func thePolicyAllowsACallerWithAnExpiredCertificateOnlyToRenewIt() async throws {
+  @Test func aCallerWithAnExpiredCertificateMayCallOnlyTheRenewalRPC() async throws {
     let peer = try await fixture.verified(
       .worker, issued: Fixture.now + Fixture.day * -100, grace: RenewalSchedule.grace)
     for method in Self.rules.keys where method != "RequestCertificate" {

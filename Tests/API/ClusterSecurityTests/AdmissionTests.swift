@@ -70,7 +70,7 @@ import X509
     #expect(try join(workerToken, key, stored: stored).keys == stored.keys)
   }
 
-  @Test func aJoinIsRefusedIfANodeWithAnotherKeyHasTheSameName() {
+  @Test func aJoinIsRefusedIfTheNodeNameIsAlreadyRegisteredWithADifferentKey() {
     let stored = Fixture.node("n1", [.worker], keys: [Fixture.fingerprint(of: .init())])
     for stored in [stored, Fixture.node("n1", [.manager, .worker], keys: [])] {
       let error = #expect(throws: WarrenError.self) { try join(workerToken, stored: stored) }
@@ -186,7 +186,7 @@ import X509
     }
   }
 
-  @Test func revocationsOfLongExpiredCertificatesAreDropped() {
+  @Test func aRevocationIsDroppedLongAfterItsCertificateHasExpired() {
     let gone = RevokedCertificate(serial: "01", subject: "a", expiresAt: Fixture.now)
     let live = RevokedCertificate(serial: "02", subject: "b", expiresAt: Fixture.now + Fixture.day)
     // The second revocation goes through a manager whose clock is a month ahead.

@@ -9,7 +9,7 @@ import X509
   let fixture: Fixture
   init() throws { fixture = try Fixture() }
 
-  @Test func theAuthorityPinIsAPrefixOfTheHashOfTheRootPublicKey() throws {
+  @Test func theCAPinInAJoinTokenIsATruncatedHashOfTheRootPublicKey() throws {
     let root = try #require(fixture.authority.trust.roots.first)
     let hash = SHA256.hash(data: Array(root.publicKey.subjectPublicKeyInfoBytes)).description
     #expect(hash.contains(fixture.authority.pin.text))
@@ -48,7 +48,7 @@ import X509
     }
   }
 
-  @Test func anAuthorityIsRestoredFromItsSealedRecord() async throws {
+  @Test func aCertificateAuthorityCanBeRestoredFromItsEncryptedRecord() async throws {
     let keys = SealingKeyring()
     let record = try fixture.authority.rotated(now: Fixture.now).record(sealedWith: keys)
     #expect(record.roots.count == 2 && record.links.count == 1)
@@ -65,7 +65,7 @@ import X509
     }
   }
 
-  @Test func anAuthorityRecordWithAnotherRootIsRefused() throws {
+  @Test func loadingAStoredCertificateAuthorityFailsIfItsRootCertificateWasReplaced() throws {
     let keys = SealingKeyring()
     var record = try fixture.authority.record(sealedWith: keys)
     record.roots = try Fixture().authority.record(sealedWith: keys).roots

@@ -35,7 +35,7 @@ import Testing
     #expect(verified.identity.role == .admin)
   }
 
-  @Test func aContextIsRevokedByItsSerial() async throws {
+  @Test func anAdminContextIsRefusedOnceItsCertificateSerialNumberIsRevoked() async throws {
     let verified = try await fixture.verifier.verify(
       context.credentials.chain.map { try $0.der }, as: .client, now: Fixture.now)
     try Standing(revoked: []) { _ in nil }.check(verified)
@@ -48,7 +48,7 @@ import Testing
         != context.serial)
   }
 
-  @Test func aContextExportedDuringARotationKeepsBothRoots() async throws {
+  @Test func anAdminContextExportedDuringCARotationTrustsTheOldAndNewRoots() async throws {
     let rotated = try fixture.authority.rotated(now: Fixture.now)
     let file = try AdminContext.issue(name: "ops", by: rotated, addresses: ["m1:8080"], now: Fixture.now).file()
     #expect(try await AdminContext.imported(file, now: Fixture.now).credentials.trust == rotated.trust)
@@ -59,7 +59,7 @@ import Testing
     #expect(error.code == .unauthenticated && error.message.contains("has expired"))
   }
 
-  @Test func anAlteredContextFileIsRefusedWithoutQuotingItsKey() async throws {
+  @Test func importingATamperedContextFileFailsAndTheErrorOmitsThePrivateKey() async throws {
     let other = try Fixture()
     let theirs = try #require(
       try JSONSerialization.jsonObject(

@@ -19,20 +19,20 @@ import X509
     #expect(try await new.verifier.verify(new.issue(.worker), as: .client, now: Fixture.now).identity.role == .worker)
   }
 
-  @Test func theOldRootVerifiesANewCertificateThroughTheLinkCertificate() async throws {
+  @Test func theOldRootVerifiesACertificateOfTheNewCAThroughTheCrossSignedCertificate() async throws {
     let verified = try await old.verifier.verify(new.issue(.manager), as: .server, now: Fixture.now)
     #expect(verified.chain.count == 3)
     #expect(verified.chain.last == old.authority.trust.roots.first)
   }
 
-  @Test func theOldRootRefusesANewCertificateWithoutTheLinkCertificate() async throws {
+  @Test func theOldRootRefusesACertificateOfTheNewCAWithoutTheCrossSignedCertificate() async throws {
     let leaf = try #require(try new.issue(.manager).first)
     await #expect(throws: CertificateRefusal.self) {
       try await old.verifier.verify([leaf], as: .server, now: Fixture.now)
     }
   }
 
-  @Test func duringARotationJoinTokensOfEitherAuthorityCanVerifyAManager() async throws {
+  @Test func aJoinTokenThatPinsTheOldOrNewCAAcceptsAManagerDuringCARotation() async throws {
     var generator = SystemRandomNumberGenerator()
     let shown = try new.issue(.manager)
     for pin in [old.authority.pin, new.authority.pin] {

@@ -21,7 +21,7 @@ import Testing
     for name in [keys, others].map({ $0.keys[0].description }) { #expect(error?.message.contains(name) == true) }
   }
 
-  @Test func aSealedBoxWithAnyByteChangedDoesNotOpen() throws {
+  @Test func decryptionFailsIfAnyByteOfTheCiphertextIsChanged() throws {
     let keys = SealingKeyring()
     let box = try keys.seal([1, 2, 3], for: .nodeKey)
     for position in box.indices {
@@ -87,7 +87,7 @@ import Testing
     }
   }
 
-  @Test func theSecurityDirectoryStoresTheNodesKeySealed() async throws {
+  @Test func theNodesPrivateKeyIsStoredEncryptedInTheSecurityDirectory() async throws {
     try await withScratch { path in
       let directory = SecurityDirectory(dataDirectory: path)
       let (keys, key, fixture) = (try directory.sealingKeys(), P256.Signing.PrivateKey(), try Fixture())

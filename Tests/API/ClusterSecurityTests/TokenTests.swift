@@ -98,7 +98,7 @@ import Testing
     }
   }
 
-  @Test func earlierJoinTokensStayValidWithoutARotation() throws {
+  @Test func issuingAJoinTokenWithoutRotationLeavesEarlierTokensValid() throws {
     let first = try issue(.worker)
     let second = try issue(.worker, among: first.puts)
     #expect(second.puts.count == 1 && second.removals.isEmpty)
@@ -129,7 +129,7 @@ import Testing
     if text.count > 3 { #expect(error?.message.contains(text) == false) }
   }
 
-  @Test func theJoinThrottleSlowsOnlySourcesThatFail() throws {
+  @Test func joinsAreRateLimitedOnlyForAddressesWithFailedAttempts() throws {
     var throttle = JoinThrottle()
     let now = ContinuousClock.now
     func fail(_ source: String) throws {

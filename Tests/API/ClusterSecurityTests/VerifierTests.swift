@@ -38,7 +38,7 @@ import X509
     #expect(claims.node == "n1" && claims.role == .manager)
   }
 
-  @Test func aCertificateFromAnotherClusterIsRefusedWithTheNameOfThatCluster() async throws {
+  @Test func aCertificateFromAnotherClusterIsRefusedAndTheErrorNamesThatCluster() async throws {
     let chain = try Fixture("c2").issue(.worker)
     let error = await refusal(chain)
     #expect(error?.message.contains("cluster c2") == true)
@@ -91,7 +91,7 @@ import X509
     #expect(await refusal([try forged.der] + worker) != nil)
   }
 
-  @Test func theRootCertificateIsNotAnIdentity() async throws {
+  @Test func aPeerThatPresentsOnlyTheRootCertificateIsRefused() async throws {
     guard case .notAnIdentity? = await refusal([try #require(try fixture.issue(.worker).last)]) else {
       Issue.record("accepted")
       return
@@ -115,7 +115,7 @@ import X509
     }
   }
 
-  @Test func aNewCertificateIsAcceptedByAClockUpToTenMinutesBehind() async throws {
+  @Test func aNewCertificateIsValidEvenIfTheVerifiersClockIsUpToTenMinutesBehind() async throws {
     let chain = try fixture.issue(.worker)
     #expect(await refusal(chain, now: Fixture.now + .seconds(-599)) == nil)
     guard case .notYetValid(_, _, _)? = await refusal(chain, now: Fixture.now + .seconds(-601)) else {
@@ -124,7 +124,7 @@ import X509
     }
   }
 
-  @Test func anAdministratorsCertificateIsRefusedForAServer() async throws {
+  @Test func aServerThatPresentsAnAdministratorCertificateIsRefused() async throws {
     #expect(await refusal(try fixture.issue(.admin), .server) == .wrongPurpose(try fixture.identity(.admin)))
     #expect(await refusal(try fixture.issue(.worker), .server) == nil)
   }

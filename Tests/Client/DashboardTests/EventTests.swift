@@ -11,7 +11,7 @@ import WarrenProto
     ServiceSpec(name: "web", task: TaskSpec(container: ContainerSpec(image: image)))
   }
 
-  @Test func `A nested message has the same JSON values as the API's mapping`() throws {
+  @Test func `EncodableMessage produces the same JSON values as protobuf's JSON encoding`() throws {
     var service = Warren_V1_Service()
     service.spec = spec(image: "example.com/web:1").wire
     service.spec.labels = ["note": "a \"quote\"\n\u{202E}é"]
@@ -52,7 +52,7 @@ import WarrenProto
     #expect(try ServiceEvent(service, tasks: []).json() == #"{"revisions":[\#(second),\#(first)],"tasks":[]}"#)
   }
 
-  @Test func `A failure stays on one line`() throws {
+  @Test func `A failure event with a multi-line message is encoded as one line of JSON`() throws {
     let json = try FailureEvent(part: "logs", message: "a \"b\"\nc").json()
     #expect(json == #"{"message":"a \"b\"\nc","part":"logs"}"#)
   }

@@ -107,7 +107,7 @@ private final class FakeBackend: DashboardBackend {
     #expect(calls.isEmpty)
   }
 
-  @Test func aFeedIsAnEventStream() async throws {
+  @Test func aDashboardFeedIsServedAsServerSentEvents() async throws {
     let feed = try await ask(.get, "/TOKEN/feeds/service?name=web", isReadOnly: true)
     #expect(feed.headers[.contentType] == "text/event-stream")
     #expect(feed.body.hasPrefix("event: caller\ndata: {\"actions\":[],"))

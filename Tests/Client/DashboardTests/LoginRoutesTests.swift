@@ -135,7 +135,7 @@ private struct Site: Sendable {
     }
   }
 
-  @Test func aDeployerGetsNoFeedOfAnotherStack() async throws {
+  @Test func aDeployerCannotReadDashboardDataOfAnotherStack() async throws {
     try await Site.run { site in
       let token = try await site.logIn(.deployer, "ann", stacks: ["shop"])
       for feed in ["service?name=blog_web", "stack?name=blog", "logs?name=blog_web", "stack-logs?name=blog"] {
@@ -194,7 +194,7 @@ private struct Site: Sendable {
     }
   }
 
-  @Test func aRevocationEndsAnOpenFeed() async throws {
+  @Test func revokingALoginClosesItsOpenDashboardEventStream() async throws {
     try await Site.run { site in
       let token = try await site.logIn(.viewer, "ann")
       let answer = try await site.ask(.get, "/feeds/logs?name=shop_web", with: token) { _ in
@@ -208,7 +208,7 @@ private struct Site: Sendable {
     }
   }
 
-  @Test func theExpiryOfALoginEndsAnOpenFeed() async throws {
+  @Test func aDashboardEventStreamClosesWhenItsLoginExpires() async throws {
     try await Site.run { site in
       let token = try await site.logIn(.admin, "ann")
       let end = NetworkFixture.start + Invitations.loginValidity
@@ -254,7 +254,7 @@ private struct Site: Sendable {
     }
   }
 
-  @Test(arguments: ["same-site", "cross-site"]) func aPageOfAnotherOriginCanNeitherReadNorAct(_ origin: String)
+  @Test(arguments: ["same-site", "cross-site"]) func crossOriginReadsAndActionsAreForbidden(_ origin: String)
     async throws
   {
     try await Site.run { site in
@@ -293,7 +293,7 @@ private struct Site: Sendable {
     }
   }
 
-  @Test func aFloodOfBadLoginsBlocksNoUserAndNoJoin() async throws {
+  @Test func aFloodOfFailedLoginsDoesNotBlockValidLoginsOrNodeJoins() async throws {
     try await Site.run { site in
       let spent = try await site.fixture.invite(.admin, "mallory")
       _ = try await site.ask(.post, "/session/login", with: spent)

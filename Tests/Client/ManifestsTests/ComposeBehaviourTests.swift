@@ -14,7 +14,7 @@ struct ComposeBehaviourTests {
   private func spec(_ service: String) throws -> ServiceSpec { try Documents().stack(file(service)).services[0].spec }
 
   @Test(arguments: [("", true), ("deploy: {resources: {}}", true), ("deploy: {replicas: 1}", false)])
-  func aDeployKeyOtherThanResourcesSelectsSwarmDefaults(_ line: String, followsCompose: Bool) throws {
+  func aComposeDeploySectionWithMoreThanResourcesEnablesSwarmDefaults(_ line: String, followsCompose: Bool) throws {
     let task = try spec(line).task
     #expect(task.restart.condition == (followsCompose ? .onFailure : .any))
     #expect(task.container.options.keepsFiles == followsCompose)
@@ -27,7 +27,7 @@ struct ComposeBehaviourTests {
     #expect(!task.container.allowNewPrivileges)
   }
 
-  @Test func applyReadsAComposeFileWithoutTheDefaultsOfAStackDeploy() throws {
+  @Test func theApplyCommandReadsAComposeFileWithoutDockerComposeDefaults() throws {
     let text = file(
       "command: a && b, environment: [A], cpu_shares: 5, depends_on: [b], healthcheck: {test: x}, "
         + "secrets: [{source: key, mode: 0400}]")

@@ -35,7 +35,7 @@ struct ComposeReferenceTests {
   }
 
   @Test(arguments: ["!reset []", "!override [KILL]"])
-  func aLaterComposeFileAddsToAListThatWasResetOrOverridden(_ middle: String) throws {
+  func aThirdComposeFileAppendsToAListThatTheSecondFileResetOrOverrode(_ middle: String) throws {
     let set = try Documents().stack(
       "services: {a: {image: x, cap_add: [CHOWN]}}", "services: {a: {cap_add: \(middle)}}",
       "services: {a: {cap_add: [MKNOD]}}")

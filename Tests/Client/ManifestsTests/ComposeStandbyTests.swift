@@ -38,7 +38,7 @@ import Testing
   }
 
   @Test(arguments: ["type: bind, source: /srv", "type: tmpfs"])
-  func aStandbyOnAnAbsolutePathOrATmpfsIsRefused(mount: String) {
+  func aStandbyPolicyIsRefusedOnAnAbsoluteBindMountOrATmpfs(mount: String) {
     let file = "{services: {app: {image: app, volumes: [{\(mount), target: /d, x-warren: {standby: true}}]}}}"
     #expect(throws: DocumentError.self) { try Documents().stack(file) }
   }

@@ -18,7 +18,7 @@ import Testing
     ("environment: [NVIDIA_VISIBLE_DEVICES=void]", []), ("environment: [NVIDIA_VISIBLE_DEVICES=]", []),
     ("deploy: {resources: {reservations: {devices: [{count: 1, capabilities: [graphics]}]}}}", ["0"]),
   ])
-  func theNVIDIARuntimeAsksForTheVisibleGPUs(keys: String, ids: [String]) throws {
+  func theNVIDIARuntimeRequestsTheGPUsListedInTheVisibleDevicesVariable(keys: String, ids: [String]) throws {
     let text = "services: {app: {image: x, runtime: nvidia, \(keys)}}"
     let set = try DocumentReader.system.readStack("p", from: [DocumentSource(name: "f", directory: "/", text: text)])
     #expect(set.unsupported.isEmpty)

@@ -43,7 +43,7 @@ import Testing
     #expect(read > 100)
   }
 
-  @Test func fuzzedInterpolationTerminatesAndEscapingRoundTrips() throws {
+  @Test func interpolatingFuzzedTextTerminatesAndEscapedTextExpandsToTheOriginal() throws {
     var expanded = 0
     for text in Fuzzer.texts("$A ${A} $$ ${B:-${A:+x$$}} ${A?é} ${C-}") {
       let variables = ComposeVariables { $0 == "A" ? "${A}" : nil }

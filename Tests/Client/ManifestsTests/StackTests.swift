@@ -58,7 +58,7 @@ import Testing
       set.unsupported.count == 1 && set.services.last?.spec.task.container.mounts.map(\.source) == ["shop_unused"])
   }
 
-  @Test func `A stack gets Warren's Docker socket unless it asks for the node's socket`() throws {
+  @Test func `Mounting docker.sock in a stack gives Warren's Docker API unless x-warren-host-socket is set`() throws {
     let text = "services: {a: {image: a, expose: [80, 90-99/udp], volumes: ['/run/docker.sock:/tmp/docker.sock:ro']}}"
     let container = try Documents().stack(text).services[0].spec.task.container
     #expect(container.mounts.isEmpty && container.options.dockerAPIPaths == ["/tmp/docker.sock"])
@@ -112,7 +112,7 @@ import Testing
     #expect(task.container.options.dns == ["10.0.0.1", "10.0.0.2"])
   }
 
-  @Test func `Included and extended files have their own paths and variables`() throws {
+  @Test func `Included and extended Compose files resolve paths and variables from their own directories`() throws {
     let documents = Documents(files: [
       "dir/common/base.yaml":
         "services: {root: {image: base, volumes: ['./a:/a']}, base: {extends: root, env_file: e}}",

@@ -57,7 +57,7 @@ import Testing
       store.view.auditRecords.map { [$0.caller, $0.action, $0.object] } == [["node/m1", "audit gap", "2 calls"]])
   }
 
-  @Test func allowedAndRefusedCallsHaveSeparateAuditRecordLimits() async throws {
+  @Test func theAuditLogHasSeparateSizeLimitsForAllowedAndRefusedCalls() async throws {
     for (result, count) in [(AuditRecord.Result.ok, AuditRecord.mostKept + 100), (.denied, AuditRecord.mostKept)] {
       for first in stride(from: 0, to: count, by: 100) {
         try await store.update { transaction in

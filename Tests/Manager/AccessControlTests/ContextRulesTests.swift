@@ -22,7 +22,7 @@ import Testing
     return [result.revoked.map(\.name), result.remaining.map(\.name)]
   }
 
-  @Test mutating func revokingAContextCanRevokeAllContextsIssuedThroughIt() throws {
+  @Test mutating func revokingAContextOptionallyRevokesAllContextsThatItIssuedTransitively() throws {
     try issue("a")
     try issue("b", by: "a")
     try issue("c", by: "b")
@@ -33,7 +33,7 @@ import Testing
     #expect(cluster.view.cluster?.revoked.map(\.serial).sorted() == ["sa", "sb", "sc"])
   }
 
-  @Test mutating func aLegacyContextIsRecordedOnceAtItsFirstUse() throws {
+  @Test mutating func aContextMissingFromTheStoreIsRecordedOnFirstUseAndNotOnEveryCall() throws {
     let start = cluster.now
     let context = IssuedContext(serial: "1", name: "old", role: .admin, expiresAt: start + .seconds(86_400))
     let before = cluster.view.index

@@ -74,14 +74,14 @@ import WarrenProto
   }
 
   @Test(arguments: ["blog_uploads", "shop_eu_uploads"])
-  mutating func aDeployerCannotCreateAVolumeWithANameThatAnotherStackMayNeed(_ name: String) throws {
+  mutating func aDeployerCannotCreateAVolumeWithAnotherStacksNamePrefix(_ name: String) throws {
     try stack.deploy(Self.file("shop_eu"))
     var file = Self.file()
     file.volumes.append(name)
     #expect(try refusal(of: file).contains("create volume \(name)"))
   }
 
-  @Test mutating func aDeployerCanStillLoadItsImageWhenTheImageNameAlsoMatchesANewStack() throws {
+  @Test mutating func aDeployerMayLoadAnImageItAlreadyUsesEvenIfTheNameHasAnotherStacksPrefix() throws {
     try stack.deploy(Self.file { $0.task.container.image = "localhost/shop-api-worker:1" })
     try stack.deploy(Self.file("shop-api"))
     let ownership = StackOwnership(stacks: ["shop"], view: stack.view)
@@ -97,7 +97,7 @@ import WarrenProto
     #expect(try refusal(of: file, prunes: true).contains("remove service shop_app, which has 'ports: 81/tcp'"))
   }
 
-  @Test mutating func aDeployerCannotChangeOrExecIntoARootService() throws {
+  @Test mutating func aDeployerCannotChangeOrExecIntoAServiceWithRootAccessToTheHost() throws {
     func file(_ word: String) -> StackFixture.File {
       Self.file {
         $0.task.container.capAdd = ["SYS_ADMIN"]

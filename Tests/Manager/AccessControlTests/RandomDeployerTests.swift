@@ -180,7 +180,7 @@ import Testing
     #expect(results.map(\.accepted).reduce(0, +) > 3 * results.count)
   }
 
-  @Test func theCheckerCatchesViolationsWhenTheDeployerGuardIsOff() throws {
+  @Test func theRandomDeployerTestFindsViolationsWhenAccessControlIsDisabled() throws {
     var teams = try TwoTeams()
     teams.isGuarded = false
     #expect(try (1...5).count { try !play(seed: $0, from: teams).faults.isEmpty } >= 4)

@@ -171,14 +171,14 @@ import WarrenProto
     #expect(RootSetting.find(in: task, teams.view) != nil)
   }
 
-  @Test func aDeployerCannotUseAOneOffRunToChangeASecretOfARootService() {
+  @Test func aDeployersOneOffRunCannotChangeASecretThatAPrivilegedServiceUses() {
     var file = TwoTeams.shop
     StackFixture.uses(secret: "shop_script")(&file.services[0])
     file.secrets["shop_script"] = "mine"
     #expect(refusal { try $0.run("shop_app", file: file) { _ in } }.contains("which service shop_agent uses"))
   }
 
-  @Test mutating func aDeployerCannotStopARunOfARootService() throws {
+  @Test mutating func aDeployerCannotStopAOneOffContainerOfAPrivilegedService() throws {
     teams.isGuarded = false
     for name in ["shop_agent", "shop_app"] { try teams.run(name) { _ in } }
     teams.isGuarded = true

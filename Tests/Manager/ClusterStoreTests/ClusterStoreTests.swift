@@ -123,7 +123,7 @@ struct ClusterStoreTests {
     #expect(store.view.cluster?.id == "one")
   }
 
-  @Test func aStaleObjectCausesAConflictWithoutARetry() async throws {
+  @Test func writingAnOutdatedObjectVersionFailsWithAConflictAndIsNotRetried() async throws {
     let (store, _) = makeStore()
     try await store.update { try $0.put(makeService("a")) }
     let stale = try #require(store.view.service("a"))
@@ -253,7 +253,7 @@ struct ClusterStoreTests {
     return store
   }
 
-  @Test func aStaleStoreCatchesUpBeforeItReportsAnError() async throws {
+  @Test func aTransactionThatFailsOnALaggingStoreIsRerunAfterTheStoreCatchesUp() async throws {
     let store = try await lateStore(by: 2)
     let found = try await store.update { try $0.view.findService("s") }
     #expect(found.spec.mode == .replicated(replicas: 5))
@@ -271,7 +271,7 @@ struct ClusterStoreTests {
   }
 
   /// This also holds for a deposed leader that has not heard of its successor yet.
-  @Test(arguments: [false, true]) func aStaleStoreCatchesUpBeforeItSkipsAnEmptyTransaction(leads: Bool) async throws {
+  @Test(arguments: [false, true]) func aLaggingStoreCatchesUpBeforeSkippingANoOpWrite(leads: Bool) async throws {
     let store = try await lateStore(by: 1, leads: leads)
     try await store.update { transaction in
       var service = try transaction.view.findService("s")
@@ -304,7 +304,7 @@ struct ClusterStoreTests {
     #expect(restored.request("r904") == nil)
   }
 
-  @Test func theStoreExceedsItsUsualLimitToKeepRecentRequestRecords() throws {
+  @Test func recentRequestRecordsAreKeptEvenBeyondTheNormalCountLimit() throws {
     var view = StoreView()
     func remember(_ numbers: Range<Int>, at now: Timestamp) throws {
       var transaction = StoreTransaction(base: view)

@@ -45,7 +45,7 @@ struct SnapshotFormatTests {
     MERtcjFkbzJECg9hcHAuZXhhbXBsZS5jb20SHWh0dHBzOi8vMTAuMjUwLjAuMTM6MTQwMDAvZGlyGgsIm4TF2QYQ/sX7ISIFCP/N2gM=
     """
 
-  @Test func format11DecodesAndEncodesWithoutLoss() throws {
+  @Test func aVersion11SnapshotDecodesAndReencodesToTheSameBytes() throws {
     let bytes = Array(try #require(Data(base64Encoded: Self.format11, options: .ignoreUnknownCharacters)))
     let view = try StoreView(snapshot: bytes, index: 47)
     #expect(view.cluster?.ingress?.address?.ip.description == "10.250.0.50")
@@ -57,7 +57,7 @@ struct SnapshotFormatTests {
     #expect(try view.encodeSnapshot() == bytes)
   }
 
-  @Test func format10DecodesAndEncodesWithoutLoss() throws {
+  @Test func aVersion10SnapshotDecodesAndReencodesToTheSameBytes() throws {
     let bytes = Array(try #require(Data(base64Encoded: Self.format10, options: .ignoreUnknownCharacters)))
     let view = try StoreView(snapshot: bytes, index: 12)
     #expect(view.cluster?.silences.map(\.subject.name) == ["h1"])

@@ -81,7 +81,7 @@ struct StoreWatchTests {
   }
 
   /// Otherwise all changes of a long log would be in memory at once, even those that no watch wants.
-  @Test func aLogReplayNotifiesAllWatchesOfOneEntryBeforeTheNext() async throws {
+  @Test func duringLogReplayEveryWatcherSeesAnEntryBeforeAnyWatcherSeesTheNext() async throws {
     let ticks = TestTicks()
     let (_, entries) = try await Self.replayed(1000, ticks)
     let store = ClusterStore { ticks.next() }
@@ -167,7 +167,7 @@ struct StoreWatchTests {
     #expect(try await batch.isEmpty)
   }
 
-  @Test func storeUntilWaitsForItsPredicateToBecomeTrue() async throws {
+  @Test func theStoresUntilMethodWaitsForThePredicateToBecomeTrue() async throws {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     let looks = NIOLockedValueBox(0)
@@ -196,7 +196,7 @@ struct StoreWatchTests {
     withExtendedLifetime(log) {}
   }
 
-  @Test func aRestoreEndsAllWatches() async throws {
+  @Test func restoringASnapshotEndsAllStoreWatches() async throws {
     let store = ClusterStore { .epoch }
     let (_, changes) = store.watch()
     try store.restore(StoreView().encodeSnapshot(), index: 0)

@@ -82,7 +82,7 @@ import Testing
     #expect(sent == 1)
   }
 
-  @Test func aHungReceiverRaisesAConditionAndDelaysNoOtherReceiver() async throws {
+  @Test func aHungAlertReceiverIsReportedAndDoesNotDelayOtherReceivers() async throws {
     try await add("hangs")
     try await lead { _ in isRecorded }
     try await lead(deadlines: clock) { _ in store.view.alertReceiver("hangs")?.failure?.count ?? 0 >= 3 }

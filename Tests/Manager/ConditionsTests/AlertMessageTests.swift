@@ -46,7 +46,7 @@ import Testing
   }
 
   @Test(arguments: [(AlertReceiver.Format.discord, 2000), (.slack, 4000), (.ntfy, 4096)])
-  func noticesThatExceedTheSizeLimitAreLeftForTheNextRequest(_ format: AlertReceiver.Format, limit: Int) throws {
+  func alertsBeyondTheMessageSizeLimitWaitForTheNextMessage(_ format: AlertReceiver.Format, limit: Int) throws {
     for length in [10, 5000] {
       let made = try message(Array(repeating: String(repeating: "<日", count: length), count: 100), format)
       let sent = try text(of: made)

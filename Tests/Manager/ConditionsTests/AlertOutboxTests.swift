@@ -27,7 +27,7 @@ import Testing
     #expect(!"\(site.received)".contains("PRIVATE"))
   }
 
-  @Test mutating func aNewImageIsAnnouncedOnceAndWithoutARecoveryMessage() throws {
+  @Test mutating func anAvailableImageUpdateSendsOneAlertAndNoResolvedMessage() throws {
     try site.change("web") { $0.spec.imageUpdates = ImageUpdatePolicy() }
     var check = ImageCheck(service: "web", image: "web")
     check.newerTag = "2"
@@ -46,7 +46,7 @@ import Testing
     #expect(site.messages.isEmpty && site.outbox.receiver.notices.isEmpty)
   }
 
-  @Test mutating func aFaultSendsAnAlertEvenIfItClearsBrieflyInBetween() throws {
+  @Test mutating func aRecurringFaultSendsAnAlertDespiteBriefRecoveries() throws {
     for _ in 0..<3 { try fail(for: 40, then: 6) }
     #expect(site.messages == ["+unhealthy"])
     #expect(!"\(site.received)".contains("PRIVATE"))
@@ -121,7 +121,7 @@ import Testing
     #expect(site.messages == ["-unhealthy"] && site.outbox.receiver.failure == nil)
   }
 
-  @Test mutating func aDelayedAlertSaysThatItsServiceWasStoppedMeanwhile() throws {
+  @Test mutating func anAlertDeliveredLateSaysThatTheServiceHasSinceBeenStopped() throws {
     site.refusal = DeliveryError("down")
     try site.setHealthy(false)
     try site.pass(70)
@@ -132,7 +132,7 @@ import Testing
     #expect(site.received.first?.condition.summary.hasSuffix("the service was stopped") == true)
   }
 
-  @Test mutating func endingASilenceWithoutATargetEndsAllSilences() throws {
+  @Test mutating func unsilencingAlertsWithoutATargetRemovesAllSilences() throws {
     try site.silence("n1", seconds: 300)
     try site.silence("", seconds: 0)
     #expect(AlertRules.silences(at: site.cluster.now, in: site.cluster.view).isEmpty)

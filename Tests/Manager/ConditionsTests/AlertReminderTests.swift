@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test mutating func aCriticalConditionIsSentEachDayWithItsReason() throws {
+  @Test mutating func aCriticalAlertIsRepeatedDailyAndIncludesItsReason() throws {
     try pass(minutes: 23 * 60)
     #expect(texts.count == 1)
     outbox = AlertOutbox(outbox.receiver)

@@ -106,7 +106,7 @@ import Testing
     #expect(site.kinds == ["node-down"])
   }
 
-  @Test mutating func dataLeftBehindIsReportedWhenAServiceLeavesItsPathOnADownNode() throws {
+  @Test mutating func reschedulingAServiceOffADownNodeReportsTheBindMountDataLeftThere() throws {
     try site.deploy("cache") { $0.task.container.mounts = [Mount(kind: .bind, source: "/srv/cache", target: "/c")] }
     try site.cluster.addNode("n2")
     try site.lose("n1")
@@ -135,7 +135,7 @@ import Testing
     #expect(site.kinds == ["node-down"])
   }
 
-  @Test mutating func aRestartDoesNotEndACrashLoop() throws {
+  @Test mutating func aManualRestartDoesNotClearTheCrashLoopCondition() throws {
     try site.crash(times: 3, after: 30)
     try site.crash(times: 1, cause: .stoppedOnRequest)
     try site.pass(50)
@@ -180,7 +180,7 @@ import Testing
     #expect(site.conditions.map(\.id) == ["service/api/health"])
   }
 
-  @Test mutating func lostDataRaisesAConditionEvenWithoutAService() throws {
+  @Test mutating func aLostVolumeIsReportedEvenIfNoServiceUsesIt() throws {
     var volume = ClusterVolume(id: "v", name: "rows")
     volume.hold = .lost
     try site.cluster.update { try $0.put(volume) }
@@ -280,7 +280,7 @@ import Testing
     #expect(site.kinds == ["mesh-broken"])
   }
 
-  @Test mutating func anExpiringContextRaisesAConditionUntilItIsExportedAgain() throws {
+  @Test mutating func anExpiringAdminContextIsReportedUntilANewOneIsExported() throws {
     let authority = try CertificateAuthority.create(cluster: "c", now: site.cluster.now)
     func export(_ name: String, days: Int) throws {
       let chain = try authority.issue(

@@ -21,7 +21,7 @@ import WarrenAPI
       api: APIFixture.api(store, InstantLog(store: store), nil), socketPath: path, logger: APIFixture.logger)
   }
 
-  @Test func theSocketIsForItsOwnerAndGroupOnly() async throws {
+  @Test func onlyTheOwnerAndGroupCanAccessTheAPISocket() async throws {
     try await APIFixture.run { fixture in
       let attributes = try FileManager.default.attributesOfItem(atPath: fixture.socketPath)
       #expect((attributes[.posixPermissions] as? NSNumber)?.intValue == 0o660)
@@ -38,7 +38,7 @@ import WarrenAPI
     }
   }
 
-  @Test func theServerReplacesAStaleSocketAndRemovesItsOwnWhenItStops() async throws {
+  @Test func theAPIServerReplacesAStaleSocketFileAndDeletesTheFileOnShutdown() async throws {
     let directory = try APIFixture.temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let path = "\(directory)/deep/er/warren.sock"

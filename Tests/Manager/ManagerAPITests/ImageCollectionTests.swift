@@ -62,7 +62,7 @@ import WarrenProto
     ImageRetention(now: Self.start + time).expired(in: fixture.store.view)[APIFixture.nodeID] ?? []
   }
 
-  @Test func `An image is removed when its revision leaves the history`() async throws {
+  @Test func `An image is removed once no revision in the service's history uses it`() async throws {
     try await run(["app:1", "app:2", "app:3"]) { fixture in
       try await deploy(["app:1", "app:2"], fixture)
       #expect(present(fixture).count == 3)
@@ -85,7 +85,7 @@ import WarrenProto
     }
   }
 
-  @Test func `Images are not collected on an older node`() async throws {
+  @Test func `Images are not garbage-collected on a node that runs an older release`() async throws {
     try await run(["app:1", "app:2"]) { fixture in
       try await changeNode(fixture) { $0.description.featureLevel = .availability }
       try await deploy(["app:1"], fixture)
@@ -94,7 +94,7 @@ import WarrenProto
     }
   }
 
-  @Test(arguments: [false, true]) func `Prune keeps images for rollbacks and deploys`(allNodes: Bool) async throws {
+  @Test(arguments: [false, true]) func `Prune keeps images that a rollback could need`(allNodes: Bool) async throws {
     try await run(["app:1", "app:2", "dropped:1", "other:1"]) { fixture in
       try await deploy(["app:1", "app:2"], fixture)
       var kept = StackDeploy(stack: "shop", number: 1)

@@ -17,7 +17,7 @@ import Testing
       \.rawValue)
   }
 
-  @Test func aClockIsWrongOnlyIfAMajorityDisagreesWithIt() {
+  @Test func aManagersClockCountsAsWrongOnlyIfAMajorityOfManagersDisagrees() {
     #expect(wrong([9, 1, 1]) == [1])
     #expect(wrong([5, 5, 1]) == [3])
     #expect(wrong([1, 5, 9]) == [1, 3])

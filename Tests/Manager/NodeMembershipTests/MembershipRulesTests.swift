@@ -80,7 +80,7 @@ import Testing
     }
   }
 
-  @Test func aChangeThatLeavesAnEvenNumberOfManagersGetsANote() throws {
+  @Test func aMembershipChangeWarnsIfItLeavesAnEvenNumberOfManagers() throws {
     #expect(
       try Self.rules(managers: 3).removal(of: Self.manager(2), force: false).first?.hasPrefix("2 managers tolerate")
         == true)

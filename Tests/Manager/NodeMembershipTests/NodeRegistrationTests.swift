@@ -24,7 +24,7 @@ import Testing
       ])
   }
 
-  @Test func aNodesRegistrationKeepsItsDrainAndItsAdmittedKeys() {
+  @Test func reregisteringANodeKeepsItsStoredDrainStateAndKeys() {
     var stored = Self.node([.worker])
     (stored.availability, stored.drainDeadline, stored.keys) = (.drain, Timestamp(seconds: 9), ["k"])
     var announced = Self.node([.worker])

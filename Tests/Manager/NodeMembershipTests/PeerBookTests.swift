@@ -29,7 +29,7 @@ import Testing
     #expect(mode == 0o600)
   }
 
-  @Test func anAnnouncedManagerAddressIsUsedUntilTheStoredOneChanges() throws {
+  @Test func aManagersAnnouncedAddressIsUsedUntilItsAddressInTheStoreChanges() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let first = try book()
     first.update(from: [manager("m1", 1, at: "a:1"), manager("m2", 2, at: "b:1")])
@@ -59,7 +59,7 @@ import Testing
     #expect(try book().entry(of: 2)?.raftAddress == "c:1")
   }
 
-  @Test func thePeerBookIgnoresWorkersAndAnEmptyStore() throws {
+  @Test func theSavedManagerListOmitsWorkersAndIsNotClearedByAnEmptyStore() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let book = try book()
     book.update(from: [
@@ -69,7 +69,7 @@ import Testing
     #expect(book.entries.map(\.node) == ["m1"])
   }
 
-  @Test func theErrorForADamagedPeerBookNamesTheFile() throws {
+  @Test func theErrorForACorruptManagerListNamesTheFile() throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try PeerBook.write([], dataDirectory: directory)
     try Data("nonsense".utf8).write(to: URL(fileURLWithPath: directory + "/managers.json"))

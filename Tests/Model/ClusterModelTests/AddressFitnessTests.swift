@@ -10,7 +10,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func aNodeIsUnfitForTheFloatingAddressAfterLosingAllPeersAndAService(hasSession: Bool) {
+  func aNodeIsIneligibleForTheFloatingAddressIfAllPeersAndAnyServiceAreUnreachable(hasSession: Bool) {
     let reach = AddressFitness.Reach(hasSession: hasSession, peers: 2, silentPeers: 2, lostServices: 1)
     #expect(fitness(reach, for: .seconds(5)).isFit)
     var fitness = fitness(reach, for: AddressFitness.settlingTime)
@@ -19,21 +19,21 @@ import Testing
     #expect(fitness.isFit && !fitness.yieldsToOtherHolder)
   }
 
-  @Test func aNodeStaysFitForTheFloatingAddressIfOnlyManagersAreUnreachable() {
+  @Test func aNodeStaysEligibleForTheFloatingAddressIfOnlyManagersAreUnreachable() {
     let fitness = fitness(.init(hasSession: false, peers: 2))
     #expect(fitness.isFit && !fitness.yieldsToOtherHolder)
   }
 
-  @Test(arguments: [true, false]) func aNodeStaysFitWhenOneOfTwoPeersDies(hasSession: Bool) {
+  @Test(arguments: [true, false]) func aNodeKeepsFloatingAddressEligibilityIfOneOfTwoPeersDies(hasSession: Bool) {
     #expect(fitness(.init(hasSession: hasSession, peers: 2, silentPeers: 1, lostServices: 1)).isFit)
   }
 
-  @Test func anIsolatedNodeThatReachesAllServicesStaysFitButYieldsTheFloatingAddress() {
+  @Test func aNodeWithNoPeersButAllServicesReachableCanHoldTheFloatingAddressButDefersToAnotherHolder() {
     let fitness = fitness(.init(hasSession: false, peers: 2, silentPeers: 2))
     #expect(fitness.isFit && fitness.yieldsToOtherHolder)
   }
 
-  @Test func floatingAddressPriorityWeighsFitnessThenCurrentHolderThenRank() {
+  @Test func floatingAddressElectionPrefersEligibleNodesThenTheCurrentHolderThenHigherRank() {
     #expect(AddressFitness.highestRank < AddressFitness.holderWeight)
     #expect(AddressFitness.highestRank + AddressFitness.holderWeight < AddressFitness.fitWeight)
   }

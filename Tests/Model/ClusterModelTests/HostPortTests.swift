@@ -15,7 +15,7 @@ import Testing
   ])
   func aMalformedAddressIsRefused(_ text: String) { #expect(HostPort(text) == nil) }
 
-  @Test func anEmptyHostIsAcceptedWhenAllowed() {
+  @Test func anAddressMayOmitItsHostIfTheCallerAllowsThat() {
     #expect(HostPort(":80", allowsNoHost: true) == HostPort(host: "", port: 80))
     #expect(HostPort(":", allowsNoHost: true) == nil)
   }

@@ -23,7 +23,7 @@ import Testing
     #expect(spec.requiredFeatureLevel == .safeguards)
   }
 
-  @Test func theFeatureLevelOfAOneOffTaskCoversBothRunsAndTheTemplate() {
+  @Test func aOneOffTaskRequiresTheHigherOfTheFeatureLevelsForOneOffRunsAndForItsSpec() {
     var run = ClusterTask(id: "t", TaskRun(), of: ClusterService(id: "s", spec: spec), at: .epoch)
     #expect(run.requiredFeatureLevel == .verification)
     run.spec.container.options.logDriver = nil

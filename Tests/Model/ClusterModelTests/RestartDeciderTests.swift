@@ -101,7 +101,7 @@ import Testing
     #expect(!end(at: 185), "those at 90 and 180 do")
   }
 
-  @Test func withoutAWindowEveryRestartCountsEvenAfterALongRun() {
+  @Test func withoutARestartWindowEveryRestartCountsTowardsMaxAttemptsEvenAfterALongUptime() {
     #expect(
       Self.delays(Self.decisions(3, .exited(code: 1), policy: Self.policy(max: 2), ranFor: .seconds(7200))) == [
         1, 1, -1,

@@ -45,7 +45,7 @@ struct RevisionTests {
     #expect(service.revision == 2 && service.spec.task.container.image == "web:2")
   }
 
-  @Test func aRollbackDuringAnUpdateStartsFromTheUnfinishedRevision() throws {
+  @Test func aRollbackDuringAnUpdateRecordsTheUnfinishedRevisionAsItsSource() throws {
     var service = service()
     service.update(to: template("web:2"), at: now)
     try service.rollBack(to: nil, at: now)
@@ -85,7 +85,7 @@ struct RevisionTests {
     #expect(throws: WarrenError.self) { try service.pauseRollout(because: "") }
   }
 
-  @Test func largeTemplatesEvictOldRevisionsButNotThePreviousOne() {
+  @Test func aLargeRevisionHistoryIsTrimmedButKeepsThePreviousRevision() {
     var service = service()
     for number in 2...9 {
       var large = template("web:\(number)")

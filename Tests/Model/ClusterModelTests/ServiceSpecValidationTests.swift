@@ -179,7 +179,7 @@ import Testing
     try spec.validate()
   }
 
-  @Test func validationPassesTheImageToTheCallersSyntaxCheck() {
+  @Test func specValidationChecksTheImageNameWithTheSuppliedClosure() {
     let error = #expect(throws: WarrenError.self) {
       try Self.spec().validate { image throws(WarrenError) in throw WarrenError(.invalidArgument, "image \(image)") }
     }

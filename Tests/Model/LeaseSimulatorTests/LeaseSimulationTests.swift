@@ -3,7 +3,7 @@ import SimulationEngine
 import Testing
 
 @Suite struct LeaseSimulationTests {
-  @Test func everyPropertyHoldsAndEveryKindOfEventOccurs() {
+  @Test func theLeaseSimulationViolatesNoInvariantAndExercisesEveryKindOfEvent() {
     var counts = Counts<LeaseSimulation.Happening>()
     for seed in UInt64(1)...60 {
       let simulation = LeaseSimulation(seed: seed, bug: nil)
@@ -13,11 +13,11 @@ import Testing
     for happening in LeaseSimulation.Happening.allCases { #expect(counts[happening] > 0, "\(happening)") }
   }
 
-  @Test func aRebootedPrimaryIsNotReplacedIfItReachesItsStandbyFirst() {
+  @Test func noFailoverHappensIfARebootedPrimaryContactsItsStandbyInTime() {
     #expect(throws: Never.self) { try LeaseSimulation(seed: 6382, bug: nil).run() }
   }
 
-  @Test(arguments: SeededBug.allCases) func aSeededBugIsCaught(bug: SeededBug) {
+  @Test(arguments: SeededBug.allCases) func theLeaseSimulationDetectsEachInjectedBug(bug: SeededBug) {
     #expect(throws: LeaseViolation.self) {
       for seed in UInt64(1)...2000 { try LeaseSimulation(seed: seed, bug: bug).run() }
     }

@@ -37,12 +37,12 @@ import Testing
     #expect(try successors(of: tag, among: others.split(separator: " ").map(String.init)) == expected)
   }
 
-  @Test func aTagWithAUniqueFormatIsNotCompared() throws {
+  @Test func anImageTagIsNotCheckedForUpdatesIfNoOtherTagHasTheSameFormat() throws {
     #expect(try successors(of: "1.2-build5", among: ["1.2-build5", "1.3-build6"]) == nil)
     #expect(try successors(of: "1.2", among: ["1.2", "latest"]) == "- -")
   }
 
-  @Test(arguments: ["latest", "v", "", "sha-1234", "1."]) func aTagWithoutAVersionIsNotAVersionTag(tag: String) {
+  @Test(arguments: ["latest", "v", "", "sha-1234", "1."]) func parsingRejectsATagThatIsNotAVersion(tag: String) {
     #expect(VersionTag(tag) == nil)
   }
 }

@@ -18,7 +18,7 @@ import Testing
     #expect(try AddressAllocator.chooseRange(requested: nil, nodes: [all]) == ClusterRange.defaults[0])
   }
 
-  @Test func addressAllocationAvoidsRemoteHostsAndRefusesAClashingNode() {
+  @Test func subnetAllocationSkipsAddressesOfRemoteHostsAndRefusesANodeThatNeedsAnAllocatedAddress() {
     var first = node(using: "10.72.1.53", "10.79.128.53")
     var allocator = AddressAllocator(range: ClusterRange.defaults[0], nodes: [first])
     allocator.admit(&first)

@@ -22,7 +22,7 @@ struct PromotionTests {
     #expect(obstacle(silence: 15, connectedFor: 10) == nil, "the primary was also the leader")
   }
 
-  @Test func aNewlyBootedStandbyWaitsForThePrimaryBeforePromotion() {
+  @Test func aNewlyBootedStandbyIsNotPromotedUntilThePrimaryHasHadTimeToReturn() {
     #expect(obstacle(silence: 1, connectedFor: 5) == .primaryMayReturn)
     #expect(obstacle(silence: 300, connectedFor: 29) == .primaryMayReturn)
     #expect(obstacle(silence: 300, connectedFor: 30) == nil)

@@ -81,7 +81,7 @@ import Testing
     #expect(stuck.code == 6 && stuck.errors.contains("error: a did not converge in"), "\(stuck)")
   }
 
-  @Test func `Repeating a paused service update fails and says that it is paused`() async throws {
+  @Test func `Running the same service update again fails while the rollout is paused`() async throws {
     let manager = try await ManagerProcess()
     #expect(try await manager.run("service", "create", "web", "--image", "nginx", "--detach").code == 0)
     #expect(try await manager.run("service", "update", "web", "--image", "nginx:2", "--detach").code == 0)
@@ -109,7 +109,7 @@ import Testing
     #expect(gone.code == 3 && gone.errors.contains("error: db was deleted meanwhile"), "\(gone)")
   }
 
-  @Test func `Waiting for a drain fails when the node is active again`() async throws {
+  @Test func `Waiting for a node to drain fails if the node is set back to active`() async throws {
     let manager = try await ManagerProcess()
     let reason = try await WarrenClient.connected(to: manager.socket) {
       try await DrainWait(client: $0, node: "n1").activation()
@@ -234,7 +234,7 @@ import Testing
     #expect(try await onOwnThread { process.wait() } == .code(0))
   }
 
-  @Test func `Deleting services completes although the output is closed`() async throws {
+  @Test func `The service delete command deletes every named service even if its stdout is closed`() async throws {
     let manager = try await ManagerProcess()
     let names = ["a", "b", "c"]
     for name in names {

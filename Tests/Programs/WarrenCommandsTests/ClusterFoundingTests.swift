@@ -79,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func aStoreWithoutACertificateAuthorityGetsOneAtStart() async throws {
+  @Test func aManagerCreatesACertificateAuthorityAtStartupIfTheClusterHasNone() async throws {
     defer { try? FileManager.default.removeItem(atPath: directory) }
     try await withStore(isManagerOnly: false) { store, founding in
       let node = ClusterNode(id: "n1", roles: [.manager, .worker], description: NodeDescription(hostname: "h"))

@@ -16,7 +16,7 @@ import Testing
     return [command] + children.flatMap { commands(under: $0) }
   }
 
-  @Test func `Every command has an abstract and an example`() {
+  @Test func `The help of every command has a summary and an example`() {
     let all = Self.commands(under: WarrenCommand.self)
     #expect(all.count > 25)
     for command in all {
@@ -65,7 +65,7 @@ import Testing
     #expect(!text.contains("\n") && !text.contains(".;"))
   }
 
-  @Test func `An error message hides a join token but shows a digest`() async throws {
+  @Test func `Error messages redact join tokens but not SHA-256 digests`() async throws {
     let token = String(repeating: "0af1", count: 16)
     let text = try #require(await outcome(["worker", "start", "--manager", "m1:8080", token]).message)
     #expect(text.contains("'<token>'") && !text.contains(token), "\(text)")
@@ -204,7 +204,7 @@ import Testing
     for section in ServiceField.Section.allCases { #expect(help.contains("\n\(section.rawValue.uppercased()):\n")) }
   }
 
-  @Test func `Parsing with only the options in use gives the same spec as parsing with all options`() async throws {
+  @Test func `The fast parser, which skips unused options, gives the same service spec as the full one`() async throws {
     let words = [
       "service", "update", "web", "--image=a", "-r", "3", "--no-init", "--env-add", "A=1", "--cap-add-rm", "KILL",
       "--readiness", "tcp://:80", "--readiness-retries=2", "--", "sh", "--user",

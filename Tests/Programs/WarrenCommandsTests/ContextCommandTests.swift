@@ -18,7 +18,7 @@ import Testing
     }
   }
 
-  @Test func aContextReachesTheClusterUntilItIsRevoked() async throws {
+  @Test func anImportedContextGivesAccessToTheClusterUntilTheContextIsRevoked() async throws {
     let manager = try await ManagerProcess()
     let person = Person(home: manager.directory + "/home")
     let file = manager.directory + "/laptop.json"

@@ -44,7 +44,7 @@ import Testing
     (DaemonSettings(nameServers: ["dns.local"]), "--dns"),
     (DaemonSettings(bridge: "a-name-that-is-too-long"), "--bridge"),
     (DaemonSettings(metricsAddress: "9090"), "--metrics-addr"), (DaemonSettings(nodeDownSeconds: 0.5), "--node-down"),
-  ]) func `An invalid daemon option is refused by name`(settings: DaemonSettings, option: String) throws {
+  ]) func `The error for an invalid daemon option names the option`(settings: DaemonSettings, option: String) throws {
     let error = try #require(throws: WarrenError.self) { try configuration(settings) }
     #expect(error.code == .invalidArgument && error.message.contains(option))
   }
@@ -93,7 +93,7 @@ import Testing
     #expect(throws: WarrenError.self) { try DataDirectory(path + "/settings.json").prepare() }
   }
 
-  @Test func `A directory with foreign files is refused as a data directory`() throws {
+  @Test func `A directory that contains unrelated files cannot become the data directory`() throws {
     let path = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: path) }
     let directory = DataDirectory(path)
@@ -107,7 +107,7 @@ import Testing
     #expect(error.message.contains("photos") && error.message.contains("--data-dir"))
   }
 
-  @Test func `A bridge belongs to one daemon at a time`() throws {
+  @Test func `Two daemons cannot use the same network bridge at the same time`() throws {
     let path = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: path) }
     var first: BridgeClaim? = try BridgeClaim("b-0", directory: path)
@@ -126,7 +126,7 @@ import Testing
   }
 
   /// A process that is killed midway then leaves no partial file.
-  @Test func `A new file appears in its directory only when it is finished`() throws {
+  @Test func `An atomically written file is not visible in its directory until the write is finished`() throws {
     let path = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: path) }
     let file = try NewFile(path + "/new")
@@ -137,7 +137,7 @@ import Testing
     #expect(FileManager.default.contents(atPath: path + "/new") == Data([1, 2]))
   }
 
-  @Test func `A new file can be finished without the proc file system`() throws {
+  @Test func `Writing a file atomically works even if procfs is not mounted`() throws {
     let path = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: path) }
     let file = try NewFile(path + "/new", openFiles: path + "/none")
@@ -154,7 +154,7 @@ import Testing
     #expect(throws: WarrenError.self) { try DiskRoom.check("/nonexistent") }
   }
 
-  @Test func `A daemon is found by its API address`() throws {
+  @Test func `The Unix socket of a local daemon can be looked up by the daemon's API address`() throws {
     let path = try temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: path) }
     let registry = path + "/by-address"
@@ -184,7 +184,7 @@ import Testing
     ("edge-1:8080", "localhost:8080", true),
     ("127.0.0.1:8080", "10.0.0.1:8080", false), (":8080", "10.0.0.1:8080", true), ("edge-1:8080", "edge-2:8080", false),
   ])
-  func `A daemon's address matches itself, wildcards and localhost on its port`(
+  func `Looking up a daemon by address treats a wildcard host or localhost as a match if the port is the same`(
     registered: String, wanted: String, same: Bool
   ) {
     #expect(DaemonSocket.matches(registered, wanted) == same)

@@ -65,7 +65,7 @@ import Testing
     }
   }
 
-  @Test func aDemotionLeavesTheLogAloneWhileTheDirectoryIsLocked() throws {
+  @Test func aDemotedManagersRaftLogIsNotDeletedWhileTheLogIsLocked() throws {
     try Self.withDirectory { directory in
       try Self.makeLog(in: directory)
       try Self.keep(.worker, in: directory)
@@ -104,7 +104,7 @@ import Testing
     }
   }
 
-  @Test func aPromotedWorkerThatLaterLosesItsLogIsToldToRejoin() throws {
+  @Test func aWorkerPromotedToManagerIsToldToRejoinIfItsRaftLogDisappears() throws {
     try Self.withDirectory { directory in
       try Self.keep(.worker, in: directory)
       try directory.prepareForManager("n1", as: Self.promoted(directory), keys: SealingKeyring())
@@ -120,7 +120,7 @@ import Testing
   }
 
   /// A user who is told to run `warren manager rejoin` must not then hear from that command that the log is intact.
-  @Test(arguments: [true, false]) func aManagerMayRejoinIfItsLogIsRefusedAtStart(isCopy: Bool) throws {
+  @Test(arguments: [true, false]) func aManagerMayRejoinIfItsRaftLogIsUnusable(isCopy: Bool) throws {
     try Self.withDirectory { directory in
       let identity = LogIdentity(clusterID: "c1", nodeID: "n1", memberID: 2)
       let log = try LogDatabase.create(
@@ -146,7 +146,7 @@ import Testing
   }
 
   /// The manager was demoted and promoted again, so its old Raft member was removed.
-  @Test func aManagerDeletesItsOldLogWhenGivenAHigherMemberID() throws {
+  @Test func aManagerDeletesItsOldRaftLogWhenItIsAssignedANewerMemberID() throws {
     try Self.withDirectory { directory in
       try Self.makeLog(in: directory)
       try Self.keep(.manager, in: directory)

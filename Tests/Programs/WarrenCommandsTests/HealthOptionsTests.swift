@@ -14,7 +14,7 @@ struct HealthOptionsTests {
     ("grpc://:9000/my.Service", .grpc(port: 9000, service: "my.Service")),
     ("exec:pg_isready -q", .exec(["pg_isready", "-q"])),
     ("shell:test -f /tmp/up", .exec(["/bin/sh", "-c", "test -f /tmp/up"])),
-  ]) func aValidHealthCheckTextParsesToItsProbe(_ text: String, _ probe: HealthCheck.Probe) throws {
+  ]) func aValidHealthCheckStringIsParsedIntoTheExpectedProbe(_ text: String, _ probe: HealthCheck.Probe) throws {
     #expect(try HealthCheckText.parse(text) == probe)
   }
 

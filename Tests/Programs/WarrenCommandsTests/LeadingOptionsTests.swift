@@ -21,12 +21,12 @@ struct LeadingOptionsTests {
     ("--context prod dashboard enable", "dashboard enable --context=prod"),
     ("docker exec web ls -c x", "docker exec web ls -c x"),
   ])
-  func `Leading connection options are moved after the subcommand`(typed: String, moved: String) throws {
+  func `Connection options typed before the subcommand are moved after it`(typed: String, moved: String) throws {
     #expect(try read(typed).arguments.joined(separator: " ") == moved)
   }
 
   @Test(arguments: ["--context prod docker", "docker --context=prod", "docker -c prod", "--context a docker -c=prod"])
-  func `A leading --context reaches docker commands without joining their arguments`(start: String) throws {
+  func `A --context typed before a docker command is kept separate from the docker arguments`(start: String) throws {
     let leading = try read(start + " container ls")
     #expect(leading.arguments == ["docker", "container", "ls"] && leading.contextForDocker == "prod")
   }
@@ -38,7 +38,7 @@ struct LeadingOptionsTests {
   }
 
   @Test(arguments: ["--context prod leave", "--timeout 5 compose down", "--socket /s docker ps"])
-  func `A command refuses a leading option that it would ignore or misread`(line: String) async throws {
+  func `An option typed before the subcommand is refused if the subcommand cannot use it`(line: String) async throws {
     let arguments = try read(line).arguments
     await #expect(throws: (any Error).self) { _ = try await WarrenMain.parse(arguments) }
   }

@@ -63,7 +63,7 @@ extension ManagersTests {
     return result
   }
 
-  @Test func aManagerCannotJoinIfItsAddressOrNodeIDOrDirectoryIsTaken() async throws {
+  @Test func aManagerCannotJoinWithAnAddressNodeIDOrDataDirectoryThatIsAlreadyInUse() async throws {
     let (first, other) = (try await manager("m1"), try await manager("x1"))
     let token = try await token(of: first)
     let before = try await info(first)

@@ -69,7 +69,7 @@ import Testing
     try await manager.run("service", "list", "-q").output.split(separator: "\n").map(String.init)
   }
 
-  @Test func anyManagerAnswersAndALeaderThatDiesIsReplaced() async throws {
+  @Test func everyManagerServesRequestsAndANewLeaderIsElectedWhenTheLeaderDies() async throws {
     var managers = try await three()
     let view = try await agreement(of: managers)
     #expect(view.servers.map(\.id) == ["m1", "m2", "m3"])

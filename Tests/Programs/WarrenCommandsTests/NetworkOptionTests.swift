@@ -23,7 +23,7 @@ import Testing
     return spec.task.memberships.map(\.name)
   }
 
-  @Test func theBridgeAndHostNetworkModesNeedNoNewFeatureLevel() async throws {
+  @Test func theBridgeAndHostNetworkModesWorkWithOlderNodes() async throws {
     #expect(try await create("--network", "bridge") == create())
     let host = try await create("--network", "host").task
     #expect(host.network == .host && host.requiredFeatureLevel == .base)

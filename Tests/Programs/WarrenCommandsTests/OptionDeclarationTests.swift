@@ -11,7 +11,7 @@ struct OptionDeclarationTests {
     }
   }
 
-  @Test func aDuplicateNameInAnOptionGroupIsFound() {
+  @Test func commandValidationDetectsAFlagDeclaredInBothACommandAndItsOptionGroup() {
     struct Group: ParsableArguments {
       @Flag var force = false
     }

@@ -89,14 +89,14 @@ import WarrenProto
     #expect(news == [true, false, true])
   }
 
-  @Test func `JSON output sorts the fields of an object without a schema`() throws {
+  @Test func `JSON output sorts the keys of a protobuf Struct`() throws {
     let fields = Dictionary(
       uniqueKeysWithValues: "hgfedcba".map { (String($0), Google_Protobuf_Value(stringValue: "\"\($0)")) })
     let text = try Output.json(Google_Protobuf_Struct(fields: fields))
     #expect(text.hasPrefix(#"{"a":"\"a","b":"\"b","c":"#) && text.hasSuffix(#""h":"\"h"}"#), "\(text)")
   }
 
-  @Test func `JSON output prints whole numbers without a fraction and keeps other fractions`() throws {
+  @Test func `JSON output prints an integer without a decimal point and does not round other numbers`() throws {
     let json = #"{"limits":{"cpus":0.5,"huge":1e+30},"ports":[80,443],"running":2}"#
     #expect(try Output.json(try Google_Protobuf_Struct(jsonString: json)) == json)
   }
@@ -247,7 +247,7 @@ import WarrenProto
     #expect(ServiceCreate.text(service) == "✓ Service created: web\n  ID: abc\n  Image: nginx\n  Replicas: 2\n")
   }
 
-  @Test func `A log line keeps the container's bytes`() throws {
+  @Test func `Log output passes a container's bytes through unchanged, even invalid UTF-8`() throws {
     let entry = Warren_V1_LogEntry.with {
       ($0.serviceName, $0.slot, $0.line, $0.stream) = ("web", 2, .init([0xFF, 0x41]), .stdout)
       $0.at = .init(seconds: 1_772_355_600)

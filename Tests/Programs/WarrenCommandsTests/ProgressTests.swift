@@ -9,7 +9,7 @@ import WarrenProto
 @testable import Deploying
 
 @Suite struct ProgressTests {
-  @Test func `A deletion is complete when the last task is gone`() {
+  @Test func `Progress reports a service deletion as complete once the last task is removed`() {
     var deletion = DeletionProgress()
     func apply(_ kind: Warren_V1_WatchTasksResponse.Kind, _ state: Warren_V1_TaskState = .running) -> String? {
       var change = Warren_V1_WatchTasksResponse()

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct ReadinessTests {
   @Test(arguments: [WarrenError.Code.deadlineExceeded, .unauthenticated])
-  func theReadinessCallIsRetriedAfterATimeoutOrAnAuthenticationFailure(
+  func theDaemonRetriesItsReadinessCheckAfterATimeoutOrAnAuthenticationFailure(
     _ code: WarrenError.Code
   ) async throws {
     var calls = 0

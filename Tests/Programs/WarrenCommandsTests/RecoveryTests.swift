@@ -99,7 +99,7 @@ import Testing
     #expect(try await services(at: new) == ["one", "three"])
   }
 
-  @Test func theLastOfThreeManagersRecoversTheClusterAndFencesTheOthers() async throws {
+  @Test func afterOneOfThreeManagersRecoversTheClusterAloneTheOtherTwoRefuseToRun() async throws {
     let managers = try await three()
     try await create("before", at: managers[1])
     let running = try await managers[0].run(
@@ -223,7 +223,7 @@ import Testing
     }
   }
 
-  @Test func aManagerRejoinsThroughOneKnownAddressAfterAllAddressesChange() async throws {
+  @Test func aManagerNeedsOnlyOnePeersNewAddressToRejoinAfterEveryManagerHasMoved() async throws {
     let managers = try await three()
     let addresses = managers.map { _ in ("127.0.0.1:\(unusedPort())", "127.0.0.1:\(unusedPort())") }
     func verb(_ number: Int, _ words: [String]) -> [String] {

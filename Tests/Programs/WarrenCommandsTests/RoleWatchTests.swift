@@ -49,7 +49,7 @@ import Testing
     case removed, otherMember, silence
   }
 
-  @Test func aNodeLearnsItsRoleOrRemovalFromItsCertificateRenewal() async throws {
+  @Test func aNodeFindsOutAboutARoleChangeOrItsRemovalWhenItRenewsItsCertificate() async throws {
     let cases: [(Answer, RoleWatch.Verdict)] = [
       (.role(.worker), .asBefore), (.role(.manager), .becomes(.manager)), (.removed, .removed), (.silence, .asBefore),
     ]

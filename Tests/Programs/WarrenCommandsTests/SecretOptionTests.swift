@@ -42,7 +42,7 @@ import Testing
     #expect(ExitCodes.outcome(of: error, root: WarrenCommand.self).message?.contains("hunter2") == false)
   }
 
-  @Test func anUpdateRemovesSecretsByNameAndReplacesThemByTarget() throws {
+  @Test func serviceUpdateRemovesASecretByNameAndReplacesASecretThatHasTheSameTargetPath() throws {
     var spec = try created(["--secret", "a", "--secret", "b,target=x", "--secret-env", "A=a"])
     let arguments = ["--secret-rm", "a", "--secret-add", "c,target=x", "--secret-env-rm", "A"]
     try #require(try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate).applyFields(

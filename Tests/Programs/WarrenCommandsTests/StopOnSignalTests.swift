@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct StopOnSignalTests {
   /// Runs in a separate process, because the test sends itself SIGTERM.
-  @Test func aStopSignalDoesNotWaitForAHangingLookupOfAManager() async {
+  @Test func sigtermStopsTheDaemonEvenWhileTheLookupOfAManagersAddressHangs() async {
     await #expect(processExitsWith: .success) {
       let directory = NSTemporaryDirectory() + "warren-stop-" + UUID().uuidString
       defer { try? FileManager.default.removeItem(atPath: directory) }

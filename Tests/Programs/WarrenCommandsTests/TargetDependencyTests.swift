@@ -89,7 +89,7 @@ private struct TargetGraph {
     #expect(closure.contains("ClientKit") && !closure.contains("Takeover"))
   }
 
-  @Test func `Targets import only what they declare`() throws {
+  @Test func `Each target imports only the dependencies that it declares in the package manifest`() throws {
     let graph = try Self.graph.get()
     for (target, imported) in graph.imported {
       let undeclared = imported.subtracting(try #require(graph.declared[target]))
@@ -98,7 +98,7 @@ private struct TargetGraph {
   }
 
   /// Without this, a change of the manifest's layout could make the other tests pass on an empty graph.
-  @Test func `The parsed target graph has transitive dependencies and imports`() throws {
+  @Test func `Parsing the package manifest and the sources finds known dependencies and imports`() throws {
     let graph = try Self.graph.get()
     #expect(graph.closure(of: "NodeCommands").isSuperset(of: ["CLinux", "Containerd", "ManagerAPI", "Raft", "Worker"]))
     #expect(graph.closure(of: "ClientCommands").isSuperset(of: ["CommandKit", "Dashboard", "GRPCSupport"]))

@@ -110,7 +110,7 @@ struct TemplateChangesTests {
     ["--env-rm", "X"], ["--label-rm", "X"], ["--publish-rm", "1:2"], ["--mount-rm", "/x"],
     ["--constraint-rm", "node.labels.zone==b"],
   ])
-  func aServiceUpdateRefusesToRemoveAMissingValue(_ arguments: [String]) throws {
+  func serviceUpdateRefusesToRemoveAValueThatTheServiceDoesNotHave(_ arguments: [String]) throws {
     var spec = spec()
     let command = try #require(
       try WarrenCommand.parseAsRoot(["service", "update", "web"] + arguments) as? ServiceUpdate)

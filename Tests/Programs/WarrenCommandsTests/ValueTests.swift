@@ -129,7 +129,7 @@ import Testing
     }
   }
 
-  @Test func `A node's memory size defaults to GiB if it has no unit`() throws {
+  @Test func `A node's memory size without a unit is read as GiB`() throws {
     #expect(try NodeMemory.parse("2") == 2 << 30)
     #expect(try NodeMemory.parse("512MiB") == 512 << 20)
   }

@@ -42,7 +42,7 @@ import WarrenProto
     #expect(DeletedVolumeRow(volume: deleted, now: .init(seconds: 1000 + 8 * 86400)).cells.last == "now")
   }
 
-  @Test func `Volume prune spares host paths, their copies and volumes in use`() throws {
+  @Test func `Volume prune keeps host paths, copies of host paths, and volumes that are in use`() throws {
     let prune = try VolumePrune.parse(["--all"])
     let kept = [volume { $0.path = "/srv" }, volume { $0.origin.project = "shop" }, volume { $0.services = ["db"] }]
     #expect(prune.takes(volume()) && kept.filter(prune.takes).isEmpty)
@@ -54,7 +54,7 @@ import WarrenProto
     "stack delete shop --volumes", "service delete db --volumes", "service update db --renew-anonymous-volumes",
     "volume import v - --replace",
   ])
-  func `The --now flag requires a flag that deletes data`(command: String) async throws {
+  func `The --now flag is refused unless a flag that deletes data is also given`(command: String) async throws {
     let words = command.split(separator: " ").map(String.init)
     _ = try await WarrenCommand.asyncParseAsRoot(words + ["--now"])
     await #expect(throws: (any Error).self) {
@@ -62,13 +62,13 @@ import WarrenProto
     }
   }
 
-  @Test func `A mount below an anonymous volume gets a note`() {
+  @Test func `The CLI prints a note if a mount target is inside an anonymous volume`() {
     let mounts = [Mount(kind: .volume, source: "pg", target: "/var/db/data")]
     #expect(report(anonymous: ["/var/db"], mounts: mounts).notes.last?.contains("/var/db/data below /var/db") == true)
     #expect(report(anonymous: ["/var/d"], mounts: mounts).notes.count == 1)
   }
 
-  @Test func `An anonymous volume that is no longer mounted gets a warning`() {
+  @Test func `The CLI warns if a service no longer mounts one of its anonymous volumes`() {
     let old = [volume { $0.owner.target = "/old" }]
     #expect(report(anonymous: ["/new"]).warnings(about: old).first?.hasSuffix("mount it by name: v:/old") == true)
     #expect(report(anonymous: ["/old"]).warnings(about: old).isEmpty)

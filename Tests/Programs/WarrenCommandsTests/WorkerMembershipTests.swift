@@ -67,7 +67,7 @@ import Testing
     } catch { return error as? WarrenError }
   }
 
-  @Test func aJoinedWorkerRestartsWithoutATokenOrManagerAddresses() async throws {
+  @Test func aWorkerThatHasJoinedNeedsNoTokenOrManagerAddressesToRestart() async throws {
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       do {
@@ -127,7 +127,7 @@ import Testing
     }
   }
 
-  @Test func aWorkerWithAnEmptyDirectoryNeedsATokenAndManagers() async throws {
+  @Test func aWorkersFirstStartRequiresAJoinTokenAndAManagerAddress() async throws {
     try await Self.withDirectory { path in
       let cluster = try Cluster("c1")
       let nothing = await Self.refusal { _ = try await Self.open(try Self.options(path), in: cluster) }

@@ -14,7 +14,7 @@ import Testing
 struct AbsentMemberTests {
   /// A proposal that is tied to a term fails when that term ends, while an ordinary one goes to the next leader. A
   /// frozen leader may have decided on stale facts: that a worker is down, or that a service has no tasks yet.
-  @Test func aProposalTiedToATermIsNotForwardedToTheNextLeader() async throws {
+  @Test func aProposalRestrictedToOneTermFailsInsteadOfBeingForwardedToTheNextLeader() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (id, old) = try (#require(cluster.leaderID), #require(cluster.leader))
     let term = old.leadership.term
@@ -51,7 +51,7 @@ struct AbsentMemberTests {
   }
 
   /// No term begins without a majority, so a caller that waits for the leader cannot rely on a change of term.
-  @Test func aLostQuorumIsReportedWithoutAChangeOfTerm() async throws {
+  @Test func anIsolatedMemberReportsTheLossOfQuorumEvenThoughItsTermStaysTheSame() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let others = cluster.members.keys.filter { $0 != leader.id }
@@ -71,7 +71,7 @@ struct AbsentMemberTests {
   }
 
   /// A member that has just lost power still looks active, which would make it seem safe to take another one down.
-  @Test func aRollCallDetectsANewlyUnreachableMember() async throws {
+  @Test func pollingTheMembersDetectsAnUnreachableMemberThatIsStillMarkedActive() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let leader = try #require(cluster.leader)
     let others = cluster.members.keys.filter { $0 != leader.id }
@@ -100,7 +100,7 @@ struct AbsentMemberTests {
   }
 
   /// The member stored the committed removal of the other voter, and stopped before a snapshot recorded it.
-  @Test func aMemberBecomesLeaderAfterReplayingTheRemovalOfTheOtherVoter() async throws {
+  @Test func aMemberBecomesLeaderAtStartupIfItsLogShowsThatTheOnlyOtherVoterWasRemoved() async throws {
     let cluster = RaftTestCluster()
     let log = try LogDatabase.create(
       dataDirectory: cluster.directory(of: 1), identity: LogIdentity(clusterID: "c", nodeID: "n1", memberID: 1),
@@ -116,7 +116,7 @@ struct AbsentMemberTests {
   }
 
   /// A removed member may still send messages, and with a later term.
-  @Test func aSingleVoterLeadsAgainAfterAMessageOfALaterTerm() async throws {
+  @Test func theOnlyVoterRegainsLeadershipAfterReceivingAMessageWithAHigherTerm() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1])
     let member = try #require(cluster.leader)

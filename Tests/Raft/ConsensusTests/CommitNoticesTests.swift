@@ -19,7 +19,7 @@ struct CommitNoticesTests {
     return outbox
   }
 
-  @Test mutating func onlyTheNewestCommitNoticeIsSentToEachFollower() {
+  @Test mutating func onlyTheNewestDeferredCommitIndexUpdateIsSentToEachFollower() {
     let (notice, newer, others) = (
       Self.append(to: Self.one, commit: 4), Self.append(to: Self.one, commit: 5), Self.append(to: Self.other, commit: 4)
     )
@@ -28,20 +28,20 @@ struct CommitNoticesTests {
     #expect(notices.release().isEmpty)
   }
 
-  @Test mutating func anAppendWithEntriesReplacesADeferredCommitNotice() {
+  @Test mutating func anAppendWithEntriesReplacesADeferredCommitIndexUpdate() {
     let (notice, others) = (Self.append(to: Self.one, commit: 4), Self.append(to: Self.other, commit: 4))
     let entries = Self.append(to: Self.one, entries: [Entry()], commit: 4)
     #expect(pass(notice, others, entries) == [entries])
     #expect(notices.release() == [others])
   }
 
-  @Test mutating func aLaterMessageDoesNotOvertakeADeferredCommitNotice() {
+  @Test mutating func aDeferredCommitIndexUpdateIsSentBeforeALaterMessageToTheSameFollower() {
     let (notice, answer) = (Self.append(to: Self.one, commit: 4), Message(.readIndexResponse, to: Self.one, index: 4))
     #expect(pass(notice, answer) == [notice, answer])
     #expect(notices.release().isEmpty)
   }
 
-  @Test mutating func aProposingFollowerGetsItsCommitNoticeAtOnce() {
+  @Test mutating func theFollowerThatProposedAnEntryIsToldImmediatelyWhenTheEntryCommits() {
     notices.expect(5, for: Self.one)
     let entries = Self.append(to: Self.one, entries: [Entry()], commit: 3)
     let (notice, last, next) = (
@@ -50,7 +50,7 @@ struct CommitNoticesTests {
     #expect(pass(Self.append(to: Self.other, commit: 3), entries, notice, last, next) == [entries, notice, last])
   }
 
-  @Test func commitNoticesWaitForATickUnlessUrgentOrForTheProposer() async throws {
+  @Test func followersLearnOfACommitOnTheNextTickUnlessItIsUrgentOrTheirOwnProposal() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1, 2, 3], founders: [1, 2, 3])
     try #require(await cluster.run { cluster.leader != nil } != nil)
@@ -76,7 +76,7 @@ struct CommitNoticesTests {
     try await cluster.close()
   }
 
-  @Test func aFollowerDefersApplyingUntilItsNextTickOrARead() async throws {
+  @Test func aFollowerAppliesCommittedEntriesOnlyOnItsNextTickOrWhenItServesARead() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1, 2, 3], founders: [1, 2, 3])
     try #require(await cluster.run { cluster.leader != nil } != nil)

@@ -54,7 +54,7 @@ struct DamagedMemberTests {
   }
 
   @Test(arguments: Damage.allCases, [true, false])
-  func aDamagedMemberIsRefusedAndRejoinsUnderANewID(_ damage: Damage, ledBefore: Bool) async throws {
+  func aMemberWithADamagedLogCanRejoinOnlyUnderANewID(_ damage: Damage, ledBefore: Bool) async throws {
     let cluster = RaftTestCluster()
     cluster.limits.entriesPerSnapshot = 1000
     try await cluster.start([1, 2, 3], founders: [1, 2, 3])

@@ -31,7 +31,7 @@ import Testing
     try await cluster.close()
   }
 
-  @Test func aFollowerStopsDeferringTicksWellBeforeItsElectionTimeout() async throws {
+  @Test func anIdleFollowerWakesUpWellBeforeItsElectionTimeout() async throws {
     let cluster = try await idleCluster()
     let follower = try #require(cluster.members.values.first { $0.id != cluster.leaderID })
     let ticks = deferrable(follower)
@@ -42,7 +42,7 @@ import Testing
     try await cluster.close()
   }
 
-  @Test func theLossOfTheLeaderWakesAFollower() async throws {
+  @Test func anIdleFollowerWakesUpImmediatelyWhenItLosesTheLeader() async throws {
     let cluster = try await idleCluster()
     let leader = try #require(cluster.leaderID)
     let follower = try #require(cluster.members.values.first { $0.id != leader })

@@ -95,7 +95,7 @@ struct DiskFaultTests {
 
   /// The founding voters are in no log entry. If the recovered member sent only the entries that it has in memory, a
   /// new member would never learn of them.
-  @Test func aLeaderSendsNewMembersTheWholeConfigurationAfterRecoveringFromAFullDisk() async throws {
+  @Test func aLeaderWhoseDiskWasOnceFullStillSendsANewMemberTheCompleteMembership() async throws {
     let (cluster, disks) = try await cluster()
     let leader = try #require(cluster.leader)
     let (id, member) = try #require(cluster.members.first { $0.key != leader.id })
@@ -119,7 +119,7 @@ struct DiskFaultTests {
   }
 
   /// With its old configuration, a former single voter would elect itself.
-  @Test func theConfigurationFromASnapshotSurvivesAFullDisk() async throws {
+  @Test func aMemberKeepsTheMembershipFromAReceivedSnapshotWhenItsDiskFillsUp() async throws {
     let (cluster, disks) = try await cluster(of: [4])
     let member = try #require(cluster.members[4])
     let gate = DispatchSemaphore(value: 0)
@@ -143,7 +143,7 @@ struct DiskFaultTests {
   }
 
   /// An idle cluster has no further write that would make the leader retry the snapshot.
-  @Test func aNewMemberOfAnIdleClusterGetsItsSnapshotOnceTheLeaderHasSpace() async throws {
+  @Test func aLeaderWhoseDiskWasFullRetriesTheSnapshotForANewMemberEvenIfTheClusterIsIdle() async throws {
     let (cluster, disks) = try await cluster()
     let (id, leader) = try (#require(cluster.leaderID), #require(cluster.leader))
     let (disk, journal) = try (#require(disks.withLockedValue { $0[id] }), #require(cluster.journals[id]))
@@ -191,7 +191,7 @@ struct DiskFaultTests {
 
   /// The change is already queued for applying when the snapshot arrives, which is then stored or finds no space.
   @Test(arguments: [true, false])
-  func anOlderConfigurationChangeIsNotAppliedOnTopOfASnapshot(hasRoom: Bool) async throws {
+  func aMembershipChangeFromBeforeASnapshotDoesNotOverrideTheSnapshotsMembership(hasRoom: Bool) async throws {
     let (cluster, disks) = try await cluster(of: [1], founders: [1, 2, 3])
     let (member, journal) = try (#require(cluster.members[1]), #require(cluster.journals[1]))
     let disk = disks.withLockedValue { $0[1] }
@@ -273,7 +273,7 @@ struct DiskFaultTests {
   }
 
   /// A proposal that was written before the disk filled up succeeds, even if it is applied afterwards.
-  @Test func aFullDiskFailsOnlyProposalsThatWereNotWritten() async throws {
+  @Test func aProposalWrittenBeforeTheDiskFillsUpSucceedsAndALaterProposalFails() async throws {
     let (cluster, disks) = try await cluster(of: [1])
     let member = try #require(cluster.members[1])
     let gate = DispatchSemaphore(value: 0)

@@ -11,7 +11,7 @@ import Testing
 
 /// Leaders that crash, shut down or can no longer write, and the members that succeed them.
 struct LeaderChangeTests {
-  @Test func followersDropALeaderAsSoonAsItsProcessEnds() async throws {
+  @Test func followersNoticeThatTheLeaderHasExitedWithoutWaitingForAnElectionTimeout() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (old, term) = try (#require(cluster.leaderID), #require(cluster.leader?.leadership.term))
     try await cluster.kill(old)

@@ -113,7 +113,7 @@ struct RaftClusterTests {
   }
 
   /// The member receives a read index from the leader, but is cut off from the entries up to that index.
-  @Test func aReadFailsIfItsIndexIsNeverApplied() async throws {
+  @Test func aReadFailsIfTheMemberNeverCatchesUpToTheReadIndex() async throws {
     let cluster = try await RaftTestCluster.withLeader()
     let (leader, term) = try (#require(cluster.leaderID), #require(cluster.leader?.leadership.term))
     let (id, member) = try #require(cluster.members.first { $0.key != leader })

@@ -155,7 +155,7 @@ struct RaftMemberTests {
     try await cluster.close()
   }
 
-  @Test func aMembershipChangeDuringASnapshotIsInTheNextSnapshot() async throws {
+  @Test func aMembershipChangeMadeWhileASnapshotIsBeingTakenIsIncludedInTheNextSnapshot() async throws {
     let cluster = RaftTestCluster()
     try await cluster.start([1])
     let member = try #require(cluster.members[1])
@@ -182,7 +182,7 @@ struct RaftMemberTests {
   }
 
   /// Needs root: mounts a small tmpfs.
-  @Test func fullDiskRefusesWritesAndRecovers() async throws {
+  @Test func aMemberRefusesWritesOnAFullDiskAndRecovers() async throws {
     let scratch = ScratchStore()
     try FileManager.default.createDirectory(atPath: scratch.directory, withIntermediateDirectories: true)
     try #require(mount("tmpfs", scratch.directory, "tmpfs", 0, "size=2m") == 0, "run the tests as root")

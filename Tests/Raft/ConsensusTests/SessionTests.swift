@@ -48,7 +48,7 @@ struct SessionTests {
     #expect(recorder.applied.withLockedValue { $0 } == [[10], [20], [30], [40]])
   }
 
-  @Test func emptyEntriesAndConfigurationChangesAreNotCommands() throws {
+  @Test func emptyEntriesAndMembershipChangesAreNotPassedToTheStateMachine() throws {
     let recorder = Recorder()
     let applied = try SessionStateMachine(recorder).apply([
       Entry(term: 1, index: 1),
@@ -87,7 +87,7 @@ struct SessionTests {
     }
   }
 
-  @Test func sessionsAreBounded() {
+  @Test func aFullSessionTableEvictsTheLeastRecentlyUsedClientSessions() {
     var table = SessionTable()
     for session in 1...UInt64(SessionTable.limit + 10) {
       _ = table.admit(ProposalEnvelope(session: session, sequence: 1, floor: 1, command: []), at: session)
@@ -97,7 +97,7 @@ struct SessionTests {
     #expect(SessionTable(bytes: table.bytes) == table)
   }
 
-  @Test func envelopesRoundTripAndTruncatedOnesAreRefused() {
+  @Test func aProposalEnvelopeSurvivesEncodingAndDecodingAndIsRefusedIfTruncated() {
     let envelope = ProposalEnvelope(session: .max, sequence: 1 << 40, floor: 3, command: [1, 2, 3])
     #expect(ProposalEnvelope(envelope.bytes) == envelope)
     #expect(envelope.bytes.count == ProposalEnvelope.overhead + 3)

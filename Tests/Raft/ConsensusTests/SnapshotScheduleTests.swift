@@ -36,13 +36,13 @@ import Testing
   }
 
   @Test(arguments: [(0, 1000), (2500, 2500), (9000, 4000)])
-  func theLogKeptAfterCompactionMatchesTheSnapshotSizeWithinLimits(_ size: Int, _ trailing: Int) {
+  func compactionKeepsAsManyLogBytesAsTheSnapshotHasBetweenAMinimumAndAMaximum(_ size: Int, _ trailing: Int) {
     var limits = RaftMember.Limits()
     limits.trailingBytes = 1000...4000
     #expect(limits.trailing(snapshot: size) == trailing)
   }
 
-  @Test func aSnapshotIsDueAfterTheEntryLimit() {
+  @Test func aSnapshotIsDueOnceTheConfiguredNumberOfEntriesHasBeenWritten() {
     var schedule = schedule(size: 4000)
     schedule.wrote(entries: 99, bytes: 10)
     expect(&schedule, false)

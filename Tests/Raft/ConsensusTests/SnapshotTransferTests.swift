@@ -34,7 +34,7 @@ struct SnapshotTransferTests {
 
   /// A leader that has compacted its log and does not know the member's position would otherwise offer a snapshot for
   /// ever.
-  @Test func anUpToDateMemberAcknowledgesASnapshotWithoutItsChunks() async throws {
+  @Test func anUpToDateMemberAcknowledgesASnapshotWithoutDownloadingIt() async throws {
     var limits = RaftMember.Limits()
     limits.entriesPerSnapshot = 5
     let cluster = try await RaftTestCluster.withLeader(limits: limits)

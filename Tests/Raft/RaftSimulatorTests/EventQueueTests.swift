@@ -21,7 +21,7 @@ import Testing
     #expect(queue.isEmpty)
   }
 
-  @Test func reusingSlotsKeepsPendingEventsIntact() {
+  @Test func aPendingEventStaysIntactWhileTheQueueReusesStorageForOtherEvents() {
     var queue = EventQueue<String>()
     queue.schedule("later", at: 10)
     for number in 0..<100 {
@@ -31,7 +31,7 @@ import Testing
     #expect(queue.next()?.event == "later")
   }
 
-  @Test func theSameSeedGivesTheSameNumbers() {
+  @Test func theSameSeedGivesTheSameRandomNumbers() {
     var one = SimulationRandom(seed: 7)
     var other = SimulationRandom(seed: 7)
     #expect((0..<100).map { _ in one.int(in: 0...9) } == (0..<100).map { _ in other.int(in: 0...9) })

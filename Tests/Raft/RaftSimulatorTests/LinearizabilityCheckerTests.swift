@@ -70,7 +70,7 @@ import Testing
     #expect(!holds((1...5).map { add($0, Int($0), nil) } + [get(7, 40, 41)]))
   }
 
-  @Test func addOperationsMustTakeEffectOnceAndInOrder() {
+  @Test func aHistoryIsNotLinearizableIfAnAddIsLostDuplicatedOrReordered() {
     let first = Operation.adding(1, to: 0)
     let second = Operation.adding(2, to: first)
     #expect(holds([add(1, 0, 1, result: first), add(2, 2, 3, result: second), get(second, 4, 5)]))
@@ -83,7 +83,7 @@ import Testing
       !holds([add(1, 0, 1, result: first), add(2, 2, 3, result: second), get(first, 4, 5)]), "acknowledged and lost")
   }
 
-  @Test func keysAreCheckedIndependently() {
+  @Test func theLinearizabilityCheckerTreatsEachKeyAsASeparateRegister() {
     #expect(holds([put(1, 0, 1, key: 1), put(2, 2, 3, key: 2), get(1, 4, 5, key: 1)]))
     #expect(!holds([put(1, 0, 1, key: 1), put(2, 2, 3, key: 2), get(1, 4, 5, key: 2)]))
   }
@@ -94,7 +94,7 @@ import Testing
 
   /// Histories generated from a real register are linearizable, and stop being so when a read of a value that was never
   /// written is added.
-  @Test(arguments: 0..<100) func generatedHistoriesPassUntilABadReadIsAdded(seed: UInt64) {
+  @Test(arguments: 0..<100) func aValidRandomHistoryIsLinearizableUntilAnImpossibleReadIsAppended(seed: UInt64) {
     var random = SimulationRandom(seed: seed)
     var history: [Operation] = []
     var value: UInt64 = 0

@@ -9,7 +9,7 @@ import Testing
     return (0..<count).map { now in network.send(from: 1, to: 2, at: now * 100) { _ in }.map(\.time) }
   }
 
-  @Test func aGoodLinkDeliversOnceAndInOrder() {
+  @Test func aFaultFreeSimulatedLinkDeliversEachMessageOnceAndInOrder() {
     let times = arrivals(Link())
     #expect(times.allSatisfy { $0.count == 1 })
     #expect(times.flatMap { $0 } == times.flatMap { $0 }.sorted())
@@ -26,7 +26,7 @@ import Testing
     #expect(times.flatMap { $0 } != times.flatMap { $0 }.sorted())
   }
 
-  @Test func aNetworkCutBlocksOnlyOneDirection() {
+  @Test func cuttingASimulatedLinkInOneDirectionLeavesTheOtherDirectionWorking() {
     var network = Network(random: SimulationRandom(seed: 1))
     network[1, 2].isCut = true
     #expect(network.send(from: 1, to: 2, at: 0) { _ in }.isEmpty)

@@ -32,7 +32,7 @@ struct LogDamageTests {
   }
 
   /// Every flipped bit is either detected, or changes nothing that is read.
-  @Test(arguments: 1...8) func flippedBitsAreDetectedOrHarmless(seed: UInt64) throws {
+  @Test(arguments: 1...8) func aFlippedBitInTheLogIsEitherDetectedOrHarmless(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed)
     let (scratch, log) = try original()
     let expected = (try log.readSnapshot()?.data, try log.everything())
@@ -85,7 +85,7 @@ struct LogDamageTests {
   }
 
   /// The remains of the first, longer transaction would lie after the second in the write-ahead log.
-  @Test func tornTransactionsFromTwoCrashesAreNotDamage() throws {
+  @Test func aLogIsStillReadableAfterTwoCrashesThatEachLeaveAPartialTransaction() throws {
     let (scratch, log) = try original()
     let once = try torn(scratch, mark: 50) { try log.append(entries(51...51, size: 100_000)) }
     let again = try once.open()
@@ -120,7 +120,7 @@ struct LogDamageTests {
   }
 
   /// A mark that came with a copy proves nothing, because the files may have been copied at different times.
-  @Test func anAcknowledgementMarkForAnotherDatabaseFileIsIgnored() throws {
+  @Test func theFileThatRecordsTheLastAcknowledgedIndexIsIgnoredIfItBelongsToAnotherDatabase() throws {
     let (scratch, log) = try original()
     let image = try scratch.crashImage(mark: nil)
     try AcknowledgedMark(path: image.location.mark, of: FileSystem.identity(of: scratch.location.database)).record(60)
@@ -128,7 +128,7 @@ struct LogDamageTests {
   }
 
   /// A file system may give a copy the inode number of the removed original.
-  @Test func anAcknowledgementMarkIsIgnoredIfTheDatabaseInodeWasReused() throws {
+  @Test func theRecordedAcknowledgedIndexIsIgnoredIfANewDatabaseFileReusesTheOldInode() throws {
     let scratch = ScratchLog()
     try scratch.create().close()
     let own = try FileSystem.identity(of: scratch.location.database)
@@ -142,7 +142,7 @@ struct LogDamageTests {
   }
 
   /// The first format had no creation time. Its marks must stay valid in clusters that are upgraded.
-  @Test func anAcknowledgementMarkInTheFirstFormatIsStillValid() throws {
+  @Test func theFileThatRecordsTheLastAcknowledgedIndexIsStillReadInItsOldFormat() throws {
     let (scratch, log) = try original()
     let lost = log.lastIndex + 1
     try log.close()
@@ -158,7 +158,7 @@ struct LogDamageTests {
     expectDamage(scratch, "entry \(lost) was acknowledged")
   }
 
-  @Test func changedRowsAreDetected() throws {
+  @Test func modifiedOrDeletedRowsInTheLogDatabaseAreReportedAsDamage() throws {
     for (sql, words) in [
       ("UPDATE entries SET data = x'00' WHERE \"index\" = 33", "entry 33 fails its checksum"),
       ("UPDATE entries SET term = 9 WHERE \"index\" = 21", "entry 21 fails its checksum"),

@@ -148,7 +148,7 @@ struct LogDatabaseTests {
   }
 
   /// A list of entries is the model; the log must agree with it after each step.
-  @Test(arguments: 1...20) func theLogBehavesLikeAList(seed: UInt64) throws {
+  @Test(arguments: 1...20) func theLogMatchesAnInMemoryArrayUnderRandomOperations(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed)
     let scratch = ScratchLog()
     var log = try scratch.create()

@@ -8,7 +8,7 @@ import Testing
 /// Needs root: mounts a small tmpfs.
 struct LogDiskFullTests {
   /// The failure must be reported, because a log without a mark is taken for a copy at the next start.
-  @Test func creatingAnAcknowledgementMarkOnAFullDiskThrows() throws {
+  @Test func recordingTheLastAcknowledgedIndexForTheFirstTimeThrowsIfTheDiskIsFull() throws {
     let mark = try AcknowledgedMark(path: "/dev/full", of: try FileSystem.identity(of: "/dev/full"))
     let error = #expect(throws: WarrenError.self) { try mark.establish(1, in: "/tmp") }
     #expect(error?.code == .resourceExhausted)

@@ -21,7 +21,7 @@ struct LogReceivingTests {
     for number in numbers { try log.writeSnapshotChunk(number, data.chunk(number), of: info) }
   }
 
-  @Test func aTransferResumesAfterARestart() throws {
+  @Test func aSnapshotTransferResumesAfterTheReceiverRestarts() throws {
     var log = try scratch.create()
     try log.append(entries(1...20))
     let first = try log.receiveSnapshot(info)
@@ -46,7 +46,7 @@ struct LogReceivingTests {
   }
 
   /// The transport may still ask for the next chunk of a snapshot while the leader shuts down.
-  @Test func callsAfterCloseThrow() throws {
+  @Test func readingOrWritingAClosedLogThrows() throws {
     let log = try scratch.create()
     _ = try log.receiveSnapshot(info)
     try store(0..<2, log)
@@ -75,7 +75,7 @@ struct LogReceivingTests {
     }
   }
 
-  @Test func aDifferentSnapshotStartsFromTheFirstChunk() throws {
+  @Test func aSnapshotTransferStartsOverIfADifferentSnapshotIsOffered() throws {
     let log = try scratch.create()
     _ = try log.receiveSnapshot(info)
     try store(0..<3, log)

@@ -39,7 +39,7 @@ struct LogRecoveryTests {
     #expect(try recovery.inspect().damage == nil)
   }
 
-  @Test func inspectionFindsAGapAndAMissingTail() throws {
+  @Test func inspectingALogDetectsEntriesMissingFromTheMiddleOrTheEnd() throws {
     let gapped = try damaged("DELETE FROM entries WHERE \"index\" = 12")
     let gap = try LogRecovery(dataDirectory: gapped.directory).inspect()
     #expect((gap.lastIntactIndex, gap.lastKnownIndex) == (11, 30))
@@ -58,7 +58,7 @@ struct LogRecoveryTests {
     }
   }
 
-  @Test func anInterruptedRecoveryIsNotMistakenForAnEmptyDirectory() throws {
+  @Test func aDataDirectoryIsNotTreatedAsEmptyAfterAnInterruptedLogRecovery() throws {
     let scratch = try damaged("UPDATE entries SET data = x'00' WHERE \"index\" = 25")
     try LogSchema.build(
       in: scratch.location.unfinished, identity: scratch.identity,
@@ -72,7 +72,7 @@ struct LogRecoveryTests {
     #expect(try scratch.open().everything() == entries(11...24))
   }
 
-  @Test func anInterruptedRecoveryRestoresTheLatestSavedLog() throws {
+  @Test func afterAnInterruptedRecoveryTheMostRecentBackupOfTheLogIsUsed() throws {
     let scratch = try damaged("UPDATE entries SET data = x'00' WHERE \"index\" = 25")
     let recovery = LogRecovery(dataDirectory: scratch.directory)
     // There were two earlier recoveries, and the first one's files have been removed.

@@ -35,7 +35,7 @@ import Testing
     try log.close()
   }
 
-  @Test func refoundingReadsAllEntriesAndKeepsTheOldLog() throws {
+  @Test func rebuildingAClusterFromOneLogReadsAllEntriesAndKeepsTheOldLogFiles() throws {
     let scratch = try amongOthers()
     let recovery = LogRecovery(dataDirectory: scratch.directory)
     let aside = try recovery.refound { content in

@@ -68,7 +68,7 @@ struct LogRejoinTests {
     #expect(error?.message.contains("warren cluster recover") == true)
   }
 
-  @Test func anInterruptedRejoinKeepsTheLogFromOpeningAndCanBeRepeated() throws {
+  @Test func afterAnInterruptedRejoinTheLogCannotBeOpenedUntilTheRejoinIsRepeated() throws {
     try make().close()
     try LogSchema.build(
       in: scratch.location.unfinished, identity: identity(9),
@@ -82,7 +82,7 @@ struct LogRejoinTests {
   }
 
   /// After a partial recovery the member would keep its vote, but forget entries that it acknowledged.
-  @Test func partialLogRecoveryIsRefusedWithSeveralManagers() throws {
+  @Test func recoveringPartOfADamagedLogIsRefusedIfTheClusterHasOtherManagers() throws {
     let log = try make()
     try log.queue.write { try $0.execute(sql: "UPDATE entries SET data = x'00' WHERE \"index\" = 5") }
     try log.close()
@@ -97,7 +97,7 @@ struct LogRejoinTests {
 
   /// A copy's age is unknown. A power failure is not mistaken for a copy, because the mark was synced when the database
   /// was created and still matches that file.
-  @Test func aCopiedLogIsRefusedWithSeveralManagers() throws {
+  @Test func aCopyOfALogCannotBeOpenedIfTheClusterHasOtherManagers() throws {
     let log = try make()
     defer { withExtendedLifetime(log) {} }
     let error = #expect(throws: WarrenError.self) { try scratch.crashImage(mark: nil).open() }

@@ -97,7 +97,7 @@ struct LogReplacementTests {
   }
 
   /// The format from before replication stored no hard state and no configuration, and all its entries are committed.
-  @Test(arguments: [false, true]) func aLogInTheFirstFormatIsUpgraded(withSnapshot: Bool) throws {
+  @Test(arguments: [false, true]) func aVersion1LogIsUpgradedWhenItIsOpened(withSnapshot: Bool) throws {
     let scratch = ScratchLog()
     let log = try scratch.create()
     try log.append(entries(1...20))

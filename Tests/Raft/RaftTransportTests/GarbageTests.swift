@@ -55,7 +55,7 @@ import Testing
     }
   }
 
-  @Test func inadmissibleMessagesAreDropped() async throws {
+  @Test func theTransportDropsAMessageWithTheWrongSenderRecipientOrConnectionType() async throws {
     let first = try await TestMember.listen(1, nil)
     try await TestMember.with([first]) { _ in
       let nobody = HostPort(host: "127.0.0.1", port: 1)

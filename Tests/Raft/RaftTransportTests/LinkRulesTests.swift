@@ -5,7 +5,7 @@ import Testing
 @testable import RaftTransport
 
 @Suite struct LinkRulesTests {
-  @Test func backoffBeginsFastAndGrowsToASecond() {
+  @Test func theReconnectDelayStartsAtZeroAndGrowsToAboutOneSecond() {
     var dice = SeededGenerator(seed: 1)
     var backoff = Backoff()
     #expect(hurry(&backoff, at: .zero))
@@ -21,7 +21,7 @@ import Testing
   /// Wraps the mutating call, which `#expect` cannot make.
   private func hurry(_ backoff: inout Backoff, at now: Duration) -> Bool { backoff.hurry(at: now) }
 
-  @Test func backoffResetsAreRateLimitedToFourPerSecondAfterABurst() {
+  @Test func theReconnectBackoffCanBeResetEightTimesInABurstAndThenFourTimesASecond() {
     var dice = SeededGenerator(seed: 1)
     var backoff = Backoff()
     for _ in 0..<8 {
@@ -84,7 +84,7 @@ import Testing
       ]) == [])
   }
 
-  @Test func aMemberIsNotReportedLostAfterATimeoutOrALocalClose() {
+  @Test func aPeerIsNotReportedAsDeadIfTheConnectionTimedOutOrWasClosedLocally() {
     for end in [LossDetector.End.silence, .here] {
       #expect(losses([.connected, .connected, .ended(end), .ended(.byPeer), .failed, .failed, .failed, .failed]) == [])
     }

@@ -73,7 +73,7 @@ import Testing
     }
   }
 
-  @Test func concurrentTransfersToOneMemberAreRefusedAndEachResultIsReportedOnce() async throws {
+  @Test func aSecondSnapshotTransferToTheSameMemberFailsWhileTheFirstIsStillRunning() async throws {
     let offer = SnapshotOffer(metadata: Self.metadata, size: 1000, chunkSize: 100)
     let gate = AsyncStream.makeStream(of: Void.self)
     let receiver = RecordingUser { if $0 == 5 { for await _ in gate.stream {} } }

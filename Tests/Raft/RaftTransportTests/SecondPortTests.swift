@@ -6,7 +6,7 @@ import TestKit
 import Testing
 
 struct SecondPortTests {
-  @Test func aMemberStaysReachableWhileItReleasesAndReopensItsDefaultPort() async throws {
+  @Test func aMemberStaysReachableOnItsFallbackPortWhileItsDefaultPortIsClosed() async throws {
     let free = TemporaryPorts.free(2)
     let ports = OwnPort(.raft, port: UInt16(free[0]), secondPort: UInt16(free[1]))
     let first = HostPort(host: "127.0.0.1", port: free[0])

@@ -28,7 +28,7 @@ import Testing
       })
   }
 
-  @Test func aFormerMemberLearnsItIsSupersededOnAnOutgoingConnection() async throws {
+  @Test func anOldMemberLearnsThatTheClusterWasRecoveredWithoutItWhenItDialsTheNewManager() async throws {
     let authority = try TestAuthority()
     let ears = Ears()
     // The recovered manager was member 1 and is now 100, but still has the certificate that the old members know.
@@ -41,7 +41,7 @@ import Testing
     }
   }
 
-  @Test func aFormerMemberLearnsItIsSupersededOnAnIncomingConnection() async throws {
+  @Test func anOldMemberLearnsThatTheClusterWasRecoveredWithoutItWhenTheNewManagerDialsIt() async throws {
     let authority = try TestAuthority()
     let ears = Ears()
     let new = try await member(100, authority, founder: 100)
@@ -57,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func onlyAManagerOfTheSameClusterCanSupersedeAMember() async throws {
+  @Test func aClaimThatTheClusterWasRecoveredIsAcceptedOnlyFromAManagerOfTheSameCluster() async throws {
     let authority = try TestAuthority()
     for (cluster, isManager) in [(ClusterID("another"), true), ("cluster", false)] {
       let ears = Ears()

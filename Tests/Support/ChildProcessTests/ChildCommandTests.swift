@@ -22,7 +22,7 @@ import Testing
     #expect(try await run(command).output == "1000\n\(min(nice + 5, 19))\nbest-effort: prio 7\n")
   }
 
-  @Test(arguments: [false, true]) func aBackgroundProgramIsSetToDieWithItsParent(needsCleanup: Bool) async throws {
+  @Test(arguments: [false, true]) func aLowPriorityChildHasAParentDeathSignal(needsCleanup: Bool) async throws {
     var command = ChildCommand("setpriv", ["--dump"])
     command.environment = [:]
     command.priority = .background
@@ -66,7 +66,7 @@ import Testing
     #expect(errors.withLock { $0 } == Array("why".utf8))
   }
 
-  @Test func aProgramMayCloseItsInputWhileAnotherProgramFeedsIt() async throws {
+  @Test func aProgramSucceedsEvenIfItClosesItsStdinWhileAnotherProgramIsStillWriting() async throws {
     var command = shell("head -c 2; exec <&-; sleep 0.1")
     command.input = .stream { write in
       _ = try await shell("yes").runUntilCancelled { for try await piece in $0 { try await write(piece) } }

@@ -32,7 +32,7 @@ import Testing
     #expect(Set(plans().map(\.plan.sheltered)) == ["h4", "h5"])
   }
 
-  @Test func aOneMinutePlanHasFaultsOfManagersWorkersAndMembership() {
+  @Test func aOneMinuteFaultPlanIncludesManagerFaultsWorkerFaultsAndMembershipChanges() {
     for (seed, plan) in plans() {
       let targets = plan.steps.filter(\.begins).map(\.target)
       #expect(
@@ -46,7 +46,7 @@ import Testing
     #expect(Set(plans().flatMap { $0.plan.steps.map(\.kind) }) == Set(FaultKind.allCases))
   }
 
-  @Test func faultsNeverOverlapOnOneMachineEvenWhenAllManagersRestart() {
+  @Test func aFaultPlanNeverSchedulesTwoFaultsOnOneMachineAtTheSameTime() {
     for (seed, plan) in plans() {
       var now: [FaultPlan.Step] = []
       for step in plan.steps where step.kind.duration != nil {

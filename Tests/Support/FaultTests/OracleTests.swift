@@ -112,7 +112,7 @@ import Testing
     }
   }
 
-  @Test func theOracleReportsAStaleNumberOfReplicas() {
+  @Test func theOracleReportsAReadThatReturnsAnOutdatedReplicaCount() {
     #expect(
       linearizable {
         $0.call(.set(3), "r", .replicas); $0.call(.read, seen: [3], "r", .replicas)
@@ -134,14 +134,14 @@ import Testing
       })
   }
 
-  @Test func theOracleReportsErrorsThatNoFaultExplains() {
+  @Test func theOracleReportsAClientErrorThatNoInjectedFaultCouldHaveCaused() {
     var history = History()
     #expect(Oracle.answers(history).isEmpty)
     history.unexpected = ["client 1: an internal error"]
     #expect(Oracle.answers(history).count == 1)
   }
 
-  @Test func theOracleReportsAClusterThatDoesNotSettle() {
+  @Test func theOracleReportsAClusterThatDoesNotRecoverAfterTheFaultsEnd() {
     var history = History()
     history.missing = "node h5 is down"
     #expect(Oracle.settling(history).map(\.evidence) == ["node h5 is down"])
@@ -149,7 +149,7 @@ import Testing
     #expect(Oracle.settling(history).isEmpty)
   }
 
-  @Test func theOracleRequiresEveryManagerToListACreatedServiceOnce() {
+  @Test func theOracleReportsAServiceThatIsMissingOrDuplicatedOnAnyManager() {
     var history = History()
     history.services = ["h1": ["a", "b"], "h2": ["a", "b"]]
     #expect(Oracle.commandLine(history, acknowledged: ["a", "b"]).isEmpty)
@@ -178,7 +178,7 @@ import Testing
     #expect(found("h6", 139).count == 1)
   }
 
-  @Test func theOracleReportsARestartedOrRemovedContainerOnTheFaultFreeWorker() {
+  @Test func theOracleReportsAContainerThatRestartsOrDisappearsOnAWorkerWithNoInjectedFaults() {
     #expect(Oracle.untouched(before: ["a 10"], after: ["a 10", "b 11"]).isEmpty)
     #expect(Oracle.untouched(before: ["a 10"], after: ["a 12"]).count == 1)
     #expect(Oracle.untouched(before: ["a 10"], after: []).count == 1)

@@ -62,13 +62,13 @@ import Testing
     await #expect(throws: WarrenError.self) { try await inspect([UInt8](repeating: 7, count: 10_000)) }
   }
 
-  @Test func anImageExportIsRelayedIfItMatchesTheRecordedImage() async throws {
+  @Test func anExportedImageIsForwardedUnchangedIfItMatchesTheExpectedImage() async throws {
     let relayed = try await inspect(relay(export(index(image.descriptor))))
     let original = try await inspect(image.ociArchive())
     #expect(relayed == original)
   }
 
-  @Test func anImageExportIsRefusedIfItDiffersFromTheRecordedImage() async {
+  @Test func anExportedImageIsRefusedIfItDiffersFromTheExpectedImage() async {
     let good = index(image.descriptor)
     let large = [UInt8](repeating: 0, count: 9 << 20)
     let exports = [

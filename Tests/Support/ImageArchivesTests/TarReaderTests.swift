@@ -39,7 +39,7 @@ import Testing
     #expect(try await Self.read(Array(tar.finish().dropLast(1024)), pieces: size) == expected)
   }
 
-  @Test func fuzzedArchivesAreReadInsideTheirRootOrRefused() async throws {
+  @Test func aFuzzedTarArchiveNeverYieldsAPathOutsideItsRoot() async throws {
     var tar = TarWriter()
     tar.entry("pax", type: "x", Array("12 path=a/b\n10 size=3\n".utf8))
     tar.file("x", Array("one".utf8))

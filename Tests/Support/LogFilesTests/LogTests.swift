@@ -131,7 +131,7 @@ import Testing
     }
   }
 
-  @Test(arguments: 0...3) func aRotationInProgressHidesNoLogFile(unusedIndex: Int) async throws {
+  @Test(arguments: 0...3) func aReaderSeesEveryLogFileDuringRotation(unusedIndex: Int) async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: limits(bytes: 1, files: 10))
       for line in ["a", "b", "c", "d"] { file.append(record(line)) }
@@ -196,7 +196,7 @@ import Testing
   }
 
   /// Otherwise a reader that resumes from the last line's time would get the lines in between again.
-  @Test func anUnfinishedLogLineIsNeverOlderThanTheLineBeforeIt() async throws {
+  @Test func logTimestampsStayInOrderWhenALineIsWrittenInSeveralParts() async throws {
     try await withDirectory { () async throws in
       var file = LogFile(directory: directory, limits: LogLimits())
       file.append(record("prompt", second: 1, isComplete: false))

@@ -37,7 +37,7 @@ import Testing
   }
   private func only(_ last: UInt8) -> Zone.Answer { .records([.address(Self.address(last))]) }
 
-  @Test func aServiceItsTasksAndItsSlotsResolveByName() {
+  @Test func dnsResolvesTheNamesOfServicesTasksAndIndividualReplicas() {
     #expect(ask("app", from: 6) == only(100))
     #expect(ask("app.warren.internal", from: 6) == only(100))
     #expect(ask("app", type: 28, from: 6) == .records([]))
@@ -61,7 +61,7 @@ import Testing
   }
 
   /// The types are NS, SOA, TXT and CAA.
-  @Test(arguments: [UInt16(2), 6, 16, 257]) mutating func nonAddressQueriesForADomainAliasAreForwarded(type: UInt16) {
+  @Test(arguments: [UInt16(2), 6, 16, 257]) mutating func nsAndTXTQueriesForAnAliasAreForwardedUpstream(type: UInt16) {
     #expect(ask("api.example.com", type: type, from: 6) == .forward)
     #expect(ask("api.example.com", type: 28, from: 6) == .records([]))
     for name in ["app", "tasks.app", "api.example.com.warren.internal"] {
@@ -71,11 +71,11 @@ import Testing
     #expect(ask("example.com", type: type, from: 5) == .records([]), "an internal task has no way out")
   }
 
-  @Test func queriesOfATaskWithItsOwnDNSServersAreForwarded() {
+  @Test func dnsQueriesAreForwardedUpstreamIfTheTaskHasCustomDNSServers() {
     #expect(zone.answer("example.org", type: 1, from: Self.address(5), hasOwnServers: true) == .forward)
   }
 
-  @Test func aReverseLookupNamesOnlyTasksAndServicesInASharedNetwork() {
+  @Test func aReverseDNSLookupResolvesOnlyTasksAndServicesThatShareANetworkWithTheCaller() {
     #expect(ask("4.1.72.10.in-addr.arpa", type: 12, from: 6) == .records([.pointer("app.2.warren.internal")]))
     #expect(ask("101.1.72.10.in-addr.arpa", type: 12, from: 2) == .records([.pointer("db.warren.internal")]))
     #expect(ask("101.1.72.10.in-addr.arpa", type: 12, from: 6) == .noSuchName)
@@ -113,7 +113,7 @@ import Testing
     #expect(ask("db.back", from: 2) == .forward, "outside a stack")
   }
 
-  @Test mutating func roundRobinDNSListsTheQueryingReplicaFirst() {
+  @Test mutating func roundRobinDNSPutsTheCallersOwnAddressFirst() {
     var web = Self.stackService
     web.isRoundRobin = true
     zone.set("w", to: web)
@@ -122,7 +122,7 @@ import Testing
     }
   }
 
-  @Test mutating func aServiceResolvesToItsFixedAddressWithinThatNetwork() {
+  @Test mutating func aServiceWithAStaticIPInANetworkResolvesToThatIPOnlyInsideTheNetwork() {
     let fixed = IPv4Address(bytes: [172, 28, 0, 2])
     var web = Self.stackService
     web.networks[0].address = fixed

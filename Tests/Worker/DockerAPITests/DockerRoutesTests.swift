@@ -109,7 +109,7 @@ import Testing
     }
   }
 
-  @Test func `A request without a catalog fails instead of returning an empty list`() {
+  @Test func `The Docker API answers 503 rather than an empty list until it has the cluster state`() {
     #expect(answer("/services", in: nil).status == 503 && answer("/_ping", method: "HEAD", in: nil).status == 200)
     #expect(answer("/nodes/n1", in: Catalog([.init(task)])).status == 200, "a task still names it")
   }
@@ -159,14 +159,14 @@ import Testing
     #expect(actions(from: task, to: nil) == ["die", "destroy"])
   }
 
-  @Test func `Events pass the filters of caddy-docker-proxy`() throws {
+  @Test func `The event filter that caddy-docker-proxy sends matches Warren's events`() throws {
     let filters = try Filters(json: #"{"scope": ["swarm", "local"], "type": ["service", "container", "config"]}"#)
     let events = DockerDocuments(catalog: catalog).events(since: DockerDocuments(catalog: Catalog()), at: .epoch)
     #expect(events.filter(filters.matches).count == 1)
   }
 
   @Test(arguments: ["", "proxy.example.com"])
-  mutating func `A starting container finds its networks by its host name`(hostname: String) {
+  mutating func `A starting container can be inspected by host name to find its networks`(hostname: String) {
     task.spec.container.hostname = hostname
     task.status.state = .starting
     let path = "/containers/\(task.hostname(on: "n1"))/json"
@@ -189,7 +189,7 @@ import Testing
     #expect(answer("/containers/front/json", in: catalog).status == 404)
   }
 
-  @Test(arguments: ["t1", "shop_web.1.t1"]) func `An inspection does not read the whole catalog`(name: String) {
+  @Test(arguments: ["t1", "shop_web.1.t1"]) func `Inspect time does not grow with the number of tasks`(name: String) {
     // The fastest of many runs does not depend on the machine's load.
     func cost(in catalog: Catalog) -> Duration {
       (0..<50).map { _ in ContinuousClock().measure { _ = answer("/containers/\(name)/json", in: catalog) } }.min()!

@@ -12,7 +12,7 @@ import Testing
     #expect(request.frame(line).isEmpty)
   }
 
-  @Test func `The queries of log shippers are read`() throws {
+  @Test func `The log request parameters that Vector and Dozzle send are parsed`() throws {
     let vector = try LogRequest(["stdout": "true", "follow": "true", "since": "12", "until": "0", "tail": ""])
     #expect(vector.query == LogQuery(follow: true, since: Timestamp(seconds: 12)) && vector.until == nil)
     let dozzle = try LogRequest(["stdout": "1", "since": "-62135596801.950000000", "until": "3.5", "tail": "100"])

@@ -37,7 +37,7 @@ import Testing
     }
   }
 
-  @Test func theNextAddressIsTriedWhenOneRefuses() async throws {
+  @Test func aProbeTriesTheNextAddressIfTheConnectionIsRefused() async throws {
     try await TestServer.with(answer: "HTTP/1.1 200 OK\r\n\r\n") { server in
       let outcome = try await ask(server.port, at: ["127.0.0.77", "::1", "127.0.0.1"])
       #expect(outcome.output == "connection to 127.0.0.1:\(server.port) taken")
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  @Test func theNextAddressIsTriedWhenOneCannotBeReached() async throws {
+  @Test func aProbeTriesTheNextAddressIfAnAddressIsUnreachable() async throws {
     try await TestNamespace.with("unreachable") { namespace in
       try await TestServer.with(in: namespace.path, host: "::1", { [RawAnswer()] }) { server in
         let outcome = try await ask(server.port, at: ["10.1.2.3", "fd00::5", "::1"], in: namespace.path)
@@ -121,7 +121,7 @@ import Testing
     }
   }
 
-  @Test func cancellationEndsTheWaitForAnAnswer() async throws {
+  @Test func aProbeCanBeCancelledWhileItWaitsForTheResponse() async throws {
     let (requests, heard) = AsyncStream.makeStream(of: String.self)
     try await TestServer.with({ [RawAnswer { heard.yield($0) }] }) { server in
       let asking = Task {

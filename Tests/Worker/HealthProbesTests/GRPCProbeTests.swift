@@ -17,14 +17,14 @@ import Testing
     try await TestServer.with(health: script) { try await ask($0) }
   }
 
-  @Test func aGRPCProbeSucceedsOnServing() async throws {
+  @Test func aGRPCProbeSucceedsIfTheStatusIsSERVING() async throws {
     #expect(try await outcome(of: .status(1)) == ProbeOutcome(isSuccess: true, output: "gRPC: SERVING"))
   }
 
   @Test(
     arguments: [(0, "UNKNOWN"), (2, "NOT_SERVING"), (3, "SERVICE_UNKNOWN"), (9, "unknown health status 9")]
       as [(UInt8, String)])
-  func aGRPCProbeFailsOnAnyStatusButServing(_ status: UInt8, _ name: String) async throws {
+  func aGRPCProbeFailsIfTheStatusIsNotSERVING(_ status: UInt8, _ name: String) async throws {
     #expect(try await outcome(of: .status(status)) == ProbeOutcome(isSuccess: false, output: "gRPC: \(name)"))
   }
 
@@ -88,7 +88,7 @@ import Testing
   @Test(arguments: [
     "\0\0\u{8}\u{6}\0\0\0\0\0warrens!", "\0\u{4}\0\u{60}\0\0\0\0\0" + String(repeating: "x", count: 1024),
   ])
-  func aGRPCProbeFailsOnEndlessFrames(_ frame: String) async throws {
+  func aGRPCProbeFailsIfTheServerSendsFramesWithoutEnd(_ frame: String) async throws {
     let outcome = try await TestServer.with(answer: "\0\0\0\u{4}\0\0\0\0\0", then: .repeating(frame)) {
       try await ask($0)
     }

@@ -123,7 +123,7 @@ import Testing
     #expect(outcome == ProbeOutcome(isSuccess: false, output: "no answer within 2500ms"))
   }
 
-  @Test func anHTTPProbeThatTimesOutInTheBodyShowsTheStatus() async throws {
+  @Test func anHTTPProbeReportsTheStatusCodeEvenIfReadingTheBodyTimesOut() async throws {
     // The timeout is long enough for the head to arrive on a busy machine.
     let outcome = try await outcome(
       of: "HTTP/1.1 503 x\r\nContent-Length: 100\r\n\r\n", then: .stay, timeout: .seconds(10))

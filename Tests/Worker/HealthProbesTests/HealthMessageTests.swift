@@ -3,7 +3,7 @@ import Testing
 @testable import HealthProbes
 
 @Suite struct HealthMessageTests {
-  @Test func aHealthRequestHasTheServiceInFieldOne() {
+  @Test func aGRPCHealthRequestEncodesTheServiceNameAsProtobufField1() {
     #expect(HealthMessage.request(service: "") == [0, 0, 0, 0, 0])
     #expect(HealthMessage.request(service: "é") == [0, 0, 0, 0, 4, 0x0a, 2, 0xc3, 0xa9])
     let long = String(repeating: "x", count: 300)
@@ -14,7 +14,7 @@ import Testing
     HealthMessage.status(in: [0, 0, 0, 0, UInt8(message.count)] + message)?.number
   }
 
-  @Test func aHealthResponsesStatusIsReadFromFieldOne() {
+  @Test func theStatusOfAGRPCHealthResponseIsDecodedFromProtobufField1() {
     #expect(status([8, 1]) == 1)
     #expect(status([]) == 0)
     #expect(status([8, 2, 8, 1]) == 1)

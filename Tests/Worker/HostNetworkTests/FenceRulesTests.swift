@@ -3,7 +3,7 @@ import HostNetwork
 import Testing
 
 struct FenceRulesTests {
-  @Test func theFenceFixturesForVMTestsMatchTheGeneratedRules() throws {
+  @Test func theNftablesFilesUsedByTheVMFencingTestsMatchTheGeneratedRules() throws {
     let directory = URL(filePath: #filePath).deletingLastPathComponent().path + "/../../../test/vm/guest/fence"
     let files: [String: FenceRules] = [
       "timer": .startTimer(7, .seconds(30)), "open": .open(timer: 7), "close": .close, "remove": .remove,

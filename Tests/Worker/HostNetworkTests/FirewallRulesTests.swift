@@ -24,7 +24,7 @@ import Testing
     (accept(#"{"payload":{"protocol":"ip","field":"saddr"}}"#, #""10.0.0.2""#), []),
     (accept(#"{"ct":{"key":"state"}}"#, #""established""#), [8080, 7946]),
   ])
-  func portsThatAnInputChainDropsAreFound(rule: String, closed: [Int]) {
+  func theFirewallCheckFindsThePortsThatAnInputChainBlocks(rule: String, closed: [Int]) {
     let fromBridge = Self.accept(#"{"meta":{"key":"iifname"}}"#, #""warren0""#)
     let rules = [("base", #"{"jump":{"target":"ufw-user-input"}}"#), ("ufw-user-input", rule), ("FORWARD", fromBridge)]
     let filters = InputFilter.parse(ruleset(hook: "input", policy: "drop", rules), ports: [8080, 7946])

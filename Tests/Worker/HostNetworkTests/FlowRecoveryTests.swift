@@ -14,13 +14,13 @@ import Testing
     """.split(separator: "\n").compactMap(TrackedFlow.init)
   private let blocks = Array(ClusterRange.defaults[0].blocks.prefix(2))
 
-  @Test func localConnectionsToADeadNodeGetAWakeUpPacket() {
+  @Test func localClientsOfADeadNodeAreSentATCPAckSoThatTheirConnectionsDoNotHang() {
     let recovery = FlowRecovery(flows, lost: [blocks[1]])
     #expect(recovery.tickles.map(\.sourcePort) == [1, 81])
     #expect(recovery.deletions == [["--reply-src", "10.72.2.2"], ["--orig-src", "10.72.2.0/24"]])
   }
 
-  @Test func recoveryFromAFirewallFlushTouchesOnlyWarrensFlows() {
+  @Test func afterAFirewallFlushOnlyWarrensOwnConntrackEntriesAreRepaired() {
     let recovery = FlowRecovery(flows, afterFlushOf: Set(blocks), udpPorts: [])
     #expect(recovery.tickles.map(\.sourcePort) == [1])
     #expect(

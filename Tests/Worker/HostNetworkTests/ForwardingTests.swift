@@ -39,7 +39,7 @@ import Testing
     #expect(machine.setting == "1\n")
   }
 
-  @Test func turningForwardingOnDoesNotMakeTheMachineARouter() throws {
+  @Test func enablingIPForwardingAddsRulesThatBlockRoutingBetweenTheHostsInterfaces() throws {
     let machine = try Machine(switchedOn: false)
     defer { machine.remove() }
     let rules = try machine.forwarding.rules()
@@ -71,7 +71,7 @@ import Testing
       "whoever made them counts on forwarding")
   }
 
-  @Test func aMachineWithASingleBridgeGetsNoDropRule() {
+  @Test func noForwardingDropRuleIsAddedIfTheHostsOnlyUplinkIsABridge() {
     #expect(!Forwarding.script(uplinks: ["br0"], bridges: ["br0"]).contains("drop"))
   }
 }

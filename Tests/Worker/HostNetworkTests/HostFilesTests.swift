@@ -13,7 +13,7 @@ import Testing
   }
   private var resolver: String? { try? String(contentsOfFile: "\(folder)/resolv.conf", encoding: .utf8) }
 
-  @Test func newNameServersAreWrittenToTheMountedResolvConfInPlace() throws {
+  @Test func resolvConfIsRewrittenInPlaceSoThatARunningContainerSeesNewNameServers() throws {
     defer { try? FileManager.default.removeItem(atPath: folder) }
     try write("")
     // Keep the file open: like a container's mount, the handle refers to the inode and not the name.

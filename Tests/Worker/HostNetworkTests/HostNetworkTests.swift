@@ -5,7 +5,7 @@ import Testing
 @testable import HostNetwork
 
 @Suite struct IPv4SubnetTests {
-  @Test func aSubnetIsParsedAndPrintedByItsNetworkAddress() throws {
+  @Test func parsingASubnetClearsTheHostBitsOfItsAddress() throws {
     let subnet = try IPv4Subnet("10.88.3.7/16")
     #expect(subnet.description == "10.88.0.0/16")
     #expect(subnet.gateway.description == "10.88.0.1")
@@ -62,7 +62,7 @@ import Testing
 
 @Suite struct ListeningSocketTests {
   /// The kernel hands its table out in pages of some thirty sockets.
-  @Test func allOf200ListeningSocketsAreFound() throws {
+  @Test func everyListeningSocketIsFoundWhenTheKernelsTableSpansSeveralPages() throws {
     var descriptors: [Int32] = []
     defer { for descriptor in descriptors { close(descriptor) } }
     var ports: Set<UInt16> = []
@@ -135,7 +135,7 @@ import Testing
     #expect(!ResolverConfiguration.hasNameServer(text))
   }
 
-  @Test func chosenNameServersReplaceAllOthers() {
+  @Test func explicitlyConfiguredNameServersReplaceTheHostsNameServersInResolvConf() {
     let text = ResolverConfiguration.text(
       host: "search lan\nnameserver 10.0.0.1\n", upstream: "nameserver 10.0.0.2\n", chosen: ["10.0.0.3", "10.0.0.4"])
     #expect(text == "search lan\nnameserver 10.0.0.3\nnameserver 10.0.0.4\n")

@@ -19,12 +19,12 @@ import Testing
     #expect(commands().isEmpty)
   }
 
-  @Test func underADropPolicyMissingRulesAreAppended() {
+  @Test func warrenAppendsItsMissingRulesToAForwardChainWhosePolicyIsDrop() {
     #expect(commands("-P FORWARD DROP") == ["-A FORWARD -i", "-A FORWARD -o"])
     #expect(commands("-P FORWARD DROP", own) == ["-A FORWARD -o"])
   }
 
-  @Test func forwardRulesAreInsertedAfterExistingBansAndBeforeACatchAllReject() {
+  @Test func warrensForwardRulesGoAfterRulesThatBlockAnAddressAndBeforeAFinalRejectRule() {
     let ban = "-A FORWARD -s 192.0.2.7/32 -j DROP"
     #expect(commands("-P FORWARD ACCEPT", ban, reject) == ["-I FORWARD 2 -i", "-I FORWARD 3 -o"])
     #expect(commands(#"-A FORWARD -m comment --comment "the rest" -j DROP"#) == ["-I FORWARD 1 -i", "-I FORWARD 2 -o"])
@@ -37,7 +37,7 @@ import Testing
     #expect(commands("-A FORWARD -j list", "-A list -s 192.0.2.7/32 -j RETURN", "-A list -j DROP").isEmpty)
   }
 
-  @Test func anAdministratorsClientAllowListIsNotWidened() {
+  @Test func noForwardRulesAreAddedIfTheyWouldBypassAnAdministratorsIPAllowList() {
     #expect(commands("-A FORWARD -s 192.0.2.7/32 -o wr0 -j ACCEPT", reject).isEmpty)
     #expect(commands("-A FORWARD -s 192.0.2.7/32 -j ACCEPT", reject).isEmpty)
     #expect(commands("-A FORWARD -j list", reject, "-A list -s 192.0.2.7/32 -j ACCEPT").isEmpty)
@@ -54,7 +54,7 @@ import Testing
     ("-i eth0 -j list", "-i warren-ipv6 -j list"), ("! -s 192.0.2.7/32 -j DROP", nil), ("-i eth0 -j ACCEPT", nil),
     ("! -i docker0 -o docker0 -j DROP", nil), ("-i eth0 -o docker0 -j DROP", nil),
   ])
-  func aDropRuleThatIPv6ClientsBypassIsReportedWithItsRemedy(rule: String, twin: String?) {
+  func aFirewallRuleThatBlocksOnlyIPv4ClientsIsReportedWithARuleForIPv6Clients(rule: String, twin: String?) {
     let entrances = IPv4OnlyFilter.Entrances(
       interfaces: ["eth0"], addresses: ["203.0.113.1"], links: LinkNames(bridge: "warren0"))
     func remedy(_ rules: [String]) -> String? {

@@ -86,7 +86,7 @@ import Testing
       ])
   }
 
-  @Test func aShiftedPortRangeMapsEachPortAndEndsAtAGap() {
+  @Test func consecutivePortsMappedWithTheSameOffsetShareOneNATRule() {
     let ports = ([UInt16](2000..<2100) + [2101]).map { PublishedPort(hostPort: $0, containerPort: $0 + 5) }
     let script = rules.script(publishing: [PublishedTask(address: "10.88.0.2", ports: ports)])
     #expect(script.contains("tcp dport 2000-2099 dnat ip to 10.88.0.2 : tcp dport map { 2000 : 2005, 2001 : 2006, "))

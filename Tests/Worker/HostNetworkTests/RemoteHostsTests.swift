@@ -17,7 +17,7 @@ import Testing
     #expect(RemoteHosts.peers(in: table).map(\.description) == ["10.73.0.9", "10.73.0.11"])
   }
 
-  @Test func remoteHostSelectionKeepsPrivateUnroutedAddressesAndListsLikelyConflictsFirst() throws {
+  @Test func onlyPrivateRemoteAddressesWithoutARouteAreReportedWithLikelySubnetConflictsFirst() throws {
     let texts = ["203.0.113.1", "10.72.1.2"] + (0..<50).map { "172.16.\($0).1" } + ["10.73.0.9", "10.73.0.10"]
     let routes = try ["0.0.0.0/1", "10.72.1.0/24"].map { try IPv4Subnet($0) }
     let hosts = RemoteHosts.select(texts.compactMap { IPv4Address($0) }, routes: routes)

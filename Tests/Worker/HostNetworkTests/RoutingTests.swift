@@ -40,7 +40,7 @@ import Testing
 
   private mutating func backends() -> [IPv4Address]? { router.takeUpdate()?.routes["s0"]?.backends.map(\.address) }
 
-  @Test mutating func tasksOnASilentNodeGetTrafficOnlyAsALastResort() {
+  @Test mutating func tasksOnAnUnresponsiveNodeGetTrafficOnlyIfNoOtherTaskIsAvailable() {
     router.apply(Changes(updated: [Self.task(on: 1), Self.task(on: 2)]))
     #expect(backends() == [Self.address(1), Self.address(2)])
     router.observe(["n1": PeerHealth(isSilent: true)])
@@ -69,7 +69,7 @@ import Testing
     #expect(backends() == [] && router.wantedPeers.isEmpty)
   }
 
-  @Test mutating func aBackendChangeWritesOnlyAFewSetElements() {
+  @Test mutating func removingOneBackendUpdatesAFewNftablesElementsInsteadOfRewritingTheRules() {
     var rules = ClusterRules(Self.configuration)
     router.apply(Changes(updated: (1...500).map(Self.service) + [Self.task(on: 1), Self.task(on: 2)]))
     _ = rules.apply(router.takeUpdate()!)
@@ -120,7 +120,7 @@ import Testing
     #expect(kernel == whole)
   }
 
-  @Test func aProbeRoundTripsAndNoInputCrashesItsDecoder() {
+  @Test func aMeshProbeSurvivesEncodingAndDecodingAndFuzzedInputDoesNotCrashTheDecoder() {
     let probe = MeshProbe(
       isInterested: true, trial: 0, yourEndpoint: HostPort("[2001:db8::1]:5"),
       serving: [Self.address(0), Self.address(1, 254)],
@@ -158,7 +158,7 @@ import Testing
     #expect(targets(after: standby, Self.stackTask(on: 2) { $0.state = .stopping }) == [])
   }
 
-  @Test mutating func aLocalTaskIsAFallbackBackendWhileItHasAContainer() throws {
+  @Test mutating func anUnreadyLocalTaskCanReceiveTrafficOnlyWhileItsContainerExists() throws {
     #expect(targets(after: Self.stackTask(on: 0) { $0.isRunning = true }) == [])
     router.setAttached([Self.address(0)])
     let route = router.takeUpdate()?.routes["s0"]
@@ -176,7 +176,7 @@ import Testing
     return .service(ServiceRecord(id: ServiceID("s\(number)"), name: "s", virtualIP: virtualIP, networks: networks))
   }
 
-  @Test mutating func aFixedAddressFollowsItsTask() {
+  @Test mutating func aServicesStaticIPIsRoutedToTheNewTaskWhenTheOldTaskStops() {
     var rules = ClusterRules(Self.configuration)
     router.apply(Changes(updated: [Self.service(0, at: Self.fixed, in: "default"), Self.task(on: 0, of: 1)]))
     _ = rules.apply(router.takeUpdate()!)
@@ -192,7 +192,7 @@ import Testing
     #expect(rules.takeScript().text.contains("net0_destinations { 172.28.0.2 : 10.72.3.2 }"))
   }
 
-  @Test mutating func aServicesLastBackendIsKeptOnlyWhileItDrains() {
+  @Test mutating func theLastBackendOfAServiceStaysInTheRouteUntilItHasFinishedDraining() {
     router.apply(Changes(updated: [Self.task(on: 1)]))
     router.observe(["n1": PeerHealth(serving: [], tasks: PeerTasks(draining: [Self.address(1)]))])
     #expect(backends() == [Self.address(1)])
@@ -202,7 +202,7 @@ import Testing
     #expect(backends() == [Self.address(1)], "0.2.0 does not say what drains")
   }
 
-  @Test mutating func aTaskReportedAsServingStaysABackendDespiteALostProbe() {
+  @Test mutating func aTaskThatTheManagerReportsAsServingGetsTrafficBeforeItsNodeConfirmsThat() {
     router.observe(["n1": PeerHealth(serving: [], tasks: PeerTasks())])
     #expect(targets(after: Self.task(on: 1)) == [Self.address(1)])
     router.observe(["n1": PeerHealth(serving: [Self.address(1, 9)], tasks: PeerTasks())])
@@ -235,7 +235,7 @@ import Testing
     #expect(route?.backends == [] && route?.absent == ["t1.2"])
   }
 
-  @Test mutating func aSilentPeerIsDeclaredLostAsSoonAsItsTasksAreRemoved() {
+  @Test mutating func anUnresponsivePeerIsDeclaredDeadAsSoonAsItsTasksAreRemoved() {
     router.apply(Changes(updated: [Self.task(on: 1), Self.task(on: 2)]))
     var loss = PeerLoss()
     #expect(loss.update(["n1": PeerHealth(isSilent: true)], in: router) == [])

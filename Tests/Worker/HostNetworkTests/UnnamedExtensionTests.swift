@@ -26,12 +26,12 @@ import Testing
     return InputFilter.parse(described, ports: [22, 7946, 8080]).flatMap(\.closedPorts)
   }
 
-  @Test func aRuleOpensOnlyThePortsThatItNames() {
+  @Test func anIPTablesAcceptRuleCountsAsOpeningOnlyThePortsThatItLists() {
     #expect(closedPorts(policy: "drop", Self.ssh) == [7946, 8080])
     #expect(closedPorts(policy: "drop", Self.ssh, Self.range) == [7946])
   }
 
-  @Test func aCommentedRejectRuleBlocksPortsThatLaterRulesAccept() {
+  @Test func anIPTablesRejectRuleIsRecognizedEvenIfItHasAComment() {
     let reject: Rule = (#"-m comment --comment "no -m tcp" -j REJECT"#, [Self.unnamed, Self.unnamed])
     #expect(closedPorts(policy: "accept", Self.ssh, reject, Self.range) == [7946, 8080])
   }

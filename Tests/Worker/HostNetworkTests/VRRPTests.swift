@@ -29,7 +29,7 @@ import Testing
     #expect(priorities.isSubset(of: 1...AddressFitness.highestRank))
   }
 
-  @Test func aSingleNodeDoesNotFallBackToMulticast() {
+  @Test func vrrpUsesUnicastEvenWithOnlyOneNode() {
     #expect(instance(of: 1).configuration(label: "l", fitMark: "f").contains("unicast_peer {\n    10.0.0.250 "))
   }
 
@@ -40,7 +40,7 @@ import Testing
     #expect([narrow].reaching(subnet[300]) == nil)
   }
 
-  @Test func theFirstFirewallRuleThatMatchesVRRPDecides() {
+  @Test func theFirstMatchingFirewallRuleDeterminesWhetherVRRPIsReportedAsBlocked() {
     let accept = #"{"accept":null}"#
     let drop = #"{"drop":null}"#
     let vrrp = match("protocol", #""vrrp""#)

@@ -54,7 +54,7 @@ struct ArchiveImportTests {
     "(tar -C in/site -cz f; tar -C in/site -cz css zeros)", "(tar -C in/site -cz .; head -c 999 /dev/zero)",
     "tar -C in/site -c -V label --pax-option=comment=c --format=posix .", "(tar -C in/site -c .; head -c 9 /dev/zero)",
   ])
-  func completeArchivesAreImportedWithoutRemarks(command: String) async throws {
+  func aCompleteArchiveIsImportedWithoutWarnings(command: String) async throws {
     #expect(try await load(command) == [])
     try await node.shell("diff -r in/site volumes/a/data")
   }
@@ -92,7 +92,7 @@ struct ArchiveImportTests {
     #expect(try scanner.finish().depths == [1, 2, 3, 4])
   }
 
-  @Test func anEmptyVolumeIsImportedWithARemark() async throws {
+  @Test func importingAnEmptyArchiveCreatesAnEmptyVolumeAndWarns() async throws {
     #expect(try await load("tar -C empty -c .") == ["the archive holds no files, so the volume is empty"])
     #expect(await node.directories.list("a", withSizes: false).map(\.isEmpty) == [true])
   }

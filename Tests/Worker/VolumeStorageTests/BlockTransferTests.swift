@@ -81,7 +81,7 @@ import Testing
     #expect(error?.message.hasPrefix("zstd failed") == true)
   }
 
-  @Test(.timeLimit(.minutes(2))) func zstdExitingBeforeItsInputEndsIsReported() async throws {
+  @Test(.timeLimit(.minutes(2))) func aBlockTransferReportsAnErrorIfZstdExitsEarly() async throws {
     let error = await #expect(throws: WarrenError.self) {
       try await BlockTransfer.runZstd("--no-such-option") { _ in
         _ = try await receiver.receive(atMost: 1)

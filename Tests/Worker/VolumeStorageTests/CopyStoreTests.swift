@@ -98,7 +98,7 @@ import Testing
     #expect(try await scratch.shell("ls outside") == "")
   }
 
-  @Test func copyingUnchangedDataNeedsNoFreezeAndNoWrite() async throws {
+  @Test func copyingUnchangedDataNeitherFreezesTheContainerNorWritesAnything() async throws {
     try await scratch.shell("mkdir source/d; echo a >source/a; ln source/a source/d/b")
     #expect(try await copy() == false)
     let times = "find volumes/v.copy -mindepth 1 -printf '%p %i %C@\\n'"
@@ -128,7 +128,7 @@ import Testing
     }
   }
 
-  @Test func aChangingLargeFileIsCopiedBeforeTheFreeze() async throws {
+  @Test func changesToALargeFileAreCopiedBeforeTheContainerIsFrozen() async throws {
     try await scratch.shell("head -c 9000001 /dev/urandom >source/big")
     try await copy()
     try await scratch.shell("printf ab | dd of=source/big bs=1 seek=5000000 conv=notrunc")
@@ -139,7 +139,7 @@ import Testing
     try await expectEqual()
   }
 
-  @Test func anInterruptedCopyIsNotTrusted() async throws {
+  @Test func theNextCopyRewritesFilesThatAnInterruptedCopyMayHaveCorrupted() async throws {
     try await scratch.shell("echo a >source/a")
     try await copy()
     try await scratch.shell("echo b >source/b")
@@ -191,7 +191,7 @@ import Testing
     #expect(error?.message.contains("leads out of") == true)
   }
 
-  @Test func aPathThatBecomesALinkIsNotFollowed() async throws {
+  @Test func aCopyFailsIfItsSourceDirectoryIsReplacedByASymlinkMidway() async throws {
     await #expect(throws: WarrenError.self) {
       try await copyBusy { [scratch] work in
         try await scratch.shell("mkdir outside; touch outside/private; rmdir source; ln -s outside source")
@@ -208,7 +208,7 @@ import Testing
     #expect(error?.message.contains(reason) == true)
   }
 
-  @Test func aCopyFailsWhenADiskInsideItsPathIsUnmounted() async throws {
+  @Test func aCopyFailsIfAFileSystemBelowTheSourceWasUnmountedSinceTheLastCopy() async throws {
     try await scratch.shell("mkdir source/disk; mount -t tmpfs tmpfs source/disk; echo a >source/disk/a")
     do {
       defer { umount2("\(scratch.base)/source/disk", Int32(MNT_DETACH)) }

@@ -66,7 +66,7 @@ struct FileCopyTests {
     #expect(try await words("readlink root/to/link; cat root/to/dir/link") == "/src/a new")
   }
 
-  @Test func cpKeepsSetIDBitsOnlyWhenItSetsTheOwner() async throws {
+  @Test func cpKeepsTheSetuidBitOnlyIfItAlsoSetsTheFilesOwner() async throws {
     try await scratch.shell("chown 5:6 root/src/a; chmod 4750 root/src/a")
     try await copy("src/a", to: "to/1")
     try await copy("src/a", to: "to/2", as: .fixed(FileOwner(uid: 7, gid: 8)))
@@ -90,7 +90,7 @@ struct FileCopyTests {
   }
 
   @Test(arguments: [0, 100, 512, 5000])
-  func anArchiveThatIsCutOffLeavesTheOldFile(bytes: Int) async throws {
+  func unpackingATruncatedArchiveLeavesTheExistingFileUnchanged(bytes: Int) async throws {
     let cut = scratch.output(of: "seq 9999 >file; tar -cf whole file; head -c \(bytes) whole")
     await #expect(throws: WarrenError.self) { try await unpack(cut) }
     #expect(try await words("ls -A root/to; cat root/to/file") == "dir file old")

@@ -39,7 +39,7 @@ import Testing
     try #require(try ConfinedDirectory(root: data).status(of: path))
   }
 
-  @Test func `A file is replaced whole, and keeps its owner and mode`() async throws {
+  @Test func `A sync replaces a file atomically and keeps its owner and mode`() async throws {
     try await send(["d/a": "one", "empty": ""])
     #expect(chown("\(data)/d/a", 70, 71) == 0 && chmod("\(data)/d/a", 0o640) == 0 && chown("\(data)/d", 72, 72) == 0)
     let reader = try FileHandle(forReadingFrom: URL(filePath: "\(data)/d/a"))
@@ -51,7 +51,7 @@ import Testing
     #expect(try status("d/a").st_mode & 0o777 == 0o751 && text("\(data)/d/b") == "new")
   }
 
-  @Test func `An overwrite first saves the cluster's changed files`() async throws {
+  @Test func `A sync backs up files that were changed on the cluster before it overwrites them`() async throws {
     try await send(["d/a": "one", "b": "one", "c": "one"])
     for name in ["d/a", "b", "d/own"] { try write("own", "\(data)/\(name)") }
     #expect(try await send(["d/a": "two"]).conflicts == ["d/a"] && text("\(data)/d/a") == "own")
@@ -60,7 +60,7 @@ import Testing
     #expect(["d/a", "b", "c"].map { text("\(root)/saved/data/\($0)") } == ["own", "own", nil])
   }
 
-  @Test func `A sync swaps a file and a directory unless the cluster added files`() async throws {
+  @Test func `A sync can turn a file into a directory and back, unless the cluster added files to it`() async throws {
     try await send(["thing": "one"])
     #expect(try await send(["thing/a": "two"]).conflicts == [] && text("\(data)/thing/a") == "two")
     try write("own", "\(data)/thing/own")
@@ -80,7 +80,7 @@ import Testing
     #expect(["\(data)/d/a", "\(data)/f", "\(root)/outside/a"].map(text) == ["two", "two", "one"])
   }
 
-  @Test func `A database is replaced as a whole, and only while it is not in use`() async throws {
+  @Test func `A sync replaces a database directory only as a whole, and only while it is not in use`() async throws {
     try await send(["PG_VERSION": "16", "base/1": "one"])
     try write("own", "\(data)/base/2")
     let new = ["PG_VERSION": "16", "base/1": "two"]
@@ -91,7 +91,7 @@ import Testing
     #expect(["PG_VERSION", "base/1", "base/2"].map { text("\(root)/saved/data/\($0)") } == ["16", "one", "own"])
   }
 
-  @Test func `A dry run and damaged contents change nothing`() async throws {
+  @Test func `A sync writes nothing in a dry run or if a file's digest or size is wrong`() async throws {
     #expect(try await send(["a": "one"]) { $0.isDryRun = true }.written == ["a"])
     await #expect(throws: WarrenError.self) { try await self.send(["a": "one"]) { $0.files["a"]?.digest = "other" } }
     await #expect(throws: WarrenError.self) { try await self.send(["a": "one"]) { $0.files["a"]?.size = 2 } }

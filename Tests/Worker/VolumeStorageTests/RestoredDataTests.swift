@@ -110,7 +110,7 @@ import Testing
   }
 
   @Test(arguments: ["..", "../data", ""])
-  func aSnapshotWhoseTopEntryIsNotAPlainNameIsRefused(top: String) async throws {
+  func aBackupIsNotRestoredIfItsTopLevelEntryIsNotAPlainFileName(top: String) async throws {
     await #expect(throws: WarrenError.self) { try await data.makeVolume(fetch(path: nil, top: top)) { _ in } }
   }
 }

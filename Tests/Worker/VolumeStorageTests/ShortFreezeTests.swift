@@ -54,26 +54,26 @@ import Testing
   }
 
   @Test(arguments: [":", "echo new >busy/new", "rm busy/quiet", "mv cold moved", "rm -r cold"])
-  func changesInActiveDirectoriesNeedOnlyOneFreeze(_ change: String) async throws {
+  func aCopyFreezesTheContainerOnlyOnceIfOnlyRecentlyActiveDirectoriesChange(_ change: String) async throws {
     #expect(try await copy(before: change) == 1)
   }
 
-  @Test(arguments: changes) func aCopyFreezesAgainIfASkippedFileChangedBeforeTheFreeze(_ change: String) async throws {
+  @Test(arguments: changes) func aChangeToAnIdleFileBeforeTheFreezeForcesASecondFreeze(_ change: String) async throws {
     #expect(try await copy(before: change) == 2)
   }
 
   /// A change after the thaw may hide one from before the freeze, which the copy would lack.
   @Test(arguments: changes + ["mv busy other", "rm -r cold; touch cold"])
-  func aCopyFreezesAgainIfASkippedFileChangedAfterTheThaw(_ change: String) async throws {
+  func aChangeToAnIdleFileJustAfterTheContainerIsThawedForcesASecondFreeze(_ change: String) async throws {
     #expect(try await copy(after: change) == 2)
   }
 
-  @Test func aShortFreezeNeverSkipsHardLinkedFiles() async throws {
+  @Test func hardLinkedFilesAreAlwaysCheckedWhileTheContainerIsFrozen() async throws {
     try await scratch.shell("ln source/cold/deep/a source/cold/second; sleep 0.1")
     #expect(try await copy(before: "echo x >cold/second") == 1)
   }
 
-  @Test func aShortFreezeDoesNotSkipAFileThatChangedSinceTheLastCopy() async throws {
+  @Test func aFileThatChangedSinceTheLastCopyIsCheckedWhileTheContainerIsFrozen() async throws {
     _ = try await copy()
     try await scratch.shell("echo x >source/cold/deep/a; sleep 0.1")
     #expect(try await copy(before: "echo y >cold/deep/a") == 1)

@@ -66,7 +66,7 @@ import Testing
     #expect(summary(plan(base: tree(row[0]), row[1], row[2], rules: ["": .overwrite])) == row[4])
   }
 
-  @Test func `A first sync records only identical files as its base`() {
+  @Test func `A first sync records a file as synced only if the local and cluster copies are identical`() {
     let first = plan(base: nil, "same=1 differs=1 missing=1", "same=1 differs=2")
     #expect(summary(first) == "conflict differs missing")
     let second = plan(base: first.base, "same=2 differs=1 missing=1 new=1", "same=1 differs=2")
@@ -78,7 +78,7 @@ import Testing
     #expect(first.base == tree("a=1") && !first.report.changesAnything)
   }
 
-  @Test func `The innermost sync rule applies, and a skipped path keeps its base`() {
+  @Test func `The sync rule of the deepest matching directory wins, and skipped files keep their last synced state`() {
     let base = tree("a/x=1 b/x=1 b/c/x=1 d/x=1")
     let rules: [String: FileSync.Rule] = ["a": .merge, "b": .overwrite, "b/c": .skip]
     let plan = plan(base: base, "a/x=2 b/x=2", "a/x=3 b/x=3 b/c/x=1 d/x=1", rules: rules)

@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct ThreadPriorityTests {
   @Test(arguments: [(ThreadPriority.normal, Int32(0)), (.background, 5), (.idle, 40)])
-  func `A priority applies to the work but not to its caller`(priority: ThreadPriority, step: Int32) throws {
+  func `Running work at a lower priority leaves the caller unaffected`(priority: ThreadPriority, step: Int32) throws {
     let before = nice(0)
     #expect(try priority.run { nice(0) } == min(before + step, 19))
     #expect(nice(0) == before)

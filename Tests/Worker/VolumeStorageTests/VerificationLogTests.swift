@@ -21,7 +21,7 @@ struct VerificationLogTests {
     return slice
   }
 
-  @Test(arguments: [1, 60, 24 * 60] as [Int64]) mutating func eachFileIsComparedOnceAWeek(minutes: Int64) {
+  @Test(arguments: [1, 60, 24 * 60] as [Int64]) mutating func everyFileOfACopyIsVerifiedOnceAWeek(minutes: Int64) {
     var compared: [Double: [Int64]] = [:]
     for minute in stride(from: 0, to: 30 * 24 * 60, by: Int(minutes)).map(Int64.init) {
       let slice = copy(at: minute, every: .seconds(minutes * 60))
@@ -36,7 +36,7 @@ struct VerificationLogTests {
     }
   }
 
-  @Test mutating func aRecordedDifferenceIsClearedOnlyByALaterFullVerification() throws {
+  @Test mutating func aMismatchBetweenACopyAndItsSourceIsReportedUntilAFullVerificationPasses() throws {
     copy(at: 0)
     log.noteDifferences(["rows/a"])
     log.noteDifferences(["rows/a", "rows/b"])

@@ -80,7 +80,7 @@ struct VolumeRecordTests {
     #expect(try await node.shell("ls volumes; cat volumes/a/data/f") == "a\nx\n")
   }
 
-  @Test func deleteAlsoRemovesATrashedVolumeButPurgeIgnoresAnUntrashedVolume() async throws {
+  @Test func deleteRemovesAVolumeEvenFromTheTrashButPurgeRemovesOnlyTrashedVolumes() async throws {
     try await node.start(volume())
     try await trash.purge("a")
     try await trash.add(VolumeCopy(volume()))

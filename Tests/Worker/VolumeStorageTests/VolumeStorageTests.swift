@@ -77,7 +77,7 @@ import Testing
     #expect(try await shell("find out volumes -mindepth 1") == "")
   }
 
-  @Test func aVolumeIsRefilledFromTheImageOnlyAfterAnInterruptedFill() async throws {
+  @Test func imageFilesAreCopiedIntoAVolumeAgainOnlyIfTheFirstCopyWasInterrupted() async throws {
     try await shell("mkdir -m 750 image; echo first >image/f")
     let task = task(ClusterVolume(id: "a", name: "data"))
     try await start(task)
@@ -89,7 +89,7 @@ import Testing
     #expect(try await shell("cat volumes/a/data/f; ls volumes") == "second\na\n")
   }
 
-  @Test func missingDataIsNotReplacedByAnEmptyDirectory() async throws {
+  @Test func aTaskFailsToStartRatherThanGetAnEmptyVolumeIfTheVolumesDataIsMissing() async throws {
     var volume = ClusterVolume(id: "a", name: "data")
     var restarted = task(volume)
     (volume.hasData, restarted.status.hasMountedVolumes) = (true, true)

@@ -61,7 +61,7 @@ import Testing
     await #expect(throws: WarrenError.self) { try await self.mounting("app/conf/link") }
   }
 
-  @Test func aPreviouslyMountedSymlinkStaysAllowedWhenItsDirectoryBecomesWritable() async throws {
+  @Test func aSymlinkThatWasMountedBeforeItsDirectoryBecameWritableCanStillBeMounted() async throws {
     try await shell("mkdir apps; ln -s ../secret apps/data")
     #expect(try await mounting("apps/data") == "outside\n")
     try await mounter().noteWritable("\(base)/apps")
@@ -70,7 +70,7 @@ import Testing
     await #expect(throws: WarrenError.self) { try await self.mounting("apps/data") }
   }
 
-  @Test func aSymlinkMayNotEscapeAWritableDirectoryThatHasNoDataRecord() async throws {
+  @Test func aSymlinkMayNotEscapeAWritableDirectoryEvenIfTheClusterDoesNotTrackThatDirectory() async throws {
     try await shell("ln -s /etc out")
     try await mounter().noteWritable("/tmp")
     await #expect(throws: WarrenError.self) { try await self.mounting("out", ":") }

@@ -95,7 +95,7 @@ import Testing
     #expect(await state(address) == .proxyNotReady)
   }
 
-  @Test func anIsolatedNodeYieldsTheFloatingAddressToAnotherHolder() async throws {
+  @Test func anIsolatedNodeGivesUpTheFloatingIPWhenAnotherNodeClaimsIt() async throws {
     let address = await daemon(journal: plan())
     host.edit { $0.held = $0.running?.ip }
     let watch = Task { await address.watch { .init(hasSession: false, peers: 2, silentPeers: 2, lostServices: 1) } }

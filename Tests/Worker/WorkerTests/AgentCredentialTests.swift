@@ -18,7 +18,7 @@ import Testing
     return task
   }
 
-  @Test func sealingVolumeCredentialsErasesThePlaintextFromTheJournalWithoutARestart() async throws {
+  @Test func encryptingVolumeCredentialsErasesThePlaintextFromTheJournalWithoutRestartingTheTask() async throws {
     try await AgentFixture.with { node in
       let isInClear: @Sendable () throws -> Bool = {
         try FileManager.default.subpathsOfDirectory(atPath: node.directory).contains {

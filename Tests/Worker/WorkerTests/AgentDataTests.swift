@@ -45,7 +45,7 @@ struct AgentDataTests {
     }
   }
 
-  @Test func aRestoredTaskWaitsUntilItsAnonymousVolumeIsFree() async throws {
+  @Test func aRestoredTaskWaitsUntilAnotherTaskStopsUsingItsAnonymousVolume() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         let restored = node.task("restored")
@@ -66,7 +66,7 @@ struct AgentDataTests {
     }
   }
 
-  @Test func aNewTaskDoesNotStartWhileItAwaitsVerification() async throws {
+  @Test func aTaskFromARestoredClusterStateDoesNotStartUntilItsDataLocationIsVerified() async throws {
     try await AgentFixture.with { node in
       try await node.life { agent in
         for id: TaskID in ["t", "unwanted"] {
@@ -86,7 +86,7 @@ struct AgentDataTests {
     }
   }
 
-  @Test func newPathBindingsAreJournaledWithoutARestartAndSurviveALostJournal() async throws {
+  @Test func aRunningTasksNewHostPathBindingsAreSavedWithoutARestartAndSurviveLossOfTheJournal() async throws {
     try await AgentFixture.with { node in
       let journaled = { @Sendable in try await Journal(path: node.journalPath).load().first?.task.paths }
       var task = node.task()

@@ -73,7 +73,7 @@ struct AgentHealthTests {
   }
 
   /// A publication that hangs must neither block the task's stop nor take effect after its end.
-  @Test func aHungPortPublicationDoesNotBlockAStop() async throws {
+  @Test func aTaskCanBeStoppedEvenIfPublishingItsPortsHangs() async throws {
     try await AgentFixture.with { node in
       await node.engine.fail(.publishing, .stuck)
       try await node.life { _ in

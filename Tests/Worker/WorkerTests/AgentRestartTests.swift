@@ -114,7 +114,7 @@ struct AgentRestartTests {
     }
   }
 
-  @Test func powerCutsNeitherDelayATaskNorUseUpItsRestarts() async throws {
+  @Test func aRestartAfterAPowerFailureIsImmediateAndDoesNotCountTowardsTheRestartLimit() async throws {
     try await AgentFixture.with { node in
       await node.manager.assign(
         node.task {
@@ -170,7 +170,7 @@ struct AgentRestartTests {
   }
 
   /// The worker is killed at each step of the removal after an exit. The exit is counted once, with its real code.
-  @Test(arguments: [FakeEngine.Step.removing, .disconnecting, .removed]) func aWorkerKilledAfterAnExitCountsItOnce(
+  @Test(arguments: [FakeEngine.Step.removing, .disconnecting, .removed]) func aTaskExitCountsOnceDespiteAWorkerCrash(
     _ step: FakeEngine.Step
   ) async throws {
     try await AgentFixture.with { node in

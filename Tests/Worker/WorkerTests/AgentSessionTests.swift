@@ -6,7 +6,7 @@ import Testing
 
 /// A worker that loses its manager keeps its containers running, and reconnects.
 struct AgentSessionTests {
-  @Test func aLostSessionStopsNothingAndReportsArriveAfterwards() async throws {
+  @Test func tasksKeepRunningWhileTheManagerIsUnreachableAndExitsAreReportedOnReconnect() async throws {
     try await AgentFixture.with { node in
       try await node.life { agent in
         await node.manager.assign(node.task("a"))

@@ -19,7 +19,7 @@ struct AgentTests {
     }
   }
 
-  @Test func lookingUpAnUnknownTaskReturnsUnavailableUntilTheWorkerHasRecovered() async throws {
+  @Test func lookingUpAnUnknownTaskReturnsUnavailableUntilTheWorkerHasFinishedStarting() async throws {
     try await AgentFixture.with { node in
       let early = try await node.agent()
       #expect(try await #require(throws: WarrenError.self) { try await early.container(of: "t") }.code == .unavailable)
@@ -183,7 +183,7 @@ struct AgentTests {
     }
   }
 
-  @Test func aTaskAssignedAsShutDownIsReportedWithoutBeingStarted() async throws {
+  @Test func aNewTaskWhoseDesiredStateIsShutdownIsReportedAsShutDownAndNeverStarted() async throws {
     try await AgentFixture.with { node in
       try await node.life { _ in
         var task = node.task()

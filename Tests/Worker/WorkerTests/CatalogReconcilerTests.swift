@@ -61,7 +61,7 @@ import Testing
     }
   }
 
-  @Test func theDockerAPIReflectsCatalogChanges() async throws {
+  @Test func theDockerAPIListsAddedServicesAndDropsRemovedServices() async throws {
     try await life(journal: state(["shop"])) { catalog in
       try await catalog.inputs(for: user)
       #expect(try await services().contains(#""Name":"shop""#))
@@ -96,7 +96,7 @@ import Testing
     }
   }
 
-  @Test(arguments: [false, true]) func theDockerSocketIsRemovedWithTheCatalogOrWhenTheNodeLeaves(leaves: Bool)
+  @Test(arguments: [false, true]) func theDockerSocketIsRemovedOnceItIsUnneededOrTheNodeLeavesTheCluster(leaves: Bool)
     async throws
   {
     try await life(journal: state(["shop"])) { catalog in

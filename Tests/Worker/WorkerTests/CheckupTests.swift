@@ -91,7 +91,7 @@ struct CheckupTests {
       "one success is enough")
   }
 
-  @Test func aTaskWithheldFromTrafficCanBeReadyWithoutBeingPublished() {
+  @Test func aTaskThatIsHeldOutOfServiceCanBecomeReadyButReceivesNoTraffic() {
     var (machine, begun) = running { $0.readiness = check() }
     var told = machine.container.task
     told.isStandby = true
@@ -112,7 +112,7 @@ struct CheckupTests {
     #expect(!begun.contains(.publish(false)), "it is in none")
   }
 
-  @Test func aTaskWithheldFromTrafficStaysUnpublishedEvenWithoutAReadinessCheck() {
+  @Test func aTaskThatIsHeldOutOfServiceReceivesNoTrafficEvenIfItHasNoReadinessCheck() {
     var standby = task { _ in }
     standby.isStandby = true
     var machine = TaskMachine(record: TaskRecord(assigned: standby), boot: BootID(rawValue: "1"))
@@ -130,7 +130,7 @@ struct CheckupTests {
     #expect(!adopted.contains(.publish(true)) && next.record.status.isStandby)
   }
 
-  @Test func theLastLogLinesAreKeptWithAFailedProbeOrACrash() {
+  @Test func aTasksStatusIncludesItsLastLogLinesAfterAFailedProbeOrACrash() {
     var (machine, _) = running { $0.readiness = check() }
     var failure = unwell()
     failure.lastLines = ["cannot reach the database"]

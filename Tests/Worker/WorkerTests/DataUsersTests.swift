@@ -13,7 +13,7 @@ import Testing
     _ = users.add(.init(service: "admin", written: ["/srv/db2"], read: ["/srv/db"]), as: "admin")
   }
 
-  @Test func writersAndEscapingSymlinksBelowADirectoryAreDetected() {
+  @Test func theNodeDetectsContainersThatWriteInsideADirectoryOrMountASymlinkLeadingOutOfIt() {
     var users = DataUsers()
     _ = users.add(.init(service: "monitor", written: ["/"]), as: "m")
     #expect(!users.hasWriter(within: ["/mnt/x"]))
@@ -27,12 +27,12 @@ import Testing
     #expect(users.writers(of: ["/srv/db"]) == ["db", "run", "above", "below"])
   }
 
-  @Test func aDatabaseDumpPrefersAWritingContainerAndAvoidsOneOffRuns() {
+  @Test func aDatabaseDumpPreferablyRunsInAContainerThatWritesTheDataAndNeverInAOneOffRun() {
     #expect(users.dumpCandidates(for: "/srv/db", service: nil) == ["db", "admin"])
     #expect(users.dumpCandidates(for: "/srv/db", service: "admin") == ["admin"])
   }
 
-  @Test mutating func onlyNewWritersWaitWhileDataIsFrozen() {
+  @Test mutating func whileDataIsFrozenANewContainerMustWaitIfItWritesTheDataButNotIfItOnlyReads() {
     let writer = DataUsers.User(service: "db", written: ["/srv/db"])
     let watch = users.beginWatch(of: ["/srv/db"], blockingWriters: true)
     var added = [users.add(writer, as: "new"), users.add(.init(service: "web", read: ["/srv/db"]), as: "web")]

@@ -22,7 +22,7 @@ struct LinkPulseTests {
     #expect(Self.untilLost(&pulse).0 == .seconds(2))
   }
 
-  @Test func aWorkerLeavesAManagerThatOpensNoSessionInFiveSeconds() {
+  @Test func aWorkerDisconnectsFromAManagerThatDoesNotOpenASessionWithinFiveSeconds() {
     var pulse = LinkPulse()
     pulse.heard()
     #expect(Self.untilLost(&pulse, heardEach: true).0 == .seconds(5))

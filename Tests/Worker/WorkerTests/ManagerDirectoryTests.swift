@@ -24,7 +24,7 @@ struct ManagerDirectoryTests {
     #expect((900..<1100).contains(firsts["a"] ?? 0), "a quarter: \(firsts)")
   }
 
-  @Test func everyManagerAddressIsTriedOnceWithSeedsLast() {
+  @Test func aWorkerTriesEachManagerAddressOnceWithLearnedAddressesBeforeConfiguredAddresses() {
     var directory = ManagerDirectory(seeds: ["lb", "b"])
     #expect(directory.order { 0.5 }.sorted() == ["b", "lb"])
     _ = directory.learn(Self.managers(["a": 1, "b": 1]))
@@ -34,7 +34,7 @@ struct ManagerDirectoryTests {
     }
   }
 
-  @Test func aPublicSeedAddressIsTriedBeforePrivateOnesUntilItFails() {
+  @Test func aConfiguredPublicManagerAddressIsTriedBeforePrivateAddressesUntilItFails() {
     var directory = ManagerDirectory(seeds: ["203.0.113.1:8080", "10.0.0.9:8080"])
     _ = directory.learn(Self.managers(["10.0.0.1:8080": 1]))
     #expect(directory.order { 0.9 } == ["203.0.113.1:8080", "10.0.0.1:8080", "10.0.0.9:8080"])

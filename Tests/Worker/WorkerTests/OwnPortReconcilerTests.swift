@@ -50,7 +50,7 @@ final class OwnPortReconcilerTests: Sendable {
 
   private func awaitYield() async throws { try await eventually("the yield") { !record.read().isEmpty } }
 
-  @Test func theDaemonReclaimsItsPortOnlyAfterNoTaskHasNeededItForAWhile() async throws {
+  @Test func theDaemonTakesItsPortBackFromTasksOnlyAfterThePortHasBeenUnusedForAWhile() async throws {
     try await withDaemon(journal: .complete([task()])) { ports, holder in
       try await awaitYield()
       await ports.take(.complete([]))
@@ -83,7 +83,7 @@ final class OwnPortReconcilerTests: Sendable {
     }
   }
 
-  @Test func aRestartedDaemonGivesItsPortToATaskAgainWithoutAManager() async throws {
+  @Test func aRestartedDaemonStillLeavesItsPortToATaskEvenIfNoManagerIsReachable() async throws {
     try await withDaemon(journal: .complete([task()])) { _, _ in try await awaitYield() }
     refusal.withLockedValue { $0 = WarrenError(.unavailable, "no manager") }
     try await withDaemon(journal: .complete([task()])) { ports, holder in
@@ -100,7 +100,7 @@ final class OwnPortReconcilerTests: Sendable {
     }
   }
 
-  @Test func aMeshPortOnAnotherNodeConflictsWithADaemonPortOnlyForTheSameProtocol() {
+  @Test func aPortPublishedClusterWideConflictsWithADaemonPortOnlyIfTheProtocolAlsoMatches() {
     var endpoint = TaskEndpoint(id: "t", service: "s", node: "other", address: IPv4Address(rawValue: 2))
     endpoint.meshPorts = [8080, 51820].map { PublishedPort(hostPort: $0, containerPort: 80) }
     var state = Assignment()

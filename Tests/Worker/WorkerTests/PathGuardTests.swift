@@ -118,7 +118,7 @@ import VolumeStorage
     #expect(exists("\(path)/db/table"))
   }
 
-  @Test func aSurveyOfPathsOmitsAHungFileSystem() async throws {
+  @Test func checkingWhichPathsContainDataSkipsAPathOnAHungFileSystem() async throws {
     try makeDirectory("\(disk)/lost+found")
     try Data().write(to: URL(filePath: "\(base)/file"))
     let expected: [String: NodeData.PathState] = [

@@ -131,7 +131,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func anAdoptedContainerIsReleasedButNotPreparedAgain(losesJournal: Bool) async throws {
+  func aContainerAdoptedAfterAWorkerRestartIsNotSetUpAgainButIsCleanedUpOnRemoval(losesJournal: Bool) async throws {
     try await withNode { node in
       await node.manager.assign(node.task())
       try await node.life { _ in _ = try await node.told(.running) }

@@ -38,7 +38,7 @@ struct ReportOutboxTests {
     #expect(outbox.take() == [update("a", .running)])
   }
 
-  @Test func aNewStatusReportWakesTheCurrentSessionEvenAfterALostSession() async {
+  @Test func aStatusReportWakesTheNewSessionAfterThePreviousSessionWasCancelled() async {
     let outbox = ReportOutbox()
     for state in [TaskState.preparing, .running] {
       let session = Task {

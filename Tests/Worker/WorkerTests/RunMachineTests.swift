@@ -31,7 +31,7 @@ import Testing
     return !actions.contains(.create) && machine.record.status.state == .failed
   }
 
-  @Test func aOneOffRunFailsInsteadOfRiskingASecondStart() {
+  @Test func aOneOffTaskFailsRatherThanRestartIfItMayAlreadyHaveStarted() {
     #expect(fails(starting(), after: .interrupted(message: "containerd is away")))
     #expect(fails(TaskMachine(record: starting().record, boot: BootID(rawValue: "2")), after: .begin(nil)))
     var unjournaled = task()
@@ -46,7 +46,7 @@ import Testing
     #expect(fails(machine, after: .stopped(ExitStatus(code: 0, reason: "exited", at: start))))
   }
 
-  @Test(arguments: [true, false]) func aWorkerRestartStopsAttachedRunsAndKeepsOtherRunTimeouts(isAttached: Bool) {
+  @Test(arguments: [true, false]) func aRestartedWorkerStopsAOneOffRunOnlyIfAClientWasAttached(isAttached: Bool) {
     var machine = TaskMachine(record: starting(isAttached: isAttached).record, boot: boot)
     let actions = machine.handle(.begin(.running(pid: 7, address: "")), now: start + .seconds(20))
     #expect(actions.last == (isAttached ? .stop : .wait(.seconds(40))))

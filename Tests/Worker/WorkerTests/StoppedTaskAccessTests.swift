@@ -5,7 +5,7 @@ import Testing
 @testable import Worker
 
 struct StoppedTaskAccessTests {
-  @Test func aStoppedTaskDoesNotStartUntilItsFileCopyHasEnded() async throws {
+  @Test func aStoppedTaskCannotStartWhileFilesAreBeingCopiedToOrFromItsContainer() async throws {
     try await AgentFixture.with { node in
       try await node.life { agent in
         var task = node.task()

@@ -161,7 +161,7 @@ struct TaskMachineTableTests {
     #expect(machine.record.restarts == before.restarts && machine.record.next == nil)
   }
 
-  @Test func anUnwantedTaskShutsDownAfterItsInterruptedContainerRemovalFinishes() {
+  @Test func aRestartedWorkerFinishesRemovingAContainerBeforeReportingItsTaskAsShutDown() {
     var record = machine(in: .removing).record
     record.task.desiredState = .shutdown
     var machine = TaskMachine(record: record, boot: .unknown)

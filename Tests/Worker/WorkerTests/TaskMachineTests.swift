@@ -43,7 +43,7 @@ import Testing
     return events.flatMap { machine.handle($0, now: start) }
   }
 
-  @Test func containerFilesKeptAcrossRestartsAreRemovedOnlyWhenTheTaskIsReplaced() {
+  @Test func aContainersPreservedFilesSurviveRestartsAndAreRemovedWhenTheTaskIsReplaced() {
     var machine = running {
       $0.container.options.keepsFiles = true
       $0.restart.condition = .onFailure
@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func aPostStartHookRerunsOnRestartUnlessItSucceededAndFilesAreKept(keepsFiles: Bool) {
+  func aPostStartHookIsSkippedOnRestartOnlyIfItSucceededAndTheContainersFilesWerePreserved(keepsFiles: Bool) {
     var machine = running {
       $0.container.options.keepsFiles = keepsFiles
       $0.container.options.postStart = [LifecycleHook(command: ["true"])]
@@ -69,7 +69,7 @@ import Testing
     #expect(crash(&machine).contains(.runPostStart) == !keepsFiles)
   }
 
-  @Test func aContainerThatLostItsNetworkRestartsAfterACleanExit() {
+  @Test func aContainerStoppedBecauseItLostItsNetworkIsRestartedEvenIfItExitsWithZero() {
     var machine = running { $0.restart.condition = .onFailure }
     #expect(
       machine.handle(.broken(attempt: 0, cause: .other, reason: "stopped with vpn"), now: start).last == .stop)
@@ -77,7 +77,7 @@ import Testing
     #expect(states(machine.handle(.removed(), now: start)) == [.waiting])
   }
 
-  @Test func theResultOfAnOutdatedImagePullIsNotReported() {
+  @Test func anImagePullsResultIsNotReportedIfTheRequestWasWithdrawn() {
     var machine = running()
     let request = ImageRequest(reference: "web:2", revision: 2, at: start)
     var asked = task()
@@ -126,7 +126,7 @@ import Testing
     #expect(actions.count { $0 == .stop } == 1 && machine.record.status.pid == 8)
   }
 
-  @Test func aKillEndsTheGracePeriodOfAStop() {
+  @Test func killingAStoppingTaskSkipsTheRestOfItsGracePeriod() {
     var machine = running()
     _ = machine.handle(controlled(.stop), now: start)
     #expect(machine.handle(controlled(.stop, .kill), now: start).contains(.stop))
@@ -174,7 +174,7 @@ import Testing
   }
 
   /// A journal write may wait for the disk, and meanwhile the published ports would lead to a dead container.
-  @Test func portsAreWithdrawnBeforeTheJournalIsWritten() {
+  @Test func aFailingTasksPortsAreUnpublishedBeforeItsStatusIsWrittenToDisk() {
     var machine = running { $0.ports = [PublishedPort(hostPort: 80, containerPort: 80)] }
     let exited = machine.handle(.exited(ExitStatus(code: 3, reason: "", at: start)), now: start)
     #expect(exited.first == .publish(false) && exited.suffix(2) == [.save, .remove])
@@ -238,7 +238,7 @@ import Testing
     #expect(machine.handle(.forgotten, now: start) == [.forget])
   }
 
-  @Test func aTaskShutdownPassesTheLingerFlagToTheRuntime() {
+  @Test func aShutdownTellsTheRuntimeWhetherTheTaskShouldKeepServingBrieflyBeforeItStops() {
     var machine = running()
     var task = unwanted()
     task.lingers = true
@@ -254,7 +254,7 @@ import Testing
     #expect(states(machine.handle(.removed(), now: start)) == [.shutdown])
   }
 
-  @Test func aShutdownDuringARemovalOrARestartDelayEndsTheTask() {
+  @Test func aTaskCanBeShutDownWhileItsContainerIsBeingRemovedOrWhileItWaitsToRestart() {
     var machine = running()
     _ = machine.handle(.exited(ExitStatus(code: 1, reason: "", at: start)), now: start)
     _ = machine.handle(.assigned(unwanted()), now: start)
@@ -323,7 +323,7 @@ import Testing
   }
 
   /// For any order of events, no container is created while another may exist, and none is left in the end.
-  @Test(arguments: 0..<200) func randomEventsNeverOverlapOrLeakContainers(_ seed: UInt64) {
+  @Test(arguments: 0..<200) func underRandomEventsATaskNeverHasTwoContainersOrLeaksAContainer(_ seed: UInt64) {
     var random = SeededGenerator(seed: seed)
     var machine = machine { spec in
       spec.restart.maxAttempts = 3

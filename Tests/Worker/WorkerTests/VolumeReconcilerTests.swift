@@ -42,7 +42,7 @@ import Testing
     ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).sorted()
   }
 
-  @Test func namedAndImageVolumesBecomeBindMountsAndOutliveTheContainer() async throws {
+  @Test func namedVolumesAndVolumesDeclaredByTheImageAreBindMountedAndOutliveTheContainer() async throws {
     let volumes = reconciler()
     let image = ContainerImage.fake(volumes: ["/cache"], directory: "\(base)/image")
     let inputs = try await volumes.inputs(for: task { $0.readOnly = true }, image: image)
@@ -77,7 +77,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func aVolumesMountPointExistsOnlyWhileItsContainerIsBeingCreated(fails: Bool) async throws {
+  func aVolumeIsMountedOnTheHostOnlyWhileItsContainerIsBeingCreated(fails: Bool) async throws {
     var seen: [String] = []
     let check: (ContainerInputs) throws -> Void = {
       seen = self.names(in: $0.mounts[0].source)

@@ -69,7 +69,7 @@ import WarrenProto
     #expect(error?.code == .permissionDenied && error?.message.contains("'options'") == true)
   }
 
-  @Test func aDeployerMayNotSetAFieldOfALaterRelease() throws {
+  @Test func aDeployersRequestIsRefusedIfItContainsAnUnknownProtobufField() throws {
     // Field 1000, with the value 1.
     let request = try Warren_V1_ApplyServicesRequest(serializedBytes: [0xc0, 0x3e, 1] as [UInt8])
     #expect(throws: WarrenError.self) { try FieldFilter.check(request: request, for: .deployer) }

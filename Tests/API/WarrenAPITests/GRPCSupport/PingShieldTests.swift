@@ -26,7 +26,7 @@ struct PingShieldTests {
   }
 
   @Test(arguments: [1, 2, 9, 16, 17, 18, 1000])
-  func pingsAreAnsweredAndFilteredOutAtAnyChunkSize(pieces: Int) throws {
+  func http2PingsAreAnsweredAndFilteredOutEvenIfSplitAcrossReads(pieces: Int) throws {
     let acknowledged = Self.ping(1, flags: 1)
     let frames = Self.ping(1) + Self.data + acknowledged + Self.ping(2) + Self.data
     let expected = Self.data + acknowledged + Self.data

@@ -5,7 +5,7 @@ import Testing
 
 struct UnlimitedStreamsTests {
   @Test(arguments: [1, 8, 9, 10, 1000])
-  func theMaximumStreamLimitIsInsertedAtTheStartOfTheFirstSettingsFrame(pieceSize: Int) throws {
+  func anUnlimitedStreamCountIsPrependedToTheFirstHTTP2SettingsFrame(pieceSize: Int) throws {
     let ownLimit: [UInt8] = [0, 3, 0, 0, 0, 50]
     let settings: [UInt8] = [0, 0, 6, 4, 0, 0, 0, 0, 0] + ownLimit
     let bytes = settings + settings

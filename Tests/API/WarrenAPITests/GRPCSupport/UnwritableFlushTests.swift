@@ -4,7 +4,7 @@ import NIOEmbedded
 import Testing
 
 struct UnwritableFlushTests {
-  @Test(arguments: [true, false]) func aWriteIsFlushedOnlyIfItsStreamIsUnwritable(isWritable: Bool) throws {
+  @Test(arguments: [true, false]) func writingToAnUnwritableStreamTriggersAFlush(isWritable: Bool) throws {
     let stream = EmbeddedChannel()
     try UnwritableFlush.install(on: stream).wait()
     stream.isWritable = isWritable

@@ -83,7 +83,7 @@ struct WireRoundTripTests {
     #expect(Set(members).subtracting(Self.kinds.map(\.message)).isEmpty, "add a row to `kinds`")
   }
 
-  @Test func fieldCoverageReportsUnsetAndConstantFields() throws {
+  @Test func theFieldCoverageCheckReportsFieldsThatTestDataNeverSetsOrNeverVaries() throws {
     var coverage = FieldCoverage(try ProtoSchema())
     for id in ["a", "b"] {
       var network = Warren_V1_Network()
@@ -126,7 +126,7 @@ struct WireRoundTripTests {
     }
   }
 
-  @Test func aFullAssignmentCannotBeContinuedByAnIncrementalPart() throws {
+  @Test func aMultipartAssignmentIsRefusedIfAnIncrementalPartFollowsAFullPart() throws {
     var assembly = AssignmentAssembly()
     let first = try assembly.add(
       .with {

@@ -59,7 +59,7 @@ struct WireVersionTests {
 
   /// Protobuf readers limit nesting, and storing a field adds levels. A manager that kept a node's deeply nested groups
   /// could not read its own log.
-  @Test func unknownFieldsWithAProtobufGroupAreDropped() throws {
+  @Test func unknownProtobufFieldsAreDroppedIfTheyUseTheGroupWireType() throws {
     let group: [UInt8] = [0xC3, 0x3E, 0xC4, 0x3E]
     var wire = Warren_V1_Node()
     try wire.merge(serializedBytes: [0xC0, 0x3E, 0x07] + group)

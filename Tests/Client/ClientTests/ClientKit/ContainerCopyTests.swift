@@ -6,7 +6,7 @@ import WarrenProto
 
 struct ContainerCopyTests {
   @Test(arguments: ["./a:b", "/a:b", "dir/a:b", "-", "a"])
-  func aLocalPathWithAColonIsNotTakenForAService(path: String) throws {
+  func cpDoesNotMistakeALocalPathWithAColonForAServicePath(path: String) throws {
     let copy = try ContainerCopy(source: path, destination: "web:/x:y")
     #expect(copy.isUpload && copy.localPath == path)
     #expect(copy.service == "web" && copy.remotePath == "/x:y")
@@ -17,7 +17,7 @@ struct ContainerCopyTests {
     #expect(throws: WarrenError.self) { try ContainerCopy(source: paths[0], destination: paths[1]) }
   }
 
-  @Test func aCopyReadsFromOneTaskAndWritesToAllRunningTasks() throws {
+  @Test func cpDownloadsFromOneTaskButUploadsToAllRunningTasks() throws {
     func count(_ source: String, _ destination: String, _ states: Warren_V1_TaskState...) throws -> Int {
       let tasks = states.map { state in Warren_V1_Task.with { $0.status.state = state } }
       return try ContainerCopy(source: source, destination: destination).targets(among: tasks).count

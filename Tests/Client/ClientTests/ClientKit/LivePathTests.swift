@@ -36,7 +36,7 @@ struct LivePathTests {
     }
   }
 
-  @Test func aRelativePathIsCopiedInsteadOfMountedIfANestedMountPointIsMissing() async throws {
+  @Test func aRelativePathIsCopiedIfItLacksTheDirectoryForANestedMount() async throws {
     let set = try await resolve(besides: "/c/modules")
     #expect(set.services[0].spec.task.container.options.livePaths.isEmpty)
     #expect(set.notes.map { $0.message.hasSuffix("/conf/modules") } == [true])

@@ -22,14 +22,14 @@ import Testing
 
   private func tasks(_ paths: LocalPaths) -> [TaskSpec] { paths.set.services.map(\.spec.task) }
 
-  @Test func `A read-only relative path becomes the same configs from every checkout`() async throws {
+  @Test func `A read-only relative path yields identical configs wherever the project is checked out`() async throws {
     let paths = try await resolve("./conf:/etc/x:ro", "./conf/site:/site:ro")
     #expect(paths.set.secrets.map(\.data) == [Array("text".utf8)] && paths.mounted.isEmpty)
     #expect(tasks(paths).map { $0.container.configs.map(\.target) } == [["/etc/x/site"], ["/site"]])
     #expect(tasks(try await resolve("./conf:/etc/x:ro", "./conf/site:/site:ro")) == tasks(paths))
   }
 
-  @Test func `A written or large relative path is not turned into configs`() async throws {
+  @Test func `A relative path is not converted to configs if it is writable or large`() async throws {
     #expect(try await resolve("./conf:/a", "./conf/site:/b:ro").mounted.count == 2)
     #expect(try await resolve("./large:/a:ro").mounted.count == 1)
   }

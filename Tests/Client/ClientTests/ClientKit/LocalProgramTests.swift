@@ -5,7 +5,7 @@ import Testing
 @testable import ClientKit
 
 @Suite struct LocalProgramTests {
-  @Test func aProgramsOutputReachesItsFileThroughAPipe() async throws {
+  @Test func aChildProcessWritesToAPipeWhenItsOutputIsSavedToAFile() async throws {
     try await LocalProgram.withTemporaryDirectory { directory in
       let script = "test -p /dev/stdout && head -c 300000 /dev/zero"
       try await LocalProgram.writeOutput("sh", ["-c", script], toFile: "\(directory)/out", to: "save")

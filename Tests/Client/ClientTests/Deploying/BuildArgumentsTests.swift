@@ -20,7 +20,7 @@ struct BuildArgumentsTests {
     #expect(arguments.environment == [name: "hunter2"])
   }
 
-  @Test func aProxyPasswordInABuildArgumentIsRefusedUnlessAlreadyInTheEnvironment() throws {
+  @Test func aBuildArgumentWithAProxyPasswordIsRefusedUnlessTheEnvironmentHasTheSameValue() throws {
     let proxy = ["HTTPS_PROXY": "http://me:hunter2@proxy.test"]
     let error = #expect(throws: WarrenError.self) { try BuildArguments(proxy, inherited: [:]) }
     #expect(error?.message.contains("hunter2") == false)

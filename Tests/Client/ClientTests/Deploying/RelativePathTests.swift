@@ -30,7 +30,7 @@ import WarrenProto
     return try ApplyPlan(wire, paths: paths.mounted, preview: preview)
   }
 
-  @Test func `Writable paths stay bind mounts and are described to the managers`() async throws {
+  @Test func `A deploy request keeps writable relative paths as bind mounts and lists their origins`() async throws {
     try await withStack(["./conf:/a", "./conf/site:/b:ro", "./empty:/c", "../missing:/d", "/srv:/e"]) {
       set, directory in
       let request = try plan(set, useLocal: ["\(directory)/conf"]).request
@@ -45,7 +45,7 @@ import WarrenProto
   }
 
   @Test(arguments: [("./empty", "./empty"), ("./data/db", "./data"), ("./conf", "./conf"), ("./conf", "./conf/db")])
-  func `A read-only path with data in the cluster stays a mount`(path: String, recorded: String) async throws {
+  func `A read-only path stays a mount if the cluster has data for it`(path: String, recorded: String) async throws {
     try await withStack(["\(path):/a:ro"]) { set, _ in
       var records = LocalPaths.Records()
       #expect(LocalPaths(set, records: records).mounted.isEmpty)
@@ -54,7 +54,7 @@ import WarrenProto
     }
   }
 
-  @Test func `A path deployed as configs is not mounted even if it has a data record`() async throws {
+  @Test func `A path that was deployed as configs is not mounted even if the cluster has data for it`() async throws {
     try await withStack(["./conf:/a:ro"]) { set, _ in
       var records = LocalPaths.Records()
       records.names = [ClusterVolume.Origin(project: "shop", path: "./conf").name]
@@ -64,7 +64,7 @@ import WarrenProto
     }
   }
 
-  @Test func `A relative mount is found by its path in the file or by its absolute path`() async throws {
+  @Test func `A relative mount can be looked up by its Compose file path or its absolute path`() async throws {
     try await withStack(["./conf:/a", "/srv:/b"]) { set, directory in
       for text in ["./conf", "conf", "conf/", "\(directory)/conf"] {
         #expect(set.source(named: text) == "\(directory)/conf")
@@ -73,7 +73,7 @@ import WarrenProto
     }
   }
 
-  @Test func `The first copy to a volume archives each mounted path at its subpath`() async throws {
+  @Test func `The initial upload to a volume puts each local path at its subpath in the tar archive`() async throws {
     try await withStack(["./conf:/a", "./conf/site:/b", "./empty:/c"]) { set, directory in
       var preview = Warren_V1_ApplyServicesResponse()
       preview.resolvedPaths = [("/a", "conf"), ("/b", "conf/site"), ("/c", "empty")].map { target, subpath in
@@ -92,13 +92,13 @@ import WarrenProto
     }
   }
 
-  @Test func `Only a volume with a name key is sent as explicitly named`() throws {
+  @Test func `A deploy request marks a volume name as explicit only if the Compose file sets it`() throws {
     let set = try Documents().stack(
       "{services: {a: {image: x, volumes: ['v:/v', 'w:/w']}}, volumes: {v: {name: shared}, w: {}}}")
     #expect(try plan(set).request.explicitVolumeNames == ["shared"])
   }
 
-  @Test func `A warning that repeats a finding about data is dropped`() throws {
+  @Test func `A deploy plan omits a warning that duplicates a reported data problem`() throws {
     let set = try Documents().stack("services: {a: {image: x}}")
     var preview = Warren_V1_ApplyServicesResponse()
     preview.findings = [Finding(.dataLeftBehind, ObjectName(.volume, "v"), text: "v stays on n1").wire]

@@ -29,7 +29,7 @@ struct DockerNetworkTests {
     #expect(task.ports.map(\.hostIP) == ["127.0.0.1"])
   }
 
-  @Test func networkConnectAddsOnlyTheContainerNameAndTheNewAlias() throws {
+  @Test func networkConnectUsesOnlyTheContainerNameAndTheGivenAliasAsAliases() throws {
     var spec = ServiceSpec(name: "shop_db", task: TaskSpec(container: ContainerSpec(image: "box")))
     spec.labels[ServiceSpec.containerNameLabel] = "shop-data"
     spec.task.networkAliases = ["db", "shop-data"]
@@ -46,7 +46,7 @@ struct DockerNetworkTests {
     #expect(throws: WarrenError.self) { try disconnect.disconnect(&spec, from: "proxy") }
   }
 
-  @Test func dockerPortListsAllPortsOrTheNamedOne() throws {
+  @Test func dockerPortListsAllPortsOrOnlyTheRequestedPort() throws {
     let ports = try DockerRun.parse(["--publish=127.0.0.1:8080:80", "--publish=53:53/udp", "box"]).spec().task.ports
     let all = try DockerPort.parse(["web"]).lines(for: ports)
     #expect(all == ["53/udp -> 0.0.0.0:53", "80/tcp -> 127.0.0.1:8080"])

@@ -21,7 +21,7 @@ struct DockerPruneTests {
     return !Pruning.exited(among: containers, of: [service.wire], try PruneFilter(filter, for: [.containers])).isEmpty
   }
 
-  @Test func pruneRemovesAnExitedContainerOfDockerRun() throws {
+  @Test func pruneRemovesAnExitedContainerThatDockerRunCreated() throws {
     #expect(try prunes())
     #expect(try !prunes { $1.status.state = .running })
     #expect(try !prunes { $1.status.state = .pending })
@@ -37,7 +37,7 @@ struct DockerPruneTests {
     #expect(try !prunes { service, _ in service.spec.task.container.options.keepsFiles = false })
   }
 
-  @Test(arguments: [false, true]) func pruneRemovesAStacksOneOffRunsButNotItsJobRuns(isJob: Bool) throws {
+  @Test(arguments: [false, true]) func pruneRemovesOneOffContainersButKeepsScheduledJobContainers(isJob: Bool) throws {
     let isRemoved = try prunes { service, task in
       service.spec.labels[ServiceSpec.stackLabel] = "shop"
       task.run = TaskRun()

@@ -36,7 +36,7 @@ struct ProjectTests {
     #expect(throws: WarrenError.self) { try project().keys(["wbe"]) }
   }
 
-  @Test func `A partial up sends all services and names the ones to deploy`() throws {
+  @Test func `Compose up for selected services sends every service spec and lists those to deploy`() throws {
     let set = try Documents().stack(text)
     var deploy = DeployRequest(documents: set)
     deploy.intent.scope = try ComposeUp.parse(["--force-recreate", "web"]).scope(in: project())
@@ -47,7 +47,7 @@ struct ProjectTests {
     #expect(request.changes.isEmpty, "an older manager would deploy them without the scope")
   }
 
-  @Test func `The latest build is chosen even if it repeats an earlier image or its node is down`() {
+  @Test func `The latest build is found even if it has an earlier build's image ID or its node is down`() {
     var inventory = ImageInventory()
     for (time, id) in ["a", "b", "b", "a", "a"].enumerated() {
       var image = Warren_V1_Image()

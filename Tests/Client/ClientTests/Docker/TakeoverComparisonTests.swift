@@ -25,7 +25,7 @@ struct TakeoverComparisonTests {
     ("", #""RestartPolicy": {"Name": "always"}"#, "restart: unless-stopped", "restart: 'no'", "restart"),
     ("", #""Tmpfs": {"/scratch": ""}"#, "tmpfs: /scratch", "tmpfs: []", "mount /scratch"),
   ])
-  func `A takeover names a differing key but not its value`(row: (String, String, String, String, String)) throws {
+  func `A takeover names a mismatched key without its value`(row: (String, String, String, String, String)) throws {
     let (config, host, same, other, key) = row
     let docker = try FakeDockerServer().adding("db", config: config, host: host)
     #expect(try docker.project("db: {image: 'box:1', \(same)}").findings.differences == [])
@@ -54,14 +54,14 @@ struct TakeoverComparisonTests {
       ])
   }
 
-  @Test func `A takeover reports a placeholder that Warren would fill in`() throws {
+  @Test func `A takeover reports an environment value that Warren would expand as a template`() throws {
     let docker = try FakeDockerServer().adding("db", config: #""Env": ["A={{.Node.ID}}", "B={{.Name}}"]"#)
     #expect(
       try docker.project("db: {image: 'box:1', environment: ['A={{.Node.ID}}', 'B={{.Name}}']}").findings.differences
         == ["Docker's shop-db-1 differs from the files in: the placeholder in variable A"])
   }
 
-  @Test func `A takeover groups and refuses plain containers tied by a link or a network namespace`() throws {
+  @Test func `Standalone containers joined by --link or network_mode are grouped, and block a takeover`() throws {
     let server = try FakeDockerServer().adding("db", of: nil).adding("app", of: nil, host: #""Links": ["/db:/app/db"]"#)
       .adding("tor", of: nil, networks: [], host: #""NetworkMode": "container:db""#).server
     #expect(server.groups(of: ["db"]).map(\.stacks) == [["db", "app", "tor"]])

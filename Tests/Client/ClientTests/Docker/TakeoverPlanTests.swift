@@ -36,12 +36,12 @@ struct TakeoverPlanTests {
     ("volumes: ['/srv/db:/data']", "\(anonymous):/data/rows", "inside another mount"),
     ("volumes: ['data:/data']", "\(anonymous):/data", "is the volume aaaa"),
   ])
-  func `Data that the files would not mount blocks a takeover`(keys: String, mount: String, words: String) throws {
+  func `A takeover is refused if the Compose file omits a mount`(keys: String, mount: String, words: String) throws {
     let obstacles = try docker.adding("db", mounts: [mount]).plan("db: {image: 'box:1', \(keys)}").findings.obstacles
     #expect(obstacles.count == 1 && obstacles.first?.contains(words) == true)
   }
 
-  @Test func `An unexpected image, container or writer blocks a takeover`() throws {
+  @Test func `A takeover is refused if containers mismatch the Compose file or others use its volumes`() throws {
     let services = "db: {image: 'box:1', volumes: ['data:/data']}, app: {image: 'box:1'}"
     let shared = ["\(Self.anonymous):/cache"]
     let cases = [
@@ -66,7 +66,7 @@ struct TakeoverPlanTests {
     #expect(warnings.count == 1 && warnings[0].hasPrefix("backup reads Docker's volumes"))
   }
 
-  @Test func `A takeover leaves stopped services stopped, and drops dependencies on stopped or failing ones`() throws {
+  @Test func `A takeover keeps stopped services stopped and drops depends_on for stopped or failing services`() throws {
     let docker = try docker.adding("db").adding("app").adding("old", state: #""Running": false"#)
       .adding("sick", state: #""Health": {"Status": "unhealthy"}"#).adding("loop", state: #""Restarting": true"#)
     let others = ["db", "old", "sick", "loop", "new"]
@@ -89,7 +89,7 @@ struct TakeoverPlanTests {
     #expect(try server.stack(named: "Cron.1") == "cron-1" && server.stack(named: "shop-app-1") == "shop")
   }
 
-  @Test func `A Docker container that writes to the same path conflicts under any project name`() throws {
+  @Test func `A deploy conflicts with a Docker container of another project that writes to the same path`() throws {
     let plan = try docker.adding("db", of: "prod", mounts: ["/srv/db:/data"])
       .project("db: {image: 'box:1', volumes: ['/srv/db:/data']}")
     #expect(plan.project.conflicts(with: []) == ["Docker runs prod-db-1"])

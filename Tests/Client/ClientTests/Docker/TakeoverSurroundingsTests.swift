@@ -45,7 +45,7 @@ final class TakeoverSurroundingsTests {
     ("extra_hosts: ['db:172.17.0.9']", "172.17.0.9 in extra_hosts; write the container's name"),
     ("ports: ['172.17.0.1:80:80']", "172.17.0.1 in ports; publish on another address"),
   ])
-  func `A takeover reports each setting that names a Docker address`(keys: String, words: String) throws {
+  func `A takeover reports each setting that contains an IP address from Docker`(keys: String, words: String) throws {
     let findings = try addressFindings(keys)
     #expect(findings.count == 1 && findings.first?.contains(words) == true, "\(findings)")
     #expect(!findings.joined().contains("s3cret"))
@@ -56,7 +56,7 @@ final class TakeoverSurroundingsTests {
     "environment: [A=192.168.1.7, B=172.20.0.1, C=1.172.17.0.1, D=172.17.0.1000, E=172.17]",
     "environment: [A=172.17.0.5], networks: {default: {ipv4_address: 172.17.0.5}}",
   ])
-  func `A takeover does not report an address that keeps working`(keys: String) throws {
+  func `A takeover does not warn about IP addresses that will still work under Warren`(keys: String) throws {
     #expect(try addressFindings(keys) == [])
   }
 
@@ -73,7 +73,7 @@ final class TakeoverSurroundingsTests {
     ("allow 172.16.0.0/12;\n  allow 10.72.0.0/13; # Warren", 0),
     ("[\n\"172.16.0.0/12\",\n\"10.72.0.0/13\"\n]", 0),
   ])
-  func `A Docker range is reported unless Warren's range is also allowed`(text: String, count: Int) throws {
+  func `An allowlist with Docker's subnet is reported unless it has Warren's too`(text: String, count: Int) throws {
     try write(text, to: "a.conf")
     #expect(try addressFindings("init: false", mounts: ["\(directory):/conf"]).count == count)
   }
@@ -99,13 +99,13 @@ final class TakeoverSurroundingsTests {
     ("../shop/a.yml,../b.yml", ["/srv/shop/a.yml", "/srv/b.yml"]),
     ("deploy/a.yml", ["/srv/shop/deploy/a.yml"]), ("/etc/a.yml", ["/etc/a.yml"]),
   ])
-  func `Relative files of Compose 1 are found from the project's directory`(label: String, files: [String]) throws {
+  func `Relative file paths in Compose v1 labels resolve to absolute paths`(label: String, files: [String]) throws {
     let config = labels(["project.working_dir": "/srv/shop", "project.config_files": label])
     #expect(try FakeDockerServer().adding("db", config: config).server.containers[0].composeFiles == files)
   }
 
   @Test(arguments: ["docker-compose.yml", "compose.override.yaml", "docker-compose.prod.yml"])
-  func `A takeover refuses to generate a Compose file beside an unrelated one`(name: String) throws {
+  func `A takeover refuses to generate a Compose file next to an unrelated Compose file`(name: String) throws {
     try write("services: {other: {image: x}}", to: "shop/\(name)")
     let server = try FakeDockerServer().adding("db").server
     let error = #expect(throws: WarrenError.self) { try ProjectSource(finding: "shop", in: server, orIn: directory) }
@@ -130,7 +130,7 @@ final class TakeoverSurroundingsTests {
     #expect(plan.containers.filter { $0.isAwaitedHealthy == true }.map(\.name) == ["shop-db-1"])
   }
 
-  @Test func `A takeover reports a chosen MAC address that only the daemon's files record`() throws {
+  @Test func `A takeover reports a custom MAC address that appears only in dockerd's state files`() throws {
     var server = try FakeDockerServer().adding("pi", of: nil).server
     let json = #"{"NetworkSettings": {"Networks": {"bridge": {"DesiredMacAddress": "02:00:00:00:00:01"}}}}"#
     server.storedConfigs["pi"] = try DockerObject(json: Array(json.utf8))
@@ -139,7 +139,7 @@ final class TakeoverSurroundingsTests {
   }
 
   @Test(arguments: [([], []), (["NVIDIA_VISIBLE_DEVICES=1"], ["nvidia.com/gpu=1"])])
-  func `A takeover gives an NVIDIA container only its visible GPUs`(variables: [String], devices: [String]) throws {
+  func `A takeover grants only the GPUs in NVIDIA_VISIBLE_DEVICES`(variables: [String], devices: [String]) throws {
     let docker = try FakeDockerServer()
       .adding("app", of: nil, config: #""Env": \#(variables)"#, host: #""Runtime": "nvidia""#)
     let source = try ProjectSource(finding: "app", in: docker.server, orIn: "/nowhere")

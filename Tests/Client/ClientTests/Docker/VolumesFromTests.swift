@@ -29,7 +29,7 @@ struct VolumesFromTests {
     #expect(service.spec.startsAfterStart == ["shop_a"])
   }
 
-  @Test func volumesFromPrefersTheServicesOwnMountsAndThenTheLastSource() throws {
+  @Test func withVolumesFromAServicesOwnMountWinsAndOtherwiseTheLastListedServiceWins() throws {
     let service = try lastService(
       "a: {image: x, volumes: ['data:/d', 'data:/e']}, b: {image: x, volumes: ['other:/d']}, "
         + "c: {image: x, volumes: ['/own:/e'], volumes_from: [a, 'b:ro']}")

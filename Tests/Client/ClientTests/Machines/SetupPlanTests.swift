@@ -25,7 +25,7 @@ import Testing
     #expect(counts == [1, 1, 3, 3, 5, 5])
   }
 
-  @Test func aNewNodeUsesItsSSHAddressUnlessANetworkIsGiven() throws {
+  @Test func aNewNodeAdvertisesItsSSHAddressUnlessASubnetIsSpecified() throws {
     #expect(try plan([machine(1)]).map(\.name) == ["host1 (203.0.113.1)"])
     #expect(try plan([machine(1)], network: IPv4Subnet("10.0.0.0/24")).map(\.name) == ["host1 (10.0.0.1)"])
   }

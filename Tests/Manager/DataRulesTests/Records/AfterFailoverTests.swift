@@ -51,7 +51,7 @@ import Testing
   }
 
   @Test(arguments: [DataMount.volume("data"), .path("./data")])
-  func deploysAndRollbacksAfterAFailoverKeepThePromotedData(mount: DataMount) throws {
+  func aServiceKeepsItsFailedOverDataThroughLaterDeploysAndRollbacks(mount: DataMount) throws {
     try cluster.up(DataFile(DataService("db", mount)), from: .on(1))
     let file = DataFile(DataService("db", mount, image: "app:2"))
     try cluster.up(file, from: .on(1))
@@ -81,7 +81,7 @@ import Testing
   }
 
   @Test(arguments: [DataMount.volume("data"), .path("./data")])
-  func restoringPreFailoverStateKeepsThePromotedData(mount: DataMount) throws {
+  func restoringAClusterBackupFromBeforeAFailoverKeepsTheServiceOnTheNewPrimary(mount: DataMount) throws {
     try cluster.up(DataFile(DataService("db", mount)), from: .on(1))
     try failOver()
     try cluster.reconnect(1)

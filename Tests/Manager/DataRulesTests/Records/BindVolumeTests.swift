@@ -29,7 +29,7 @@ import Testing
     #expect(try cluster.refusal { try cluster.up(DataFile(db, machine: 2)) }.contains("exclude node n1"))
   }
 
-  @Test func aServiceWithABindVolumeWaitsForTheDownNodeThatItsConstraintNames() throws {
+  @Test func aServiceWithABindVolumeConstrainedToADownNodeStartsThereWhenTheNodeReturns() throws {
     try cluster.up(DataFile(db, machine: 1))
     try cluster.reconnect(1)
     try cluster.settle()

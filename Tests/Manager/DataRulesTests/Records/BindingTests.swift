@@ -21,21 +21,21 @@ import WarrenProto
     return record
   }
 
-  @Test func legacyClaimsByTwoServicesOnOneDirectoryMergeIntoOneStackWideKey() {
+  @Test func aLegacyRecordOfADirectorySharedByTwoServicesIsAssignedToTheWholeStack() {
     let records = [claimed(on: "n1", by: ("db", 1), ("job", 0)), claimed(on: "n2", by: ("db", 2))]
     let bindings = DataBindings(records, nodes: [])
     #expect(bindings.record("n1")?.allKeys == [.path("/srv", ofStack: "shop")])
     #expect(bindings.record("n2")?.allKeys == [.path("/srv", ofService: "db", slot: 2)])
   }
 
-  @Test func legacyClaimsBecomePerServiceKeysUnlessAServiceClaimsTwoDirectories() {
+  @Test func legacyDirectoryRecordsAreAssignedToEachServiceExceptAServiceListedInTwoRecords() {
     let records = [claimed(on: "n1", by: ("db", 0), ("web", 0)), claimed(on: "n2", by: ("job", 0), ("web", 0))]
     let bindings = DataBindings(records, nodes: [])
     #expect(bindings.record("n1")?.allKeys == [.path("/srv", ofService: "db", slot: 1)])
     #expect(bindings.record("n2")?.allKeys == [.path("/srv", ofService: "job", slot: 1)])
   }
 
-  @Test func aDataKeyCounterIncreasesAfterTheClockIsSetBack() throws {
+  @Test func theVersionCounterOfAVolumeBindingIncreasesEvenIfTheClockGoesBack() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     let bindings = DataBindings(cluster.view)
     let counter = try #require(bindings.counter(of: .volume("shop_data")))
@@ -65,7 +65,7 @@ import WarrenProto
     #expect(cluster.nodes(of: "db") == ["n2", "n1"])
   }
 
-  @Test func afterAScaleDownTheReplicaInSlotTwoRunsUntilARolloutReplacesIt() throws {
+  @Test func aReplicaLeftInSlotTwoAfterAScaleDownKeepsRunningUntilAnUpdateSucceeds() throws {
     try cluster.up(DataFile(DataService("db", replicas: 2), stack: nil))
     let first = try cluster.task(of: "db").id
     for machine in cluster.machines { machine.crash(first) }
@@ -82,7 +82,7 @@ import WarrenProto
   }
 
   @Test(arguments: [DataService("db", .anonymous), DataService("db", .existingPath), DataService("db", image: "db:1")])
-  func scalingUpAndDownKeepsTheDataOfTheFirstReplicaAfterItCrashed(service: DataService) throws {
+  func aCrashedReplicaKeepsItsDataWhenTheServiceIsScaledUpAndDown(service: DataService) throws {
     try cluster.up(DataFile(service, stack: nil))
     let data = cluster.data(of: "db")
     let first = try cluster.task(of: "db").id

@@ -25,7 +25,7 @@ import Testing
     return (bounds.min() ?? 1)...(bounds.max() ?? 1)
   }
 
-  @Test(arguments: profiles) func theRulesHold(_ profile: DataOperator.Profile) throws {
+  @Test(arguments: profiles) func randomCommandsBreakNoDataRule(_ profile: DataOperator.Profile) throws {
     let seeds = Self.seeds(of: profile)
     var faults = 0
     var tolerated = profile == .everyday ? 0 : seeds.count / Self.seedsPerToleratedFault
@@ -91,7 +91,7 @@ import Testing
     }
   }
 
-  @Test func replayingTheTraceOfASeedGivesTheSameContainerStarts() throws {
+  @Test func replayingASimulationTraceStartsTheSameContainersAsTheOriginalRun() throws {
     for seed in 1...3 as ClosedRange<UInt64> {
       let steps = DataOperator.steps(seed: seed, count: DataRun.actionsPerSeed, profile: .everything)
       let run = try DataRun(steps, traces: true)

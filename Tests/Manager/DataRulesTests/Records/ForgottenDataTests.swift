@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aClusterRestoreKeepsTheDataOfReplicasThatMovedApartAfterTheBackup() throws {
+  @Test func replicasSpreadToDifferentNodesAfterABackupKeepTheirDataAfterAClusterRestore() throws {
     var db = DataService("db", .path("/srv/db"), replicas: 2)
     try cluster.deploy(DataFile(db), from: .on(1))
     cluster.backUp()
@@ -32,7 +32,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1", "n1"])
   }
 
-  @Test func aClusterRestoreDoesNotUndoTheRestoreOfAPathOntoAnotherNode() throws {
+  @Test func aPathRestoredOntoAnotherNodeStaysThereAfterAClusterRestore() throws {
     try cluster.up(DataFile(DataService("db", .path("./data"))), from: .on(2))
     cluster.backUp()
     cluster.backUpVolumes()
@@ -45,7 +45,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1"])
   }
 
-  @Test func afterAClusterRestoreTheUseLocalFlagReplacesAnUnrecordedDirectory() throws {
+  @Test func deployingWithUseLocalAfterAClusterRestoreReportsTheOldDirectoryAsLeftBehind() throws {
     let file = DataFile(DataService("db", .path("./data")), DataService("job", .path("./data")))
     cluster.backUp()
     try cluster.up(file, from: .on(1))
@@ -87,7 +87,7 @@ import Testing
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
   }
 
-  @Test func aClusterRestoreKeepsTheDirectoryThatARelativePathGotAfterTheBackup() throws {
+  @Test func aRelativePathRemappedAfterABackupKeepsItsNewDirectoryAfterAClusterRestore() throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.deploy(file, from: .on(1, "/mnt/b"))
     cluster.backUp()

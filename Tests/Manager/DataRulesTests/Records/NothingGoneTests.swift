@@ -52,7 +52,7 @@ import Testing
     #expect(cluster.trash.isEmpty)
   }
 
-  @Test func deletingAStackKeepsTheCopyOfARelativePath() throws {
+  @Test func deletingAStackKeepsTheDataUploadedForARelativeBindMount() throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.up(file, from: .laptop)
     let data = cluster.data(of: "shop_db")

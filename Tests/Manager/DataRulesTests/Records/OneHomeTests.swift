@@ -68,7 +68,7 @@ import Testing
     #expect(try cluster.volume("./backups").nodeID == "n1")
   }
 
-  @Test func mountingAVolumeOfAnotherNodeIsRefusedUntilItHasMoved() throws {
+  @Test func mountingAVolumeOnAnotherNodeIsRefusedUntilTheVolumeMovesToTheServicesNode() throws {
     let data = try deployDatabase()
     try cluster.importVolume("common", on: 2)
     let file = DataFile(DataService("db", .external("common"), image: "db:1"))

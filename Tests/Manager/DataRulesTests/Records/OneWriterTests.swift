@@ -12,7 +12,7 @@ import WarrenProto
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aServiceCanTakeOverAPathOnANodeThatAGlobalServiceIsLeaving() throws {
+  @Test func aServiceCanUseAHostPathOnANodeWhileAGlobalServiceIsBeingRemovedFromThatNode() throws {
     let agent = DataService("agent", .path("/srv/www"), replicas: nil)
     try cluster.up(DataFile(agent, stack: nil))
     try cluster.deploy(DataFile(agent, stack: nil, machine: 2))

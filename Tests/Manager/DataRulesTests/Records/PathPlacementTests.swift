@@ -18,7 +18,7 @@ import Testing
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
   }
 
-  @Test func aNewServiceSharesAPathWithTheReplicatedServiceRatherThanTheGlobalOne() throws {
+  @Test func aNewServiceThatSharesAHostPathWithReplicatedAndGlobalServicesRunsOnTheReplicatedServicesNode() throws {
     let db = DataService("db", .path("/srv/db"))
     let agent = DataService("agent", .path("/srv/db"), replicas: nil)
     try cluster.up(DataFile(db, agent), from: .on(2))
@@ -65,7 +65,7 @@ import Testing
     #expect(cluster.data(of: "shop_store") == data)
   }
 
-  @Test func replicasThatShareANewVolumeRunOnOneNodeEvenIfEveryNodeHasTheirPath() throws {
+  @Test func replicasThatShareANewVolumeRunOnOneNodeEvenIfTheirHostPathExistsOnEveryNode() throws {
     for machine in cluster.machines { cluster.judge.write("/srv/db", on: machine) }
     try cluster.up(DataFile(DataService("db", .path("/srv/db"), .volume("data"), replicas: 2), stack: nil))
     #expect(cluster.nodes(of: "db") == ["n1", "n1"])
@@ -95,7 +95,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == cluster.data(of: "shop_job"))
   }
 
-  @Test func releasingOneOfTwoPathsMovesAServiceOffALostNode() throws {
+  @Test func givingUpOneOfTwoHostPathsOnALostNodeReschedulesTheServiceWithoutEither() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/db"), .path("/srv/www"))), from: .on(1))
     try cluster.cutOff(1)
     let findings = try cluster.release(cluster.volume("/srv/db"))
@@ -123,7 +123,7 @@ import Testing
   }
 
   @Test(arguments: [DataMount.bindVolume("device"), .path(DataMount.device)])
-  func aDeployIsRefusedUntilANodeIsChosenIfSeveralNodesHaveFilesInItsDirectory(_ mount: DataMount) throws {
+  func aDeployRequiresChoosingANodeIfItsBindDirectoryHasFilesOnSeveralNodes(_ mount: DataMount) throws {
     let file = DataFile(DataService("db", mount))
     let refusal = try cluster.refusal { try cluster.up(file, from: .on(1)) }
     #expect(refusal.contains("node n1 (") && refusal.contains("node n2 ("))
@@ -133,7 +133,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
 
-  @Test func theUseLocalFlagReportsTheDirectoryThatADeletedStackLeavesBehind() throws {
+  @Test func redeployingADeletedStackElsewhereWithUseLocalReportsTheOldDirectoryAsLeftBehind() throws {
     let db = DataService("db", .path("./data"))
     try cluster.up(DataFile(db), from: .on(1))
     try cluster.down()
@@ -158,7 +158,7 @@ import Testing
     #expect(findings.text(.dataLeftBehind).hasPrefix("/srv/db on node n2 is left behind"))
   }
 
-  @Test func aRelativePathOnADownNodeIsUsedWhenTheNodeReturns() throws {
+  @Test func aServiceWhoseRelativePathIsOnADownNodeStartsThereWhenTheNodeReturns() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     try cluster.cutOff(2)
     try cluster.up(DataFile(DataService("db", .path("./data"))), from: .on(2))

@@ -22,7 +22,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func aBindVolumeAndAPlainVolumeBothFollowTheirRenamedMachine() throws {
+  @Test func bindAndPlainVolumesAreFoundAfterTheirMachineRejoinsUnderANewName() throws {
     try cluster.choose(.init(path: DataMount.device, user: "shop_db"), on: 1)
     let file = DataFile(DataService("db", .bindVolume("device"), .volume("files")))
     try cluster.up(file)

@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func releasingAPathDoesNotMoveTheOtherDataOfAServiceThatOnlyReadsIt() throws {
+  @Test func givingUpAPathsDataDoesNotMoveTheOtherDataOfAServiceThatMountsThePathReadOnly() throws {
     let db = DataService("db", .path("/srv/db"), .reads("/srv/www"))
     try cluster.up(DataFile(db, DataService("web", .path("/srv/www"))), from: .on(1))
     try cluster.release(cluster.volume("/srv/www"))
@@ -19,14 +19,14 @@ import Testing
     #expect(try cluster.volume("/srv/db").hasUser("shop_db"))
   }
 
-  @Test func releasingOnePathKeepsAnotherPathThatTheServiceNoLongerMounts() throws {
+  @Test func givingUpOnePathsDataKeepsTheServicesRecordOfAPathThatItMountedEarlier() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
     try cluster.up(DataFile(DataService("db", .path("/srv/db"))))
     try cluster.release(cluster.volume("/srv/db"))
     #expect(try cluster.volume("/srv/www").hasUser("shop_db"))
   }
 
-  @Test func releasingOnePathOfAReplicaAfterAScaleDownKeepsItsOtherPaths() throws {
+  @Test func givingUpOnePathOfAScaledDownReplicaKeepsTheRecordsOfItsOtherPaths() throws {
     let file = DataFile(DataService("db", .path("/srv/db"), .path("/srv/www"), replicas: 2), stack: nil)
     try cluster.up(file, from: .on(1))
     try cluster.scale("db", to: 1)
@@ -35,13 +35,13 @@ import Testing
     #expect(try cluster.volume("n2:/srv/www").hasUser("db", slot: 2))
   }
 
-  @Test func releasingAPathIsRefusedIfItWouldSeparateUnstartedServicesThatShareData() throws {
+  @Test func givingUpAPathsDataIsRefusedIfUnstartedServicesThatShareDataWouldBeSeparated() throws {
     let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
     try cluster.deploy(DataFile(db, DataService("job", .path("/srv/db"))), from: .on(1))
     #expect(try cluster.refusal { try cluster.release(cluster.volume("/srv/www")) }.contains("cannot be released"))
   }
 
-  @Test func releasingANestedPathMovesAllServicesThatWriteToItToTheSameNode() throws {
+  @Test func givingUpANestedPathsDataReschedulesAllOfItsWritersOntoOneOtherNode() throws {
     let db = DataService("db", .path("/srv/db"), .path("/srv/db/wal"))
     try cluster.up(DataFile(db, DataService("job", .path("/srv/db/wal"))), from: .on(1))
     let inner = try cluster.volume("/srv/db/wal")
@@ -53,14 +53,14 @@ import Testing
     #expect(cluster.nodes(of: "shop_db").count == 1 && cluster.nodes(of: "shop_db") != ["n1"])
   }
 
-  @Test func releasingAnUnusedPathSaysThatItsFilesStay() throws {
+  @Test func givingUpAnUnusedPathReportsThatItsFilesRemainOnTheNode() throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
     try cluster.up(DataFile(DataService("db", .path("/srv/db"))))
     let findings = try cluster.release(cluster.volume("/srv/www"))
     #expect(findings.map(\.text) == ["no service uses /srv/www on node n1; its files stay there"])
   }
 
-  @Test func releasingABindVolumeMovesItsServiceToTheRenamedMachine() throws {
+  @Test func givingUpABindVolumeLetsItsServiceRunOnTheMachineThatRejoinedUnderANewName() throws {
     try cluster.choose(PathChoice(path: DataMount.device, user: "shop_db"), on: 1)
     try cluster.up(DataFile(DataService("db", .bindVolume("device"), .volume("data"))))
     try cluster.rejoin(1)
@@ -69,7 +69,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1r1"])
   }
 
-  @Test func releasingAPathOnARemovedNodeWarnsIfAnotherServiceWritesToItOnTheNewNode() throws {
+  @Test func givingUpAPathOnARemovedNodeWarnsIfAnotherServiceWritesToThatPathOnTheNewNode() throws {
     try cluster.deploy(DataFile(DataService("one", .path("/srv/db")), stack: nil), from: .on(2))
     try cluster.deploy(DataFile(DataService("db", .path("/srv/db")), machine: 1))
     try cluster.rejoin(2)
@@ -84,7 +84,7 @@ import Testing
     #expect(refusal.contains("is in use by service shop_db"))
   }
 
-  @Test func aRecreatedServiceFollowsItsStackToTheNewNodeAfterAPathIsReleased() throws {
+  @Test func aRecreatedServiceRunsOnTheNodeToWhichItsSharedPathWasReassigned() throws {
     let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
     let file = DataFile(db, DataService("job", .path("/srv/db")))
     try cluster.up(file, from: .on(1))

@@ -13,7 +13,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aVolumeDeletedAfterTheBackupBlocksNoLaterFailover() throws {
+  @Test func aVolumeDeletedBeforeAClusterRestoreDoesNotBlockReschedulingItsService() throws {
     try cluster.up(DataFile(DataService("db", .anonymous)))
     try cluster.cutOff(1)
     try cluster.settle()
@@ -60,7 +60,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func afterARestoreADeployWarnsOfASilentNodeThatMayHaveNewerData() throws {
+  @Test func afterAClusterRestoreADeployWarnsThatAnUnreachableNodeMayHaveNewerData() throws {
     let file = DataFile(DataService("db", .volume("data")))
     cluster.backUp()
     try cluster.up(file)
@@ -69,7 +69,7 @@ import Testing
     #expect(try cluster.up(file).text(.dataMissing).contains("node n1 could not be asked"))
   }
 
-  @Test func afterARestoreAPathIsOnTheNodeThatMountedItLast() throws {
+  @Test func afterAClusterRestoreAServiceUsesTheHostDirectoryThatItMountedMostRecently() throws {
     let db = DataService("db", .path("/srv/db"))
     try cluster.deploy(DataFile(db), from: .on(2))
     cluster.backUp()
@@ -118,7 +118,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func anImportDoesNotReplaceDataThatIsNewerThanTheBackup() throws {
+  @Test func afterAClusterRestoreAnImportCannotOverwriteAVolumeCreatedSinceTheBackup() throws {
     cluster.backUp()
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     try cluster.restore()

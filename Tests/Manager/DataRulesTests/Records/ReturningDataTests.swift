@@ -11,7 +11,7 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
-  @Test func aPathThatWasNeverMountedLosesItsLostMarkWhenItsNodeReturns() throws {
+  @Test func aNeverMountedPathIsNoLongerMarkedAsLostOnceItsNodeReconnects() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     cluster.backUpVolumes()
     try cluster.cutOff(1)
@@ -29,7 +29,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func anAnonymousVolumeOnAnotherNodeMustBeMovedOrReleasedBeforeARedeploy(moved: Bool) throws {
+  func aRedeployIsRefusedUntilAnOldAnonymousVolumeOnAnotherNodeIsMovedOrGivenUp(moved: Bool) throws {
     let first = try leaveAnAnonymousVolume()
     let second = cluster.data(of: "shop_db")
     let deploy = "deploy shop from=2:/home/a | db db:1 1 anonymous; wait"
@@ -65,7 +65,7 @@ import Testing
     for step in try DataStep.parse(trace: trace) { try step.perform(on: cluster) }
   }
 
-  @Test func anAdoptedVolumeIsPreferredToANewerOneAfterANodeRename() throws {
+  @Test func aServiceUsesItsReattachedOldVolumeRatherThanANewerVolumeAfterANodeRename() throws {
     let file = DataFile(DataService("db", .volume("data")), machine: 1)
     try cluster.up(file)
     let data = cluster.data(of: "shop_db")
@@ -78,7 +78,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test func restoringAnAnonymousVolumeIsRefusedIfTheGlobalServiceHasAnotherOnTheNode() throws {
+  @Test func restoringAGlobalServicesAnonymousVolumeIsRefusedIfTheNodeHasAReplacementVolume() throws {
     try cluster.up(DataFile(DataService("agent", .anonymous, replicas: nil)))
     cluster.backUpVolumes()
     try cluster.rejoin(1)
@@ -88,7 +88,7 @@ import Testing
     #expect(try cluster.refusal { try cluster.restore(volume: volume) }.contains("has its own volume on node"))
   }
 
-  @Test func mountingAnEarlierPathAgainIsRefusedIfTheAnonymousVolumeMovedToAnotherNode() throws {
+  @Test func remountingAHostPathIsRefusedIfTheServicesAnonymousVolumeHasLeftThatNode() throws {
     try cluster.up(DataFile(DataService("db", .existingPath, image: "db:1")), from: .on(1))
     try cluster.up(DataFile(DataService("db", image: "db:1")))
     try cluster.move(try #require(cluster.records.first { !$0.isPath }), to: 2)
@@ -111,7 +111,7 @@ import Testing
     #expect(cluster.nodes(of: "shop_job") == ["n2"] && cluster.data(of: "shop_db") == data)
   }
 
-  @Test func theUseLocalFlagReportsTheOldDirectoryEvenIfNoServiceMountsIt() throws {
+  @Test func deployingWithUseLocalReportsTheOldDirectoryAsLeftBehindEvenIfItIsUnmounted() throws {
     let file = DataFile(DataService("db", .path("./data")))
     try cluster.up(file, from: .on(1))
     try cluster.deploy(file, from: .on(1, "/mnt/b"), usesLocal: true)

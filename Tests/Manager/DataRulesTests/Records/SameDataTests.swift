@@ -125,7 +125,7 @@ import WarrenProto
     #expect(findings.text(.dataKept).contains("/var/lib/db/data of db is volume data"))
   }
 
-  @Test func adoptingAVolumeStartsTheTaskThatWasWaitingForIt() throws {
+  @Test func reattachingAVolumeFromARejoinedMachineStartsTheTaskThatNeedsTheVolume() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     let data = cluster.data(of: "shop_db")
     try cluster.rejoin(1)

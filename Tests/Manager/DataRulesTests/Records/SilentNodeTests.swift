@@ -43,7 +43,7 @@ import Testing
     #expect(cluster.starts.count { $0.hasPrefix("blog_db") } == 1)
   }
 
-  @Test func aReturningNodeDoesNotReplaceDataThatTheUserKeptAndStartedUsing() throws {
+  @Test func olderDataThatTheUserChoseAndUsedIsKeptWhenANodeWithNewerDataReconnects() throws {
     try cluster.followChoices()
     try cluster.settle()
     try cluster.reconnect(2)
@@ -64,7 +64,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == older)
   }
 
-  @Test func aReturningNodeWithNewerDataReplacesDataThatTheUserKeptButNeverUsed() throws {
+  @Test func olderDataThatTheUserChoseButNeverUsedIsReplacedWhenANodeWithNewerDataReconnects() throws {
     let record = try cluster.volume("./data")
     try cluster.update { try Rebinding.keep(record, in: &$0) }
     try cluster.reconnect(2)
@@ -72,7 +72,7 @@ import Testing
     #expect(cluster.data(of: "shop_db") == newer)
   }
 
-  @Test func afterAClusterRestoreOnlyDataInUseIsBackedUpWhileANodeIsSilent() {
+  @Test func backupsCoverOnlyDataInUseWhileANodeIsUnreachableAfterAClusterRestore() {
     let saved = BackupCoverage(cluster.view).entries.filter { $0.exclusion == nil }
     #expect(saved.map(\.item.volume.name) == ["blog_data"])
   }
@@ -108,7 +108,7 @@ import Testing
     #expect(try !cluster.refusal { try step.perform(on: cluster) }.contains("the cluster was restored"))
   }
 
-  @Test func afterAClusterRestoreASilentNodeDoesNotBlockADeployThatKeepsItsMounts() throws {
+  @Test func aDeployWithUnchangedMountsIsAllowedWhileANodeIsUnreachableAfterAClusterRestore() throws {
     try cluster.deploy(DataFile(DataService("db", .volume("data"), image: "app:2"), stack: "blog", machine: 1))
     #expect(try cluster.find("blog_db").spec.task.container.image == "app:2")
   }

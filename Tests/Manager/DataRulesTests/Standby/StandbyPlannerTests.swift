@@ -33,7 +33,7 @@ import WarrenProto
     #expect(keys.map { $0.map(\.count) } == [[32], [32], []])
   }
 
-  @Test func aStackThatIsDownKeepsItsStandbyGroup() throws {
+  @Test func aStandbyGroupRemainsAfterItsServiceIsRemoved() throws {
     let before = site.group
     site.view.remove(try #require(site.view.service("db")))
     try site.align()
@@ -92,7 +92,7 @@ import WarrenProto
     #expect(site.group?.standbyNode == "n3")
   }
 
-  @Test func anImportStartsANewGenerationExceptDuringAPromotion() throws {
+  @Test func replacingAVolumesDataIncrementsTheStandbyGenerationUnlessAFailoverIsInProgress() throws {
     try site.volumes { $0.dataID += "2" }
     var group = try #require(site.group)
     #expect(group.generation == 2)
@@ -108,7 +108,7 @@ import WarrenProto
     #expect(site.view.standbyGroups.isEmpty)
   }
 
-  @Test func failoverBecomesManualWhileTheQuorumDependsOnThePrimary() throws {
+  @Test func automaticFailoverBecomesManualIfLosingThePrimaryWouldLoseTheRaftQuorum() throws {
     try site.node("n3") { $0.roles = [.worker] }
     #expect(site.group?.policy.failover == .manual)
     #expect(site.conditions().map(\.kind) == ["standby-unusable"])

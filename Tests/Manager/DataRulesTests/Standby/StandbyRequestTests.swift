@@ -20,7 +20,7 @@ import WarrenProto
     site.refuses("maximum loss") { try site.enable { $0.maxLoss = Duration.seconds(60).wire } }
   }
 
-  @Test func aStandbyOnAnUnfitNodeIsRefused() throws {
+  @Test func aStandbyIsRefusedOnThePrimaryOrOnAnExcludedOrOutdatedNode() throws {
     site.refuses("has the data itself") { try site.enable { $0.nodeID = "n1" } }
     try site.deploy { $0.task.placement.constraints = ["node.id!=n2"] }
     try site.node("n3") {
@@ -31,7 +31,7 @@ import WarrenProto
   }
 
   @Test(arguments: ["host's network", "NET_ADMIN", "/srv/logs", "global service"])
-  func automaticFailoverAndAnIncompatibleServiceCannotBeCombinedInEitherOrder(reason: String) throws {
+  func automaticFailoverAndAnIncompatibleServiceConflictWhicheverIsAddedFirst(reason: String) throws {
     func spoil(_ spec: inout ServiceSpec) {
       switch reason {
       case "host's network": spec.task.network = .host
@@ -47,13 +47,13 @@ import WarrenProto
     site.refuses(reason) { try site.enable { $0.failover = .auto } }
   }
 
-  @Test func automaticFailoverIsRefusedIfAServiceUsesTheHostNetworkThroughAnother() throws {
+  @Test func automaticFailoverIsRefusedIfAServiceSharesTheNamespaceOfAHostNetworkService() throws {
     try site.deploy("vpn", []) { $0.task.network = .host }
     try site.deploy { $0.task.networkOf = "vpn" }
     site.refuses("host's network") { try site.enable { $0.failover = .auto } }
   }
 
-  @Test func theOnlyManagerIsAvoidedAsAStandbyNode() throws {
+  @Test func aStandbyIsPlacedOnAWorkerRatherThanOnTheClustersOnlyManager() throws {
     for id: NodeID in ["n1", "n3"] { try site.node(id) { $0.roles = [.worker] } }
     #expect(try site.enable { $0.failover = .auto } == "")
     #expect(site.group?.standbyNode == "n3")
@@ -75,7 +75,7 @@ import WarrenProto
     #expect(site.group == nil)
   }
 
-  @Test func aStandbyOutlivesItsServiceEvenIfAnotherServiceMountsTheVolume() throws {
+  @Test func aVolumeKeepsItsStandbyAfterItsServiceIsReplacedByAServiceWithNoStandbyPolicy() throws {
     try site.deploy { $0.standbys["/rows"] = StandbyPolicy() }
     site.view.remove(try #require(site.view.service("db")))
     try site.deploy("repair", ["rows"])

@@ -9,7 +9,7 @@ import WarrenProto
 @testable import ManagerTestKit
 
 @Suite(.timeLimit(.minutes(10))) struct DirectMoveTests {
-  @Test func aDirectMoveStopsServicesOnlyForTheFinalSync() async throws {
+  @Test func aNodeToNodeVolumeMoveStopsServicesOnlyForTheFinalSync() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.connectNodes()
       try await fixture.addUser()
@@ -26,7 +26,7 @@ import WarrenProto
     }
   }
 
-  @Test func aDirectMoveWaitsForARunThatStartsDuringTheCopy() async throws {
+  @Test func aNodeToNodeVolumeMoveWaitsForAOneOffTaskThatStartsDuringTheCopy() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.connectNodes()
       try await fixture.addUser()
@@ -46,7 +46,7 @@ import WarrenProto
   }
 
   @Test(arguments: ["sync", "final sync", "promote"])
-  func theNextLeaderFinishesADirectMove(at call: String) async throws {
+  func aNodeToNodeVolumeMoveCompletesAfterALeaderChange(at call: String) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.connectNodes()
       let id = try await fixture.client.startMove(ofVolume: "data", to: "n2", .defaults).id

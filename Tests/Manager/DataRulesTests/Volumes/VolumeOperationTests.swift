@@ -82,7 +82,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aMoveFailsIfTheCopyDiffers() async throws {
+  @Test func aVolumeMoveFailsIfTheCopyIsCorrupt() async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.corruptsImports = true }
       let id = try await fixture.startMove()
@@ -91,7 +91,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test(arguments: ["", "n2"]) func aMoveThatLosesItsTargetChoosesAnotherOrIsUndone(requested: String) async throws {
+  @Test(arguments: ["", "n2"]) func aVolumeMoveIsReroutedOrUndoneIfItsTargetGoesDown(requested: String) async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.held = "checksum" }
       let id = try await fixture.startMove(to: requested)
@@ -228,7 +228,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theNextLeaderFailsAnExportAndUnlocksItsVolume() async throws {
+  @Test func aLeaderChangeAbortsAVolumeExportAndUnlocksTheVolume() async throws {
     try await VolumeFixture.run { fixture in
       fixture.disks.change { $0.held = "export" }
       async let error = failure { _ = try await fixture.export(stop: true) }

@@ -128,7 +128,7 @@ import Testing
     #expect(view.volume(first.id)?.owner?.isSuperseded == true)
   }
 
-  @Test mutating func anAnonymousVolumeKeepsItsSlotOnADrainingNode() throws {
+  @Test mutating func aReplicaWithAnAnonymousVolumeStaysOnADrainingNode() throws {
     try add("db")
     try settle(imageVolumes: ["/data"])
     let first = wanted("db").map(\.id)
@@ -149,7 +149,7 @@ import Testing
     #expect(wanted("web").flatMap(\.volumes).filter(\.isAnonymous).map(\.volumeID) == [first.id])
   }
 
-  @Test mutating func aGlobalTaskOnARenamedMachineSuggestsAdoptingItsEarlierVolume() throws {
+  @Test mutating func aGlobalTaskOnARenamedMachineShowsTheCommandThatReattachesItsOldVolume() throws {
     try add("agent", "state") { $0.mode = .global }
     try settle()
     let old = try #require(view.volumes.first { $0.nodeID == "n3" })

@@ -71,7 +71,7 @@ import Testing
     }
   }
 
-  @Test func anUnstorableReportDoesNotFailOtherReports() async throws {
+  @Test func aStatusReportThatCannotBeStoredDoesNotFailTheRestOfItsBatch() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       for node in ["n1", "n2", "n3"] { try await fixture.addTask(TaskID(node), on: NodeID(node)) }
       fixture.log.refuse(longerThan: 3000)

@@ -5,7 +5,7 @@ import Testing
 @testable import Dispatching
 
 struct LeftNetworkTests {
-  @Test func aWorkerIsToldToRemoveAnEndpointEvenIfTheStoreViewIsAheadOfTheEvent() async throws {
+  @Test func aWorkerIsToldToRemoveAnEndpointEvenIfTheStoreDeletedItsTaskBeforeAnEarlierUpdateWasSent() async throws {
     let spec = TaskSpec(container: ContainerSpec(image: "web"))
     var task = ClusterTask(id: "t1", serviceID: "s1", serviceName: "web", slot: 1, revision: 1, spec: spec)
     task.nodeID = "n1"

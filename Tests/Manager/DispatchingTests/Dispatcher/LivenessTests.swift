@@ -36,7 +36,7 @@ import Testing
     }
   }
 
-  @Test func registrationKeepsTheAvailabilityAndMergesLabels() {
+  @Test func aReregisteringNodeKeepsItsDrainSettingAndMergesItsLabels() {
     var stored = PlanFixture.node("n1")
     stored.availability = .drain
     stored.labels = ["zone": "a", "disk": "hdd"]
@@ -213,7 +213,7 @@ import Testing
 
   /// Both grace periods end together. The first worker reconnects after both nodes are stored as down, but before that
   /// write has returned to the dispatcher.
-  @Test func allNodesGetANewGracePeriodIfOneReconnectsWhileAllAreBeingMarkedDown() async throws {
+  @Test func aWorkerReconnectingWhileAllNodesAreBeingMarkedDownRestartsEveryGracePeriod() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       for id in ["n1", "n2"] {
         _ = try await FakeWorker(NodeID(id), fixture.dispatcher)
@@ -237,7 +237,7 @@ import Testing
     }
   }
 
-  @Test func allNodesGetANewGracePeriodIfOneReconnectsWhileAllAreDisconnected() async throws {
+  @Test func theFirstWorkerToReconnectAfterAllDisconnectedRestartsEveryGracePeriod() async throws {
     try await LoopsFixture.run(withLoops: false) { fixture in
       let sessions = ["n1", "n2"].map { id in
         Task {

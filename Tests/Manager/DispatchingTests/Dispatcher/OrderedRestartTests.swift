@@ -53,7 +53,7 @@ import Testing
     }
   }
 
-  @Test func repeatingARestartOrderDoesNotExtendItsTimeLimit() async throws {
+  @Test func requestingANodeRestartAgainDoesNotExtendTheRestartDeadline() async throws {
     try await withNewLeader { fixture in
       fixture.clock.advance(by: OrderedRestart.limit / 2)
       try await order(OrderedRestart(.upgrade, orderedAt: fixture.clock.timestamp), fixture)
@@ -62,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func clearingARestartOrderRestoresTheUsualGracePeriod() async throws {
+  @Test func cancellingANodeRestartRequestRestoresTheUsualGracePeriod() async throws {
     try await withNewLeader { fixture in
       try await order(nil, fixture)
       try await expectDownAfterUsualGrace(fixture)
@@ -99,7 +99,7 @@ import Testing
     }
   }
 
-  @Test func aRebootEndsOnlyWhenANewDaemonRegisters() {
+  @Test func aNodeCountsAsRebootingUntilItsRestartedDaemonRegisters() {
     var rebooting = PlanFixture.node("n1")
     rebooting.orderedRestart = OrderedRestart(.reboot, orderedAt: .epoch)
     #expect(NodeRegistration.arrived(rebooting, stored: rebooting).isRebooting)

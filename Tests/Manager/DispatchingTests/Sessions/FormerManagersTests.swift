@@ -8,7 +8,7 @@ import Worker
 
 /// Once a worker has met the managers of a recovered cluster, it refuses those from before the recovery.
 @Suite struct FormerManagersTests {
-  @Test func aWorkerRefusesManagersFromBeforeARecovery() async throws {
+  @Test func aWorkerRefusesAManagerWhoseStatePredatesTheLastClusterRecovery() async throws {
     try await SessionFixture.run { fixture in
       func become(_ founder: UInt64) async throws {
         try await fixture.store.update { transaction in

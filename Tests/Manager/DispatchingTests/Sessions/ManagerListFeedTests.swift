@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct ManagerListFeedTests {
   /// A demotion ends the node's session and changes the list at the same moment.
-  @Test func cancellingAReaderWhileTheListChangesDoesNotDeadlock() async throws {
+  @Test func cancellingASubscriberToTheManagerListDuringAnUpdateDoesNotDeadlock() async throws {
     let feed = ManagerListFeed(store: ClusterStore { .epoch })
     for round in 0..<2000 {
       let (started, signal) = AsyncStream<Never>.makeStream()

@@ -163,7 +163,7 @@ import Worker
     }
   }
 
-  @Test func anOperationCanBeClaimedOnlyByTheNodeThatItWasSentTo() async throws {
+  @Test func onlyTheTargetNodeCanAnswerARequestForAWorkerOperation() async throws {
     let table = ConnectedWorkers()
     let messages = table.connect("n1", session: table.newSession())
     let asking = Task { try await table.begin(.listImages(.init()), on: "n1") }

@@ -9,7 +9,7 @@ import WarrenProto
 @Suite struct SessionGateTests {
   private static let heartbeat = Warren_V1_WorkerMessage.with { $0.heartbeat = .init() }
 
-  @Test func aSessionEndsAfterTooManySilentTicks() throws {
+  @Test func aWorkerSessionEndsAfterTooManyTimerTicksWithoutAMessage() throws {
     var gate = SessionGate(peer: "n1", timing: SessionTiming())
     _ = try gate.take(openMessage())
     for _ in 0..<11 { try gate.tick() }
@@ -37,7 +37,7 @@ import WarrenProto
     #expect(SessionTiming(downAfter: .seconds(4)).workerInterval == .seconds(1))
   }
 
-  @Test func unansweredRequestsAreLimited() throws {
+  @Test func aWorkerSessionLimitsTheNumberOfOutstandingRequests() throws {
     var gate = SessionGate(peer: "n1", timing: SessionTiming())
     #expect(throws: WarrenError.self) { _ = try gate.take(.with { $0.report.number = 1 }) }
     _ = try gate.take(openMessage())
@@ -50,7 +50,7 @@ import WarrenProto
     #expect(error?.code == .resourceExhausted)
   }
 
-  @Test func heartbeatsPerTickAreLimited() throws {
+  @Test func aWorkerSessionLimitsTheRateOfHeartbeats() throws {
     var gate = SessionGate(peer: "n1", timing: SessionTiming())
     _ = try gate.take(openMessage())
     for _ in 0..<10 {

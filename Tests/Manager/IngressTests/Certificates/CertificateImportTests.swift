@@ -57,7 +57,7 @@ import Testing
     #expect(CertificateQueries.hostCertificates(now: site.now, in: site.view)[app]?.expiresAt == older.notAfter)
   }
 
-  @Test func aRunningOrderDoesNotReplaceAnImportedCertificate() throws {
+  @Test func anACMEOrderInProgressDoesNotOverwriteAnImportedCertificate() throws {
     let order = try #require(try site.start().first)
     try site.importing(names: app)
     try site.finish(order)

@@ -85,7 +85,7 @@ import Testing
     #expect(made.map(\.variables) == [["A_KEY": "1"]])
   }
 
-  @Test func newSettingsCancelARunningCertificateOrderAndStartAnother() async throws {
+  @Test func changingTheDNSProviderCancelsTheRunningACMEOrderAndStartsANewOrder() async throws {
     let made = try await lead(first: {
       try await add(provider: "two")
       try await ManualClock().sleep(for: .seconds(1))

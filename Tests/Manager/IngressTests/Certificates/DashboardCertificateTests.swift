@@ -41,7 +41,7 @@ import Testing
     #expect(servedNames == ["warren.example.com"] && DashboardCertificate.warning(in: site.view) == nil)
   }
 
-  @Test func withoutTheIngressAPublicDashboardHostWarnsUntilACertificateIsImported() throws {
+  @Test func aPublicDashboardHostNameWithoutIngressWarnsUntilACertificateIsImported() throws {
     try enable(host: "warren.example.com", withIngress: false)
     try site.run()
     #expect(DashboardCertificate.warning(in: site.view)?.contains("warren certificate import") == true)

@@ -25,7 +25,7 @@ import WarrenProto
     #expect(site.orders.count == 2)
   }
 
-  @Test func onlyOrdersWithAnHTTPChallengeWaitForTheProxies() throws {
+  @Test func anACMEOrderWaitsForTheIngressProxiesOnlyIfItUsesAnHTTPChallenge() throws {
     try site.add("*.example.org")
     #expect(try site.start(proxiesAnswer: false).map(\.certificate.name) == ["*.example.org"])
     var gate = ChallengeGate()
@@ -125,7 +125,7 @@ import WarrenProto
     #expect(site.orders.count == 2 && site.conditions.isEmpty)
   }
 
-  @Test func aWildcardCoversOneLabelAndReplacesAutomaticCertificates() throws {
+  @Test func aWildcardCertificateReplacesPerHostCertificatesOneSubdomainLevelDeep() throws {
     try site.run()
     try site.add("*.example.com")
     try site.publish(app, "new.example.com", "a.b.example.com", "*.example.org")
@@ -148,7 +148,7 @@ import WarrenProto
     #expect(site.served == [app])
   }
 
-  @Test(arguments: [-400, 400]) func aWrongClockRaisesAConditionWithoutOrderingTheCertificateAgain(days: Int) throws {
+  @Test(arguments: [-400, 400]) func clockSkewIsReportedAndDoesNotTriggerANewCertificateOrder(days: Int) throws {
     site.skew = .seconds(days * 86_400)
     try site.run(hours: 48)
     #expect(site.orders.count == 1 && site.conditions.map(\.kind) == ["certificate-clock"])
@@ -168,7 +168,7 @@ import WarrenProto
     #expect(site.served == [app])
   }
 
-  @Test func updatingTheDNSSecretRetriesAFailedOrderAndDeletingTheSecretIsRefused() throws {
+  @Test func updatingTheDNSSecretRetriesAFailedACMEOrderAndASecretInUseCannotBeDeleted() throws {
     try site.add(app)
     site.failure = .dnsProvider
     try site.run(hours: 24, steps: 6)

@@ -35,7 +35,7 @@ import Testing
   }
 
   @Test(arguments: ["bank.example.com", "www.app", "lan.example.com"])
-  func thePrivateRootCannotVouchForAPublicName(_ name: String) async throws {
+  func aCertificateFromThePrivateCAIsInvalidForAPublicHostName(_ name: String) async throws {
     let bundle = try site.update {
       try PrivateIssuer(for: ["app"], sealer: site.stack.sealer, now: site.now, in: &$0).issue(for: [name])
     }
@@ -43,7 +43,7 @@ import Testing
     #expect(try await !isTrusted(chain, by: root))
   }
 
-  @Test func anInstalledPrivateRootStaysValidThroughRenewalsAndNewNames() async throws {
+  @Test func aClientThatTrustsThePrivateRootCAStillAcceptsCertificatesAfterRenewalsAndNewHosts() async throws {
     try site.publish("nas.lan")
     try site.run()
     let trusted = try root

@@ -26,7 +26,7 @@ import WarrenProto
     #expect(fixture.view.ingressSettings?.constraints == [])
   }
 
-  @Test func trustingTheLoopbackAddressMakesTheProxyTrustLocalConnections() throws {
+  @Test func listingLoopbackAsATrustedProxyMakesTheIngressTrustLocalConnections() throws {
     var fixture = try StackFixture()
     try fixture.enableIngress { $0.trustedProxies = ["127.0.0.1"] }
     #expect(fixture.view.ingressProxy?.spec.task.trustsLoopback == true)
@@ -122,7 +122,7 @@ import WarrenProto
   @Test(arguments: [
     ("traefik:v3.7.9", "traefik:v3.7"), ("mirror.test:5000/traefik:3.8.1", "mirror.test:5000/traefik:3.8"),
     ("traefik:v3.7", "traefik:v3.7"),
-  ]) func aProxyWithoutUpdateChecksRaisesACondition(image: String, minor: String) throws {
+  ]) func anIngressProxyWithoutImageUpdateChecksIsReported(image: String, minor: String) throws {
     var fixture = try StackFixture()
     func nextStep(in view: StoreView) -> String? {
       Conditions.find(ConditionInputs(view: view, now: .epoch)).first { $0.kind == "proxy-outdated" }?.nextStep

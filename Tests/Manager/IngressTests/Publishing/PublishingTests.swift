@@ -81,7 +81,7 @@ import Testing
     #expect(fixture.view.ingressHosts.map(\.name) == ["x.test"])
   }
 
-  @Test func deployingAnotherTraefikWarnsOfTheHostNamesThatItTakesOver() throws {
+  @Test func deployingAUsersOwnTraefikWarnsOfHostNamesThatTheIngressStopsServing() throws {
     var fixture = try enabled()
     var guarded = StackFixture.labelled("a", rule: "Host(`x.test`) && PathPrefix(`/admin`)")
     guarded.https = [try HTTPSName("x.test:80")]
@@ -91,7 +91,7 @@ import Testing
     #expect(fixture.view.publishedServices.first?.labels?.routers.count == 1)
   }
 
-  @Test func servicesShareAMiddlewareOnlyIfTheyDefineItAlike() throws {
+  @Test func twoServicesMayDefineTheSameTraefikMiddlewareOnlyWithIdenticalSettings() throws {
     func stripping(_ prefix: String, in name: String) -> ServiceSpec {
       var spec = StackFixture.labelled(name, rule: "Host(`\(name).test`)")
       spec.labels["traefik.http.middlewares.strip.stripprefix.prefixes"] = prefix
@@ -118,7 +118,7 @@ import Testing
     #expect(warnings.first?.text.contains(row[2]) == true)
   }
 
-  @Test func theDefaultPortOfAHostComesFromExposeThenPublishedPortsThenTheImage() throws {
+  @Test func theIngressTargetPortDefaultsToExposeThenPublishedPortsThenTheImagesPorts() throws {
     var fixture = try enabled()
     var spec = try StackFixture.published("a", "x.test")
     try fixture.publish(spec)
@@ -138,7 +138,7 @@ import Testing
     #expect(error?.message.contains("ports 82, 83") == true)
   }
 
-  @Test func aNodeGetsRoutesIfItsProxyTaskIsOrphanedButNotIfConstraintsExcludeIt() throws {
+  @Test func ingressRoutesAreSentToANodeWithAnOrphanedProxyTaskButNotToAnExcludedNode() throws {
     var fixture = try StackFixture()
     try fixture.enableIngress { $0.constraints = ["node.id==n1"] }
     try fixture.publish(StackFixture.published("a", "x.test:80"))

@@ -142,7 +142,7 @@ import WarrenProto
     }
   }
 
-  @Test func getServiceListsTheServicesThatItWaitsFor() async throws {
+  @Test func getServiceListsTheDependenciesThatTheServiceIsWaitingFor() async throws {
     try await APIFixture.run { fixture in
       let db = try await fixture.client.createService(APIFixture.spec("db"))
       var web = APIFixture.spec("web")

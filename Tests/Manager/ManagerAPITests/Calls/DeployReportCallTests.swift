@@ -48,7 +48,7 @@ import WarrenProto
     }
   }
 
-  @Test func theRetryOfALargeDeployStillReportsItsEffects() async throws {
+  @Test func retryingALargeDeployStillReportsTheEffectOnEachService() async throws {
     try await VolumeFixture.run { fixture in
       let request = Self.request(volumes: ["files"] + (1...200).map { "spare-volume-\($0)" }, fixture)
       let first = try await Self.send(request, fixture)

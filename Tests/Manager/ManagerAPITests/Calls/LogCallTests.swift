@@ -76,7 +76,7 @@ import WarrenProto
     }
   }
 
-  @Test func aFollowedLogNotesAnUnreachableNodeAndStreamsTheOtherTasks() async throws {
+  @Test func followingServiceLogsReportsAnUnreachableNodeAndKeepsStreamingFromOtherNodes() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       try await fixture.addTask("far", of: web, node: "edge-2")
@@ -189,7 +189,7 @@ import WarrenProto
     }
   }
 
-  @Test func aLogMarkRecognizesSkippedAndAlreadyReadLines() {
+  @Test func aLogCursorDetectsLinesThatWereSkippedOrAlreadyRead() {
     var tail = LogMark(at: Timestamp(seconds: 2), isTail: true)
     let passed = [1, 2, 2, 3].map { tail.covers(Timestamp(seconds: $0)) }
     #expect(passed == [true, true, true, false])

@@ -35,7 +35,7 @@ import WarrenProto
     }
   }
 
-  @Test func removingAWorkerDeletesItsTasksAndRemembersItsKeys() async throws {
+  @Test func removingAWorkerDeletesItsTasksAndRecordsItsKeysAsRemoved() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       let service = ClusterService(id: "s1", spec: APIFixture.spec("web"))
@@ -183,7 +183,7 @@ import WarrenProto
     }
   }
 
-  @Test func aPromotedNodeGetsANewMemberIDAndKeepsItUntilItHasLeftRaft() async throws {
+  @Test func aPromotedNodeGetsANewRaftIDAndKeepsItAfterDemotionUntilRemovedFromRaft() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
       func change(_ id: String, _ role: Warren_V1_Role) async throws -> ClusterNode {

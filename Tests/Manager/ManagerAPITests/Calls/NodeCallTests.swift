@@ -27,7 +27,7 @@ import WarrenProto
     .with { request in request.start = .with { make(&$0) } }
   }
 
-  @Test func execCarriesInputOutputSizeAndExitCode() async throws {
+  @Test func execForwardsInputOutputTerminalResizesAndTheExitCode() async throws {
     try await APIFixture.run { fixture in
       let web = try await fixture.client.createService(APIFixture.spec("web"))
       try await fixture.addTask("t2", of: web, slot: 2)

@@ -304,7 +304,7 @@ import WarrenProto
     #expect(ids.count == 1)
   }
 
-  @Test func aPagedListHasEachServiceOnceWhileOthersAreCreated() async throws {
+  @Test func paginationListsEachServiceOnceEvenWhileServicesAreBeingCreated() async throws {
     try await APIFixture.run { fixture in
       let client = fixture.client
       var kept: Set<String> = []

@@ -56,7 +56,7 @@ import WarrenProto
     }
   }
 
-  @Test func deletingStacksWithOneUnknownNameDeletesNone() async throws {
+  @Test func deletingSeveralStacksDeletesNothingIfOneNameIsUnknown() async throws {
     try await VolumeFixture.run { fixture in
       try await Self.deploy(["web"], fixture)
       let refusal = await failure {

@@ -88,7 +88,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func releasingAVolumeLeavesItsDataOnDiskForLaterAdoption() async throws {
+  @Test func givingUpAVolumeLeavesItsDataOnDiskSoThatItCanBeReattached() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addUser()
       _ = try await fixture.client.call { try await $0.releaseVolume(.with { $0.id = "data" }) }
@@ -99,7 +99,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func anImportReplacesDataOnlyOnRequestAndWithACompleteArchive() async throws {
+  @Test func aVolumeImportOverwritesDataOnlyWithTheReplaceFlagAndACompleteArchive() async throws {
     try await VolumeFixture.runLeading { fixture in
       let unasked = await failure { try await fixture.importArchive("data", "new") }
       #expect(unasked?.code == .alreadyExists)
@@ -143,7 +143,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func anUndeleteReplacesOtherDataOnlyOnRequest() async throws {
+  @Test func undeletingAVolumeOverwritesCurrentDataOnlyWithTheReplaceFlag() async throws {
     try await VolumeFixture.runLeading { fixture in
       try await fixture.importArchive("data", "new", replace: true)
       @Sendable func undelete(replace: Bool) async throws {

@@ -37,7 +37,7 @@ extension VolumeFixture {
 
 /// Imports, deletions and undeletes of volumes.
 @Suite(.timeLimit(.minutes(10))) struct AwaitedOperationTests {
-  @Test func theNextLeaderEndsAnImportThatHasNotBegun() async throws {
+  @Test func aNewLeaderMarksAnUnstartedVolumeImportAsFailed() async throws {
     try await VolumeFixture.runLeading { fixture in
       try await fixture.store.update { try $0.put(ClusterOperation(id: "o1", .importVolume(), subject: "data")) }
       #expect(try await fixture.finished("o1").state == .failed)
@@ -68,7 +68,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theNextLeaderFinishesAnImportThatHasSwitchedToTheNewData() async throws {
+  @Test func aNewLeaderCompletesAVolumeImportInterruptedAfterTheNewDataTookEffect() async throws {
     try await VolumeFixture.run { fixture in
       async let call = fixture.importArchive("data", "new", replace: true)
       _ = try await fixture.finish(fixture.started(), changingLeaderAt: "delete")
@@ -155,7 +155,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func anOutdatedManagerPreventsUndeletingAndImportingAVolumeButNotDeletingIt() async throws {
+  @Test func aVolumeCanBeDeletedButNotUndeletedOrImportedWhileAManagerIsOutdated() async throws {
     try await VolumeFixture.runLeading { fixture in
       try await fixture.store.update { transaction in
         var manager = PlanFixture.node("m2")
@@ -171,7 +171,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func importsAreHiddenFromOldClientsAndDoNotEvictOtherFinishedOperations() async throws {
+  @Test func volumeImportsAreHiddenFromOldClientsAndPushNoOtherOperationOutOfTheHistory() async throws {
     try await VolumeFixture.runLeading { fixture in
       let move = try await fixture.client.startMove(ofVolume: "data", to: "n1", .defaults).id
       for number in 0..<Operations.mostFinished + 3 { try await fixture.importArchive("v\(number)", "new") }

@@ -22,7 +22,7 @@ import Testing
     view.imageSources(view.images[first.id], for: "w3").map(\.rawValue).sorted()
   }
 
-  @Test func workersAreSourcesForAnUnrecordedImageOnlyWhileAManagerIsOutdated() throws {
+  @Test func anImageWithNoStoredRecordIsCopiedFromWorkersOnlyWhileAManagerIsOutdated() throws {
     let upgraded = try cluster().view
     let mixed = try cluster(managerLevel: .stacks).view
     #expect(sources(upgraded) == ["m1"])
@@ -54,7 +54,7 @@ import Testing
     ImageSupply(of: MissingImage(reference: "web:1", digest: digest, ownDigest: own), name: name, for: "w2", in: view)
   }
 
-  @Test func anImageRecordFollowsItsDigestWhenTheTagPointsToANewImage() throws {
+  @Test func anOldImageStaysRecordedUnderItsDigestWhenItsTagMovesToANewImage() throws {
     var transaction = try takenOver(follows: true)
     let images = [(name, "new"), ("\(name)@old", "old")].map {
       NodeImage(reference: $0, digest: $1, sizeBytes: 1, createdAt: .epoch)

@@ -87,7 +87,7 @@ import Testing
     #expect(passes == 2, "a node does not wake it")
   }
 
-  @Test func aLoopThatSucceedsForOneObjectStillReportsItsFailureForAnother() {
+  @Test func aLeaderLoopsFailureForOneObjectIsStillReportedAfterItSucceedsForAnotherObject() {
     let both = ["a", "b"].map { LeaderLoop("test", of: $0, in: loops) }
     for _ in 0..<3 {
       for loop in both { loop.recordFailure(full) }

@@ -61,7 +61,7 @@ import Testing
     #expect(view.node("m1")?.relayLane == 1 && view.node("w1")?.relayLane == nil)
   }
 
-  @Test mutating func aNodeWithARouteClashGetsNoTaskThatNeedsANetwork() throws {
+  @Test mutating func aNodeWhoseRoutesOverlapTheClusterSubnetGetsNoTaskThatNeedsANetwork() throws {
     try addNode("m1", .manager, routes: ["10.73.0.0/16"])
     #expect(view.cluster?.range?.description == "10.200.0.0/13")
     try addNode("w1", routes: ["10.201.0.0/24"])

@@ -133,7 +133,7 @@ import Testing
   @Test(
     arguments: [(.unavailable, nil), (.deadlineExceeded, nil), (.permissionDenied, .notTakenIn)]
       as [(WarrenError.Code, WarrenError.Reason?)])
-  func onlyARefusedJoinIsReportedAsNotAdmitted(_ code: WarrenError.Code, _ reason: WarrenError.Reason?) async throws {
+  func onlyARefusalCountsAsADefiniteJoinFailure(_ code: WarrenError.Code, _ reason: WarrenError.Reason?) async throws {
     try await NetworkFixture.run(interceptors: [Failing(code: code)]) { fixture in
       let token = try await fixture.token()
       let refusal = await failure { _ = try await fixture.join("w1", token: token).run() }
@@ -141,7 +141,7 @@ import Testing
     }
   }
 
-  @Test func joiningAServerThatIsNotAManagerSaysSo() async throws {
+  @Test func joiningThroughANonManagerFailsWithAnErrorSayingItIsNotAManager() async throws {
     try await NetworkFixture.run { fixture in
       let plain = try PlainServer("HTTP/1.1 400 Bad Request\r\n\r\n")
       defer { plain.close() }
@@ -167,7 +167,7 @@ import Testing
   }
 
   /// The error gives the difference and the remedy, and nothing is stored.
-  @Test func aJoinWithAWrongClockIsRefusedWithTheDifference() async throws {
+  @Test func aJoinIsRefusedForClockSkewAndTheErrorStatesTheSkew() async throws {
     let day = Duration.seconds(86_400)
     try await NetworkFixture.run { fixture in
       func refusal(_ lead: Duration) async throws -> WarrenError? {

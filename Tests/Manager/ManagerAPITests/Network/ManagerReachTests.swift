@@ -8,7 +8,7 @@ import Testing
 
 struct ManagerReachTests {
   /// gRPC resolves the names once more for a connection that it is giving up, and then cancels that look-up.
-  @Test func aCancelledLookUpDoesNotOverwriteTheLastFailure() async throws {
+  @Test func aCancelledDNSLookupDoesNotOverwriteTheLastConnectionError() async throws {
     let reach = try ManagerReach(["nowhere.invalid:8080"])
     await #expect(throws: (any Error).self) { try await reach.resolve() }
     let reason = "the host name nowhere.invalid cannot be resolved"

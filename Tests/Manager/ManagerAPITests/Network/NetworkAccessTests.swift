@@ -109,7 +109,7 @@ import WarrenAPI
 
   /// With its key stored, a node that is removed later is told so. A machine that takes over a name shuts out the old
   /// one.
-  @Test func afterAClusterRestoreTheNewerKeyOfAWorkerIsStoredWhenItConnects() async throws {
+  @Test func aWorkerKeyMissingFromARestoredBackupIsStoredWhenTheWorkerConnects() async throws {
     try await NetworkFixture.run { fixture in
       let (shown, away) = (try await fixture.member(.worker, "w1"), try await fixture.member(.worker, "w2"))
       try await fixture.store.update { transaction in

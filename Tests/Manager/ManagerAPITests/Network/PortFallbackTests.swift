@@ -21,7 +21,7 @@ import WarrenProto
     return nodes
   }
 
-  @Test func theClientFallsBackToTheSecondPortWhenAWebServerHasTheFirst() async throws {
+  @Test func theClientTriesTheFallbackPortIfAWebServerListensOnThePrimaryPort() async throws {
     let web = try PlainServer("HTTP/1.1 400 Bad Request\r\n\r\n")
     defer { web.close() }
     try await NetworkFixture.run { fixture in
@@ -30,7 +30,7 @@ import WarrenProto
     }
   }
 
-  @Test func theClientFallsBackToTheSecondPortWhenTheFirstIsSilent() async throws {
+  @Test func theClientTriesTheFallbackPortIfThePrimaryPortDoesNotRespond() async throws {
     try await NetworkFixture.run { fixture in
       let silent = try SilentListener()
       defer { silent.close() }
@@ -40,7 +40,7 @@ import WarrenProto
     }
   }
 
-  @Test func theClientFallsBackToTheSecondPortWhenTheFirstHasAForeignCertificate() async throws {
+  @Test func theClientTriesTheFallbackPortIfAnotherClusterListensOnThePrimaryPort() async throws {
     try await NetworkFixture.run { foreign in
       try await NetworkFixture.run { fixture in
         _ = try await fixture.member(.worker, "w1")
@@ -50,7 +50,7 @@ import WarrenProto
     }
   }
 
-  @Test func theErrorNamesTheSecondPortWhenNeitherPortHasAManager() async throws {
+  @Test func theErrorNamesTheFallbackPortIfNoManagerListensOnEitherPort() async throws {
     let web = try PlainServer("HTTP/1.1 400 Bad Request\r\n\r\n")
     let other = try PlainServer("")
     defer { for server in [web, other] { server.close() } }

@@ -77,7 +77,7 @@ import WarrenProto
     }
   }
 
-  @Test func anUnknownNodeIsNotToldThatItWasRemoved() async throws {
+  @Test func theErrorForANodeThatNeverJoinedDoesNotClaimThatItWasRemoved() async throws {
     try await NetworkFixture.run { fixture in
       let stranger = try NetworkFixture.credentials(.worker, "w9", by: fixture.authority, now: fixture.clock.now)
       let calls = CertificateCalls(

@@ -77,7 +77,7 @@ import WarrenProto
     }
   }
 
-  @Test func aRenewalReplayedByAnotherCallerIsRefused() async throws {
+  @Test func aCertificateRenewalRequestReplayedByAnotherCallerIsRefused() async throws {
     try await NetworkFixture.run { fixture in
       let (own, other) = (try await fixture.member(.worker, "w1"), try await fixture.member(.worker, "w2"))
       let key = P256.Signing.PrivateKey()

@@ -55,7 +55,7 @@ import WarrenProto
     }
   }
 
-  @Test func aSnapshotIsRefusedByVersionsBelowItsFeatureLevel() async throws {
+  @Test func aSnapshotThatRequiresANewerFeatureLevelIsRefused() async throws {
     try await SecretFixture.run { fixture in
       func snapshot() throws -> Warren_V1_StoreSnapshot {
         try .init(serializedBytes: fixture.store.view.encodeSnapshot())

@@ -75,7 +75,7 @@ import WarrenProto
     }
   }
 
-  @Test func updatingASecretRollsMoreServicesThanFitInOneTransaction() async throws {
+  @Test func updatingASecretUpdatesAllItsServicesEvenIfTheyExceedOneTransaction() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.create("db", "one")
       for number in 1...12 {
@@ -120,7 +120,7 @@ import WarrenProto
     }
   }
 
-  @Test func deletingASecretConflictsWithAServiceThatStartsToUseIt() async throws {
+  @Test func deletingASecretFailsIfAServiceConcurrentlyStartsUsingIt() async throws {
     try await SecretFixture.run { fixture in
       try await fixture.create("db", "one")
       var deletion = StoreTransaction(base: fixture.store.view)
@@ -131,7 +131,7 @@ import WarrenProto
     }
   }
 
-  @Test func aServiceNeedsItsSecretsToExist() async throws {
+  @Test func creatingAServiceWithAMissingSecretIsRefused() async throws {
     try await SecretFixture.run { fixture in
       let refusal = await failure {
         _ = try await fixture.client.createService(SecretFixture.spec("web", secret: "db"))

@@ -103,7 +103,7 @@ import WarrenProto
     }
   }
 
-  @Test func anOlderWorkerGetsAVolumesCredentialsInsideItsTasks() async throws {
+  @Test func anOlderWorkerReceivesVolumeCredentialsInlineRatherThanAsSecrets() async throws {
     try await Self.withDispatcher { fixture, dispatcher in
       _ = try await Self.create(fixture)
       try await Self.place("first", on: "old", fixture)
@@ -119,7 +119,7 @@ import WarrenProto
     }
   }
 
-  @Test func theLeaderSealsVolumeCredentialsOnceEveryManagerCanOpenThem() async throws {
+  @Test func theLeaderEncryptsVolumeCredentialsOnceEveryManagerSupportsTheEncryption() async throws {
     try await Self.withDispatcher { fixture, dispatcher in
       try await fixture.putNode("m2", .manager, level: .operations)
       _ = try await Self.create(fixture)

@@ -69,7 +69,7 @@ import Testing
   }
 
   /// With the same founder ID, neither group would fence the other.
-  @Test func twoRecoveriesInTheSameSecondGetDifferentFounderIDs() {
+  @Test func twoManagersThatRecoverTheClusterInTheSameSecondGetDifferentRaftIDs() {
     #expect(
       refounding("m2", now: Self.now + .milliseconds(1)).founder(of: before) > refounding("m1").founder(of: before))
   }

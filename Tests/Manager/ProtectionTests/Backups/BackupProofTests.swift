@@ -58,7 +58,7 @@ import Testing
     #expect(check.damage != nil)
   }
 
-  @Test mutating func snapshotsOfReplacedDataAreNeitherRestoredNorCountedAgainstCurrentOnes() throws {
+  @Test mutating func backupsOfSupersededDataAreNotRestoredAndHaveASeparateRetentionCount() throws {
     site.save("rows", day: 1)
     let old = try #require(site.view.volume("rows"))
     var lost = PlanFixture.node("n1")
@@ -85,7 +85,7 @@ import Testing
     #expect(Set(expired.map(\.id)) == ["1.0", "2.5"])
   }
 
-  @Test mutating func aRewrittenSnapshotIsRestoredOnlyOnRequest() throws {
+  @Test mutating func restoringARewrittenBackupSnapshotRequiresTheAcceptRewrittenFlag() throws {
     site.save("rows", day: 2) { $0.isRewritten = true }
     let error = #expect(throws: WarrenError.self) { _ = try restored() }
     #expect(error?.message.contains("--accept-rewritten") == true)
@@ -94,7 +94,7 @@ import Testing
     #expect(try restored(acceptingRewritten: true) == ["2.0"])
   }
 
-  @Test mutating func anImageSnapshotIsKeptWhileAStateSnapshotNeedsIt() throws {
+  @Test mutating func anImageBackupIsKeptWhileAClusterStateBackupRefersToIt() throws {
     for id in ["needed00", "unneeded"] {
       var image = BackupSnapshot(name: "web", kind: .image, cluster: "c", time: day(1))
       image.id = id
@@ -107,7 +107,7 @@ import Testing
     #expect(expired.map(\.id) == ["unneeded"])
   }
 
-  @Test mutating func eachProtectionGapClosesOnceItsAdviceIsFollowed() throws {
+  @Test mutating func eachWarningAboutMissingBackupsOrAlertsClearsOnceItsAdviceIsFollowed() throws {
     site.run("web", ["/srv/www:/www"])
     site.view.set(ClusterNode(id: "m1", roles: [.manager], description: .init(hostname: "m1")))
     func kinds(_ site: BackupSite) -> [String] { ProtectionGaps.find(in: site.view).map(\.kind) }

@@ -136,7 +136,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func theCutoffTimeOfAClusterRestoreAlsoAppliesToLaterVolumeRestores() async throws {
+  @Test func aVolumeRestoreDefaultsToThePointInTimeChosenForTheEarlierClusterRestore() async throws {
     try await VolumeFixture.run { fixture in
       for second: Int64 in [1, 5] { try await fixture.backUp(["data"], at: second) }
       var first = RestoreRequest(.lost)
@@ -167,7 +167,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aStackRestoreEndsAsFailedIfOneVolumeHasOnlyADump() async throws {
+  @Test func aStackRestoreIsMarkedFailedIfOneVolumesOnlyBackupIsADatabaseDump() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("logs", "lines")
       try await fixture.backUp(["data", "logs"], at: 1) {
@@ -180,7 +180,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func aDumpIsRestoredOnlyAsANewVolume() async throws {
+  @Test func aDatabaseDumpCanBeRestoredOnlyIntoANewVolume() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.backUp(["data"], at: 1)
       try await fixture.backUp(["data"], at: 2) { $0.kind = .dump }
@@ -268,7 +268,7 @@ extension VolumeFixture {
     }
   }
 
-  @Test func dataWithoutABackupIsMarkedLostWhenARestoreMovesItsService() async throws {
+  @Test func aVolumeWithNoBackupIsMarkedLostWhenItsServiceIsRestoredOnAnotherNode() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("logs", "lines")
       try await fixture.addUser(of: ["data", "logs"], constraints: ["node.id!=n2"])
@@ -301,7 +301,7 @@ extension VolumeFixture {
   }
 
   @Test(arguments: ["n1", "new"] as [NodeID], [false, true])
-  func aNewMachineTakesThePlaceOfTheLostManager(id: NodeID, keepsWorkers: Bool) async throws {
+  func aReplacementManagerInheritsTheLostManagersLabelsAndVolumes(id: NodeID, keepsWorkers: Bool) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.addVolume("other", "rows", on: "n2")
       try await fixture.addUser(constraints: ["node.labels.disk==ssd"])

@@ -60,7 +60,7 @@ import Testing
     #expect(covered == ["b", "c"])
   }
 
-  @Test mutating func backupReportsFromOtherNodesOrEndedAttemptsAreIgnored() throws {
+  @Test mutating func aBackupReportIsIgnoredIfItIsFromTheWrongNodeOrTheAttemptHasEnded() throws {
     run("db", ["rows"])
     var started = BackupRecord("rows", at: "d")
     started.attemptedAt = hour(1)
@@ -102,7 +102,7 @@ import Testing
     #expect(covered == ["rows"])
   }
 
-  @Test mutating func aBackupPolicyIsKeptWhenItsServiceIsDeletedUntilARedeployOmitsThePolicy() throws {
+  @Test mutating func aBackupPolicyOutlivesItsServiceAndIsDroppedByARedeployWithoutThePolicy() throws {
     run("app", ["media"], backups: ["/media": BackupPolicy(.off)])
     var transaction = StoreTransaction(base: view)
     try BackupRecords.alignBackups(in: &transaction)
@@ -135,7 +135,7 @@ import Testing
     #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(34))).map(\.kind) == ["backup-overdue"])
   }
 
-  @Test mutating func aConditionIsRaisedIfABackupFreezesAServiceForOverHalfTheTimeLimit() {
+  @Test mutating func aBackupThatPausesAServiceForOverHalfTheAllowedTimeIsReported() {
     run("db", ["rows"])
     for (seconds, kinds) in [(2, []), (3, ["backup-freeze-long"])] {
       record("rows") { $0.frozenFor = .seconds(seconds) }

@@ -95,7 +95,7 @@ import Testing
     #expect(entry.state == .failed && entry.reason.contains("backup repair nightly"))
   }
 
-  @Test mutating func aLateReportOfRepairedDamageIsIgnored() throws {
+  @Test mutating func aDelayedReportOfBackupDamageIsIgnoredIfALaterFullCheckPassed() throws {
     try site.update { _ in }
     try site.update { [day] in try BackupChecks.noteRead(.all, at: "d", start: day(2), in: &$0) }
     try reportDamage(on: 1)

@@ -17,7 +17,7 @@ import Testing
     try DrillPlan(of: "shop", as: "drill-1", from: site.destination, site.listing, in: site.view)
   }
 
-  @Test mutating func aDrillCannotReachLiveDataOrExternalNetworks() throws {
+  @Test mutating func aRestoreDrillCannotWriteToLiveDataOrReachExternalNetworks() throws {
     site.run("web", ["/srv/www:/www", "/etc/localtime:/etc/localtime", "/etc/ssl:/ssl:ro", "rows:/rows:ro"]) {
       $0.task.ports = [PublishedPort(hostPort: 80, containerPort: 80)]
       $0.task.networks = [NetworkAttachment(name: "proxy", aliases: ["web"], address: IPv4Address("10.9.0.2"))]
@@ -40,7 +40,7 @@ import Testing
     #expect(web.caveats == ["no backup covers its /www"])
   }
 
-  @Test mutating func aRehearsalCopiesWritableDataAndSkipsServicesThatCannotBeIsolated() throws {
+  @Test mutating func anUpdateRehearsalCopiesWritableDataAndSkipsServicesThatCannotBeIsolated() throws {
     site.run("web", ["/srv/www:/www", "/media:/media:ro"])
     let plan = try DrillPlan(rehearsing: "shop", as: "drill-1", in: site.view)
     #expect(Set(plan.volumes.map(\.original?.name)) == ["rows", "/srv/www"])
@@ -50,7 +50,7 @@ import Testing
     #expect(rest.leftOut == ["shop_gpu": "it uses devices"] && rest.services.count == plan.services.count)
   }
 
-  @Test mutating func aDrillSkipsServicesThatCannotBeIsolated() throws {
+  @Test mutating func aRestoreDrillSkipsServicesThatCannotBeIsolated() throws {
     site.run("root") { $0.task.container.options.isPrivileged = true }
     site.run("host") { $0.task.network = .host }
     site.run("vpn") { $0.task.container.capAdd = ["NET_ADMIN"] }
@@ -64,7 +64,7 @@ import Testing
     #expect(plan.skipped.count == 7)
   }
 
-  @Test mutating func aDrillMountsANestedPathFromTheBackupOfItsParentDirectory() throws {
+  @Test mutating func aRestoreDrillMountsANestedPathFromTheBackupOfItsParentDirectory() throws {
     site.run("web", ["/srv/www:/www"]) { $0.backups = ["*": BackupPolicy(.copy)] }
     site.run("reader", ["/srv/www/images:/images:ro"])
     site.save("/srv/www", day: 2)
@@ -74,12 +74,12 @@ import Testing
     #expect(plan.volumes.count == 2)
   }
 
-  @Test mutating func dataWithoutASnapshotFailsTheDrill() {
+  @Test mutating func aRestoreDrillFailsIfAVolumeHasNoBackup() {
     site.run("web", ["files:/files"])
     #expect(throws: WarrenError.self) { _ = try plan() }
   }
 
-  @Test mutating func aDrillFailsIfTheLatestBackupIsEmptyButAnEarlierOneHadData() {
+  @Test mutating func aRestoreDrillFailsIfTheLatestBackupIsEmptyButAnEarlierBackupHadData() {
     site.run("web", ["files:/files"])
     site.save("files", day: 1.5)
     site.save("rows", day: 2) { $0.isEmpty = true }
@@ -87,17 +87,17 @@ import Testing
     #expect(error?.message.contains("restore rows --at \(BackupSite.day(1).inWholeSeconds)") == true)
   }
 
-  @Test mutating func aDrillOfOnlyEmptyBackupsFails() {
+  @Test mutating func aRestoreDrillFailsIfAllBackupsAreEmpty() {
     site.snapshots[0].isEmpty = true
     #expect(throws: WarrenError.self) { _ = try plan() }
   }
 
-  @Test mutating func aDrillDoesNotFallBackToAnOlderSnapshot() {
+  @Test mutating func aRestoreDrillFailsIfTheLatestBackupIsMissingEvenIfAnOlderBackupExists() {
     site.recordSuccess("rows", day: 2)
     #expect(throws: WarrenError.self) { _ = try plan() }
   }
 
-  @Test mutating func aDrillCountsADumpAsUntestedUnlessACommandLoadsIt() throws {
+  @Test mutating func aRestoreDrillCountsADatabaseDumpAsUntestedUnlessACommandLoadsTheDump() throws {
     site.save("rows", day: 2) { $0.kind = .dump }
     let service = try #require(try plan().services.first)
     #expect(service.spec.task.container.mount(at: DrillPlan.dumpDirectory) != nil)
@@ -105,7 +105,7 @@ import Testing
     #expect(try plan().untested(after: [service]).map(\.object.name) == ["rows"])
   }
 
-  @Test mutating func aDrillCountsDataAsTestedOnlyIfItsOwnServiceWasChecked() throws {
+  @Test mutating func aRestoreDrillCountsAVolumeAsTestedOnlyIfTheServiceThatUsesItWasChecked() throws {
     site.run("web", ["files:/files"])
     site.save("files", day: 1)
     let plan = try plan()

@@ -33,7 +33,7 @@ struct LeaderGrantorTests {
     #expect(log.commands.count == 1)
   }
 
-  @Test func aLeaseIsRefusedIfAPromotionIsCommittedDuringTheReadBarrier() async throws {
+  @Test func aLeaseIsRefusedIfAStandbyPromotionCommitsWhileTheLeaderConfirmsItsLeadership() async throws {
     let grantor = LeaderGrantor(store: store) { [store] in
       try await store.update { transaction in
         guard var group = transaction.view.standbyGroups["g"] else { return }

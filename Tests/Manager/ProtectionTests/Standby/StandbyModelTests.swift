@@ -16,7 +16,7 @@ import Testing
   private static let lastSeed = ProcessInfo.processInfo.environment["WARREN_STANDBY_SEEDS"].flatMap { UInt64($0) } ?? 6
 
   @Test(arguments: 1...max(lastSeed, 1))
-  func dataSurvivesTheLossOfANodeWheneverStatusReportsNoProblem(seed: UInt64) throws {
+  func wheneverStatusIsHealthyReplicatedDataSurvivesTheLossOfANode(seed: UInt64) throws {
     var random = SeededGenerator(seed: seed)
     let world = try StandbyWorld()
     try world.site.enable { $0.failover = seed.isMultiple(of: 2) ? .auto : .manual }

@@ -21,7 +21,7 @@ import Testing
     return ReplicaReport(replica: replica, hasAnswered: true, problem: problem)
   }
 
-  @Test func aFailingStandbyRaisesOneIncidentThatBecomesCriticalAsTheCopyAges() {
+  @Test func failingReplicationRaisesOneAlertThatBecomesCriticalAsTheStandbyCopyAges() {
     #expect(site.conditions(report(age: 170)).isEmpty)
     let stages = [70, 200, 1000].flatMap { site.conditions(report(age: $0, problem: "secret.txt")) }
     #expect(stages.map(\.kind) == ["standby-failing", "standby-old", "standby-old"])
@@ -30,7 +30,7 @@ import Testing
     #expect(stages.allSatisfy { $0.detail == "secret.txt" && !$0.summary.contains("secret.txt") })
   }
 
-  @Test func onlyTheLeaderReportsAnOutdatedCopyAsAMissingStandby() throws {
+  @Test func aStandbyCopyOfReplacedDataIsReportedAsMissingOnlyByTheLeader() throws {
     try site.volumes { $0.dataID += "2" }
     site.now = site.now + .seconds(1000)
     #expect(site.conditions(report(age: 1)).map(\.kind) == ["standby-missing"])

@@ -25,7 +25,7 @@ struct StandbyWatchTests {
     #expect(world.conditions.isEmpty)
   }
 
-  @Test func aCopyOfAStoppedServiceLosesItsReadyStateWhenTheServiceFirstStarts() throws {
+  @Test func aStandbyCopyMadeWhileTheServiceWasStoppedIsNoLongerReadyOnceTheServiceStarts() throws {
     func stop(_ isStopped: Bool) throws {
       var service = try #require(site.view.service(named: "db"))
       service.spec.mode = .replicated(replicas: isStopped ? 0 : 1)
@@ -75,7 +75,7 @@ struct StandbyWatchTests {
   }
 
   @Test(arguments: [PrimaryFault.Kind.disk, .runtime, .mesh])
-  func aFaultyPrimaryIsReplacedByFailoverNotSwitchover(_ kind: PrimaryFault.Kind) throws {
+  func aFaultyPrimaryGetsAFailoverRatherThanAPlannedSwitchover(_ kind: PrimaryFault.Kind) throws {
     try world.pass(.seconds(30))
     switch kind {
     case .disk: world.readOnlyNodes = ["n1"]
@@ -90,7 +90,7 @@ struct StandbyWatchTests {
   }
 
   @Test(arguments: [("n1", ["n2"]), ("n2", ["n1", "n3"])] as [(NodeID, [NodeID])])
-  func brokenMeshLinksMakeThePrimaryFaultyOnlyIfTheyIsolateIt(_ node: NodeID, _ peers: [NodeID]) throws {
+  func meshLinkFailuresThatDoNotIsolateThePrimaryDoNotMarkItFaulty(_ node: NodeID, _ peers: [NodeID]) throws {
     try cutPaths(of: node, to: peers)
     try world.tick()
     #expect(world.group?.fault == nil)

@@ -47,12 +47,12 @@ import Testing
   private var check: ImageCheck? { site.view.stack("shop")?.imageChecks.first }
   private let daily = ImageUpdatePolicy(schedule: JobSchedule("@daily"))
 
-  @Test mutating func noRegistryIsAskedAboutAServiceWithoutAnUpdatePolicy() throws {
+  @Test mutating func aServiceWithoutAnImageUpdatePolicyIsNeverCheckedForNewImages() throws {
     try deploy(nil)
     #expect(UpdateSchedule.due(at: BackupSite.day(9), in: site.view).isEmpty)
   }
 
-  @Test mutating func aScheduledUpdateTakesAnImageOnlyAfterItsMinimumAge() throws {
+  @Test mutating func anAutomaticUpdateDeploysANewImageOnlyOnceTheImageReachesTheMinimumAge() throws {
     try deploy(daily)
     try pass("old", "other platform", "other platform", "withdrawn", "new", "new")
     #expect(updates == ["6 new"])
@@ -66,7 +66,7 @@ import Testing
     #expect(updates == ["2 bad", "8 next"])
   }
 
-  @Test mutating func anUpdateIsRetriedAsTheSameIncidentIfTheImageDidNotCauseItsFailure() throws {
+  @Test mutating func anImageUpdateThatFailsForAnUnrelatedReasonIsRetriedAndKeepsItsFirstFailureTime() throws {
     try deploy(daily)
     try pass("new", "new", "new", fault: "")
     #expect(updates == ["2 new", "3 new"])

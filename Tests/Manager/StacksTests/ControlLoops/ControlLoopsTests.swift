@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test func scalingUpFromZeroWakesTheLoops() async throws {
+  @Test func scalingUpFromZeroTriggersTheControlLoops() async throws {
     var service = makeService("web")
     service.spec.mode = .replicated(replicas: 0)
     #expect(StoreChange.service(old: nil, new: service).concernsControlLoops, "they give it its virtual IP")
@@ -144,7 +144,7 @@ import Testing
     }
   }
 
-  @Test func theLoopsRetryAfterTheStoreRefusedAWrite() async throws {
+  @Test func theControlLoopsRetryAfterTheStoreRefusesAWrite() async throws {
     try await LoopsFixture.run { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)
       _ = try await worker.next()
@@ -162,7 +162,7 @@ import Testing
     }
   }
 
-  @Test func theLoopsRestartAfterASnapshotIsRestored() async throws {
+  @Test func theControlLoopsResumeAfterASnapshotIsRestored() async throws {
     try await LoopsFixture.run { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)
       _ = try await worker.next()

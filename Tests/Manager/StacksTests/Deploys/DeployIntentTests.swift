@@ -86,7 +86,7 @@ import WarrenProto
     #expect(try container().options.pullPolicy == .always)
   }
 
-  @Test mutating func anImageMustBeBuiltOnceAndIsThenUsedByAllServicesThatNameIt() throws {
+  @Test mutating func aDeployRequiresOneBuildOfAnImageAndUsesItForEveryServiceWithThatImageName() throws {
     file.services = ["web", "worker"].map { StackFixture.service($0, image: "localhost/web") }
     var request = request()
     request.intent.services[0].buildRepository = "localhost/web"
@@ -130,7 +130,7 @@ import WarrenProto
     #expect(decided.specs[0].task.ports.map(\.isMesh) == [false] && decided.remarks.map(\.kind) == [.portTaken])
   }
 
-  @Test mutating func applyKeepsALegacyBindMountAndWarnsOnlyIfItOverwritesTheService() throws {
+  @Test mutating func applyKeepsALegacyBindMountAsItIsAndWarnsOnlyIfAnotherSettingChanges() throws {
     file.services[0].task.container.mounts = [Mount(kind: .bind, source: "/srv", target: "/srv", readOnly: true)]
     try deploy()
     file.services[0].task.container.mounts[0].createsSource = true
@@ -144,7 +144,7 @@ import WarrenProto
     #expect(other.remarks.map(\.kind) == [.overwritten])
   }
 
-  @Test mutating func switchingToTheComposeLifeCycleIsReportedOnceAndNotToOlderClients() throws {
+  @Test mutating func switchingFromSwarmToComposeDefaultsWarnsOnceAndOlderClientsGetNoWarning() throws {
     let swarm = file
     try deploy()
     file.services[0].task.container.options.keepsFiles = true

@@ -199,7 +199,7 @@ import WarrenProto
   }
 
   @Test(arguments: [TaskState.complete, .failed], [RestartPolicy.Condition.onFailure, .none])
-  mutating func aDeployRestartsEndedTasksButNoCompletedJob(state: TaskState, restart: RestartPolicy.Condition) throws {
+  mutating func aDeployRerunsExitedTasksButNotFinishedJobs(state: TaskState, restart: RestartPolicy.Condition) throws {
     try add("web") { $0.task.restart.condition = restart }
     try report("web") { $0.state = state }
     let service = cluster.services[0]
@@ -217,7 +217,7 @@ import WarrenProto
   }
 
   @Test(arguments: [false, true])
-  mutating func aWatchedRolloutFailsWhenItIsPaused(isLenient: Bool) throws {
+  mutating func waitingForARolloutFailsIfTheRolloutIsPaused(isLenient: Bool) throws {
     try add("db")
     try run("db")
     try redeploy()
@@ -233,7 +233,7 @@ import WarrenProto
     #expect(outcome == "waits", "an older client judges the rollout itself")
   }
 
-  @Test mutating func aWatchedRolloutFailsWhenAnotherRolloutReplacesIt() throws {
+  @Test mutating func waitingForARolloutFailsIfANewerRolloutReplacesIt() throws {
     try add("db")
     try run("db")
     try redeploy()
@@ -255,7 +255,7 @@ import WarrenProto
     #expect(outcome == "ok")
   }
 
-  @Test mutating func aLenientWatchKeepsWaitingAfterCrashesAndFailures() throws {
+  @Test mutating func waitingForADeployInLenientModeContinuesAfterTasksCrashOrFail() throws {
     try add("db")
     try add("web")
     startWatching(isLenient: true)

@@ -44,7 +44,7 @@ import Testing
   private var hasStartedSecondRelease: Bool { fixture.started.contains("web:2") }
 
   @Test(arguments: Dependant.allCases, [UpdatePolicy.FailureAction.pause, .rollback])
-  mutating func rollingBackAMigrationStartsNoNewVersion(_ kind: Dependant, _ action: UpdatePolicy.FailureAction)
+  mutating func rollingBackAMigrationDoesNotUpdateItsDependants(_ kind: Dependant, _ action: UpdatePolicy.FailureAction)
     throws
   {
     try fixture.deploy(Self.release(1, kind))
@@ -70,7 +70,7 @@ import Testing
     #expect(!hasStartedSecondRelease)
   }
 
-  @Test mutating func changingAServiceDoesNotLetItSkipItsFailedMigration() throws {
+  @Test mutating func updatingAServiceDoesNotStartItsNewVersionWhileItsMigrationJobHasFailed() throws {
     try failSecondRelease()
     try fixture.rollBackService("migrate")
     try fixture.update("web") { $0.task.container.env = ["A=1"] }
@@ -83,7 +83,7 @@ import Testing
     #expect(try fixture.runningTasks(of: "web").count == 3 && !hasStartedSecondRelease)
   }
 
-  @Test mutating func rerunningTheEarlierMigrationDoesNotStartTheNewVersion() throws {
+  @Test mutating func rerunningThePreviousMigrationJobDoesNotStartTheDependentServicesNewVersion() throws {
     try failSecondRelease()
     try fixture.update("migrate") { $0.task.container.image = "migrate:1" }
     try fixture.update("migrate", force: true)
@@ -91,7 +91,7 @@ import Testing
     #expect(try fixture.runningTasks(of: "migrate").map(\.status.state) == [.complete] && !hasStartedSecondRelease)
   }
 
-  @Test mutating func aMigrationCorrectedByHandStartsTheNewVersion() throws {
+  @Test mutating func manuallyFixingAFailedMigrationJobStartsTheDependentServicesNewVersion() throws {
     try failSecondRelease()
     try fixture.update("migrate", force: true)
     #expect(!hasStartedSecondRelease)

@@ -119,7 +119,7 @@ import WarrenProto
     #expect(verdict.failures.allSatisfy { $0.message.contains("allows no further attempt") } && verdict.notes.isEmpty)
   }
 
-  @Test mutating func theVerdictNamesTheDependencyThatAServiceWaitsFor() throws {
+  @Test mutating func theDeployStatusNamesTheDependencyThatAServiceIsWaitingFor() throws {
     try create("db", replicas: 1)
     try create(replicas: 2) { $0.startsAfter = ["db"] }
     try cluster.work()
@@ -129,7 +129,7 @@ import WarrenProto
   }
 
   @Test(arguments: [ServiceSpec.Mode.global, .replicated(replicas: 2)])
-  mutating func theVerdictGivesOneReasonWhileAnUnschedulableServiceWaits(mode: ServiceSpec.Mode) throws {
+  mutating func theDeployStatusOfAnUnschedulableServiceHasExactlyOneReason(mode: ServiceSpec.Mode) throws {
     try create(replicas: 0) {
       $0.mode = mode
       $0.task.placement.constraints = ["node.labels.zone==a"]
@@ -158,7 +158,7 @@ import WarrenProto
     #expect(outcome == "ok")
   }
 
-  @Test mutating func aFailedTaskInASurplusSlotDoesNotFailAScaleDown() throws {
+  @Test mutating func aScaleDownSucceedsEvenIfTheReplicaBeingRemovedHasFailed() throws {
     try create(replicas: 2) { $0.task.restart.condition = .none }
     try run(slots: 2)
     try report(slot: 1) { $0.state = .failed }

@@ -69,7 +69,7 @@ import Testing
     #expect(view.services.isEmpty && view.networks.count == 1 && view.secrets.count == 1 && view.volumes.count == 1)
   }
 
-  @Test mutating func anExternalResourceThatIsDeclaredAgainRejoinsItsStack() throws {
+  @Test mutating func aResourceRejoinsItsStackWhenTheFileNoLongerMarksItExternal() throws {
     let members = try fixture.stack().members
     var file = StackFixture.File(services: StackFixture.database().services)
     file.externals = members.filter { $0.kind != .service }
@@ -98,7 +98,7 @@ import Testing
     #expect(try fixture.stack().deleting == false)
   }
 
-  @Test mutating func aPruneDeletesAllUndeclaredMembersExceptVolumes() throws {
+  @Test mutating func pruningAStackDeletesEverythingMissingFromItsFileExceptVolumes() throws {
     let outcome = try fixture.deploy(web, prunes: true)
     #expect(
       outcome.findings.summary == [

@@ -33,7 +33,7 @@ import Testing
     #expect(fixture.view.index == index)
   }
 
-  @Test mutating func aStackAdoptsLabelledObjectsWithoutRewritingServicesOrTasks() throws {
+  @Test mutating func anUpgradeBuildsAStackRecordFromLabelsWithoutChangingServicesOrTasks() throws {
     try fixture.setManager(level: .stacks)
     try fixture.deploy(StackFixture.database())
     #expect(fixture.view.stacks.isEmpty && fixture.view.cluster?.featureLevel ?? .base < .operations)
@@ -60,7 +60,7 @@ import Testing
     #expect(try StoreView(snapshot: view.encodeSnapshot(), index: view.index) == view)
   }
 
-  @Test mutating func aDryRunReportsTypedFindingsWithFilePositions() throws {
+  @Test mutating func aDryRunReportsEachProblemWithItsKindAndItsPositionInTheFile() throws {
     try fixture.deploy(StackFixture.database())
     let web = StackFixture.service("web") { $0.task.placement.constraints = ["node.id==absent"] }
     let file = StackFixture.File(services: [web], externals: [ObjectName(.volume, "missing")])

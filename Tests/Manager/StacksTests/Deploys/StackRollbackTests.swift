@@ -52,7 +52,7 @@ import Testing
     #expect(try fixture.runningImages(of: "db") == ["app:1"])
   }
 
-  @Test mutating func rollingBackToAStagedDeployStagesItAgain() throws {
+  @Test mutating func rollingBackToAnUnpromotedBlueGreenDeployLeavesItAwaitingPromotion() throws {
     for image in ["app:1", "app:2"] {
       let web = StackFixture.service("web", image: image) { $0.update.strategy = .blueGreen(keep: .zero) }
       try fixture.deploy(.init(services: [web]))
@@ -63,7 +63,7 @@ import Testing
     #expect(try fixture.service("web").rollout?.state == .staged)
   }
 
-  @Test mutating func aRollbackIsRefusedIfAnotherRollbackFromTheSameDeployCameFirst() throws {
+  @Test mutating func theSecondOfTwoRollbacksFromTheSameDeployFailsWithAConflict() throws {
     try fixture.deploy(StackFixture.database(secret: "two"))
     try fixture.rollBack()
     let error = #expect(throws: WarrenError.self) {
@@ -143,7 +143,7 @@ import Testing
     #expect(try fixture.secret(of: "db") == "16")
   }
 
-  @Test mutating func aRollbackToADeployThatWasTooLargeToKeepIsRefused() throws {
+  @Test mutating func aRollbackIsRefusedIfTheTargetDeployWasTooLargeToStoreInTheHistory() throws {
     var large = StackFixture.database()
     large.services += (1...5).map { number in
       StackFixture.service("s\(number)") { $0.task.container.env = ["A=" + String(repeating: "x", count: 100_000)] }

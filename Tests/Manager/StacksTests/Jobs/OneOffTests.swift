@@ -58,7 +58,7 @@ import WarrenProto
     #expect(try stack.secret(of: "db") == "two")
   }
 
-  @Test mutating func aOneOffRunUsesTheNewlyPulledImageOnlyIfItComesFromAComposeFile() throws {
+  @Test mutating func aOneOffRunUsesANewlyPulledImageOnlyIfTheRunIsDefinedByAComposeFile() throws {
     try stack.deploy(file())
     var service = try stack.service("db")
     service.imageDigests[1] = "old"

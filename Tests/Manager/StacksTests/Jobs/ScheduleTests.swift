@@ -100,7 +100,7 @@ import Testing
     #expect(times == ["00:10", "00:20", "00:30"])
   }
 
-  @Test mutating func aClockThatWasYearsAheadDoesNotEndTheSchedule() throws {
+  @Test mutating func scheduledRunsResumeAfterAClockThatWasYearsAheadIsCorrected() throws {
     let right = cluster.now
     cluster.jump(to: try Timestamp(utc: "2040-01-01T12:00"))
     try pass(minutes: 120)
@@ -142,7 +142,7 @@ import Testing
     #expect(started.count == (timeout == 0 ? 1 : 2))
   }
 
-  @Test mutating func aStoppedJobNeitherRunsNorCatchesUpWhenItIsStarted() throws {
+  @Test mutating func aStoppedJobDoesNotRunAndSkipsItsMissedRunsWhenRestarted() throws {
     hangs = true
     try pass(minutes: 10)
     try control(.stop)

@@ -15,11 +15,11 @@ import Testing
     try PortAssignment.assigningPorts(of: task, previous: previous, in: StackFixture().view).ports.map(\.servesIPv6)
   }
 
-  @Test func aNewPortServesIPv6UnlessItNamesAnIPv4Address() throws {
+  @Test func aNewlyPublishedPortAcceptsIPv6UnlessBoundToAnIPv4Address() throws {
     #expect(try servingIPv6(task("", "::", "::1", "0.0.0.0", "127.0.0.1")) == [true, true, true, false, false])
   }
 
-  @Test func aLegacyPortServesIPv6OnlyWithAnExplicitIPv6Address() throws {
+  @Test func aPortPublishedByAnOlderReleaseAcceptsIPv6OnlyIfBoundToAnIPv6Address() throws {
     #expect(try servingIPv6(task("", ""), after: task("")) == [false, true])
     #expect(try servingIPv6(task("::"), after: task("")) == [true])
   }

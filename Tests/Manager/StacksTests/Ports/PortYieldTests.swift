@@ -44,14 +44,14 @@ struct PortYieldTests {
     return nil
   }
 
-  @Test func workersGiveUpAClusterPortWhenAServicePublishesItOnTheRoutingMesh() throws {
+  @Test func workersStopUsingAWarrenPortWhenAServicePublishesItOnTheRoutingMesh() throws {
     #expect(try plan(.api, isMesh: true).probes == [PortProbe(node: "m1", host: "m1", port: .api)])
     let mesh = try plan(.mesh, isMesh: true)
     #expect(mesh.probes.map(\.node) == ["m1", "w1"])
     #expect(mesh.findings.map(\.kind) == [.portYielded])
   }
 
-  @Test func yieldingTheMetricsPortNeedsNoProbe() throws {
+  @Test func aServiceCanTakeTheMetricsPortWithoutAReachabilityCheck() throws {
     let plan = try plan(.metrics, isMesh: true)
     #expect(plan.probes.isEmpty && plan.findings.count == 1)
   }
@@ -62,14 +62,14 @@ struct PortYieldTests {
     #expect(try plan(.api, isMesh: false).probes.map(\.node) == ["m1"])
   }
 
-  @Test mutating func secondPortsAndExplicitlySetPortsAreNeverYielded() {
+  @Test mutating func aNodeKeepsItsFallbackPortsAndThePortsThatTheUserSet() {
     #expect([OwnPort.api, .raft, .metrics, .mesh].allSatisfy { nodes.keeper(of: $0.firstListener) == nil })
     #expect(nodes.keeper(of: OwnPort.api.secondListener)?.id == "m1")
     nodes[0].description.ownPorts.removeAll { $0 == .api }
     #expect(nodes.keeper(of: OwnPort.api.firstListener)?.id == "m1")
   }
 
-  @Test mutating func noClusterPortIsYieldedWhileAnyNodeIsTooOld() async throws {
+  @Test mutating func aServiceCannotTakeAClusterPortWhileAnyNodeRunsAnOldRelease() async throws {
     nodes[2].description.featureLevel = .stacks
     nodes[2].availability = .drain
     #expect(nodes.keeper(of: OwnPort.api.firstListener)?.id == "m1")
@@ -78,19 +78,19 @@ struct PortYieldTests {
     #expect(await refusal(.api, excusesSilence: true)?.contains("upgrade w1") == true)
   }
 
-  @Test func givingUpAPortIsRefusedWithAnErrorThatNamesTheUnreachableSecondPort() async {
+  @Test func freeingAWarrenPortForAServiceFailsAndNamesTheFallbackPortIfThatPortIsUnreachable() async {
     #expect(await refusal(.api) == nil)
     #expect(await refusal(.api, blocked: ["w1", "m2"])?.contains("from m2, w1; open 24781/tcp on m1") == true)
     #expect(await refusal(.mesh, blocked: ["w1"])?.contains("open 24784/udp on m1") == true)
     #expect(await refusal(.mesh, blocked: ["m1"])?.contains("another program on m1") == true)
   }
 
-  @Test func onlyManagersHaveToReachRaftsSecondPort() async {
+  @Test func theFallbackRaftPortMustBeReachableFromManagersButNotFromWorkers() async {
     #expect(await refusal(.raft, blocked: ["w1"]) == nil)
     #expect(await refusal(.raft, blocked: ["m2"])?.contains("24782/tcp") == true)
   }
 
-  @Test func aSilentNodePreventsGivingUpAPortForADeployButNotForAFailover() async {
+  @Test func anUnresponsiveNodeBlocksSwitchingToAFallbackPortForADeployButNotForAFailover() async {
     #expect(await refusal(.api, silent: ["w1"])?.contains("start or remove w1") == true)
     #expect(await refusal(.api, silent: ["w1"], excusesSilence: true) == nil)
     #expect(await refusal(.api, blocked: ["m2"], silent: ["w1"], excusesSilence: true) != nil)

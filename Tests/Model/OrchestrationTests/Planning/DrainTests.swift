@@ -20,7 +20,7 @@ import Testing
     if let node { cluster.tasks[index].nodeID = node }
   }
 
-  @Test func aTaskStopsOnceItsReplacementRuns() {
+  @Test func aTaskOnADrainingNodeStopsOnceItsReplacementIsRunning() {
     var cluster = Self.cluster()
     let old = cluster.add(slot: 1, .running)
     let plan = cluster.plan()
@@ -37,7 +37,7 @@ import Testing
     #expect(cluster.plan().isEmpty)
   }
 
-  @Test func aTaskStopsAtTheDrainDeadlineWithoutAReplacement() {
+  @Test func aTaskStopsAtTheDrainDeadlineEvenIfItsReplacementIsStillPending() {
     var cluster = Self.cluster()
     let old = cluster.add(slot: 1, .running)
     _ = cluster.plan()
@@ -100,7 +100,7 @@ import Testing
     #expect(cluster.tasks.contains { $0.status.state == .pending && $0.desiredState == .running })
   }
 
-  @Test func aDrainingTaskOnADownNodeIsOrphanedOnceReplacedOrPastTheDeadline() {
+  @Test func ifADrainingNodeGoesDownItsTaskIsOrphanedOnceAReplacementRunsOrTheDeadlinePasses() {
     for isReplaced in [true, false] {
       var cluster = Self.cluster()
       let old = cluster.add(slot: 1, .running)

@@ -22,7 +22,7 @@ import Testing
     #expect(cluster.plan().puts.compactMap(\.nodeID) == ["n4"])
   }
 
-  @Test func globalTasksFollowAddedDrainedAndRemovedNodes() {
+  @Test func aGlobalServiceGainsATaskOnANewNodeAndLosesItsTasksOnDrainedOrRemovedNodes() {
     var cluster = PlanFixture(nodes: 3, mode: .global)
     let first = cluster.add(slot: 0, .running, on: "n1")
     let second = cluster.add(slot: 0, .running, on: "n2")

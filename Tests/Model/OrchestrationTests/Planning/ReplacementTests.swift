@@ -79,7 +79,7 @@ import Testing
     #expect(cluster.plan().isEmpty)
   }
 
-  @Test func aRejectedTaskDatedInTheFutureIsReplacedAtOnce() {
+  @Test func aRejectedTaskWithAFutureTimestampIsReplacedWithoutBackoff() {
     var cluster = PlanFixture()
     let rejected = cluster.add(slot: 1, .rejected, createdAt: 5000)
     _ = cluster.plan()

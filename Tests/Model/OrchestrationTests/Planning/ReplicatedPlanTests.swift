@@ -88,7 +88,7 @@ import Testing
   }
 
   @Test(arguments: [TaskState.failed, .complete])
-  func aFailedOrCompletedTaskKeepsItsSlot(_ state: TaskState) {
+  func thePlannerDoesNotReplaceAFailedOrCompletedTask(_ state: TaskState) {
     var cluster = Self.fixture(replicas: 1)
     cluster.add(slot: 1, state)
     #expect(cluster.plan() == ServicePlan())
@@ -148,7 +148,7 @@ import Testing
     #expect(Set(cluster.plan().removals.map(\.id)) == Set(ended.prefix(3)), "the oldest go")
   }
 
-  @Test func aSlotWithTwoTasksKeepsTheRunningOne() {
+  @Test func ifASlotHasARunningTaskAndAPreparingTaskThePreparingTaskIsStopped() {
     var cluster = Self.fixture(replicas: 1)
     let preparing = cluster.add(slot: 1, .preparing)
     let running = cluster.add(slot: 1, .running)

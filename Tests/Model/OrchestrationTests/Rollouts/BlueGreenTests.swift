@@ -88,7 +88,7 @@ import Testing
     #expect(web.wanted.map(\.revision) == [1, 1, 1])
   }
 
-  @Test func blueAndGreenTasksAreBothScaledAndReplaced() throws {
+  @Test func scalingAndNodeLossRecoveryApplyToBothRevisionsOfABlueGreenUpdate() throws {
     var web = try staged()
     try web.change { service, _ in service.spec.mode = .replicated(replicas: 4) }
     try web.settle()
@@ -116,7 +116,7 @@ import Testing
     #expect(web.serving == ["1@2"] && web.standby == ["1@1"])
   }
 
-  @Test func aNewerUpdateReplacesTheStagedOne() throws {
+  @Test func aNewUpdateReplacesABlueGreenUpdateThatAwaitsPromotion() throws {
     var web = try staged()
     try web.update(image: "web:3")
     try web.finish { #expect($0.serving == old) }

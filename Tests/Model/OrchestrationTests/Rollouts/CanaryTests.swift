@@ -43,7 +43,7 @@ import Testing
     #expect(Set(web.wanted.map(\.id)).intersection(before).count == 8)
   }
 
-  @Test func slotsAddedToAStagedCanaryRunTheOldRevision() throws {
+  @Test func replicasAddedWhileACanaryAwaitsPromotionRunTheOldRevision() throws {
     var web = try web(replicas: 4, weights: [25])
     try web.update()
     try web.finish()

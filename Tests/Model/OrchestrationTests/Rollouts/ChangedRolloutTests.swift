@@ -44,7 +44,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.serving == ["1@2"])
   }
 
-  @Test func aTaskOnADownNodeDoesNotPassItsMonitorPeriod() throws {
+  @Test func aNewTaskWhoseNodeGoesDownDoesNotCountAsSuccessfullyUpdated() throws {
     var web = try RolloutFixture(replicas: 1) { $0.update.monitor = .zero }
     try web.update()
     let new = try #require(web.wanted.first { $0.revision == 2 })
@@ -57,7 +57,7 @@ import Testing
     #expect(web.serving == ["1@1"])
   }
 
-  @Test func aTaskOnADownNodeDoesNotMissItsReadinessDeadline() throws {
+  @Test func aReadinessTimeoutOnADownNodeDoesNotCountAsARolloutFailure() throws {
     var web = try RolloutFixture(replicas: 1, nodes: 1) { $0.task.readiness = HealthCheck(.tcp(port: 80)) }
     try web.update()
     try web.obey()
@@ -136,7 +136,7 @@ import Testing
     #expect(!web.wanted.contains { $0.nodeID == node.id })
   }
 
-  @Test func aTaskEvictedByADrainDoesNotPassItsMonitorPeriod() throws {
+  @Test func aNewTaskEvictedByADrainDoesNotCountAsSuccessfullyUpdated() throws {
     var web = try RolloutFixture(replicas: 1) { $0.update.monitor = .zero }
     try web.update()
     let new = try #require(web.wanted.first { $0.revision == 2 })
@@ -152,7 +152,7 @@ import Testing
 
   /// While the rollout is paused, a node that only the new constraints allow gets an old task that cannot be placed
   /// there. The planner must not replace that task on every pass.
-  @Test func anUnschedulableGlobalTaskIsCreatedOnce() throws {
+  @Test func anUnschedulableGlobalTaskIsNotRecreatedOnEachPlanningPass() throws {
     var web = try RolloutFixture {
       $0.mode = .global
       $0.task.placement.constraints = ["node.id!=m1"]
@@ -203,7 +203,7 @@ import Testing
 
   /// The slot gets its new task even if another slot has started the delay by the time that its old task stops. If the
   /// rollout is paused, it gets the old revision again, because no new task has run in it.
-  @Test(arguments: [true, false]) func anEmptiedSlotIsRefilledWithoutWaitingForTheUpdateDelay(isPaused: Bool) throws {
+  @Test(arguments: [true, false]) func aStoppedTaskIsReplacedWithoutTheUpdateDelay(isPaused: Bool) throws {
     var web = try RolloutFixture(replicas: 3) {
       ($0.update.parallelism, $0.update.order) = (.slots(2), .stopFirst)
       ($0.update.delay, $0.update.monitor) = (.seconds(30), .zero)
@@ -219,7 +219,7 @@ import Testing
   }
 
   /// Slot 2 has lost its serving task. Its staged task does not serve, so stop-first must leave slot 1 running.
-  @Test func aStagedTaskDoesNotCountAsServing() throws {
+  @Test func aBlueGreenTaskAwaitingPromotionDoesNotCountAsServing() throws {
     var web = try staged(replicas: 2)
     #expect(web.standby == ["1@2", "2@2"])
     let lost = try #require(web.wanted.first { $0.slot == 2 && $0.revision == 1 })
@@ -270,7 +270,7 @@ import Testing
     #expect(web.rollout?.state == .completed && web.tasks.isEmpty)
   }
 
-  @Test func aSlotForgetsItsRevisionWhenTheServiceScalesDownAndUpAgain() throws {
+  @Test func aReplicaRemovedAndAddedAgainByScalingDoesNotReuseItsEarlierRevision() throws {
     var web = try RolloutFixture(replicas: 2)
     try web.update()
     try web.finish()

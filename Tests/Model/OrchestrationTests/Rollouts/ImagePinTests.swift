@@ -71,7 +71,7 @@ import Testing
     #expect(ContainerSpec(image: image).image(pinnedTo: "d") == pinned)
   }
 
-  @Test func anInvalidDigestPinsNothing() throws {
+  @Test func anImageIsNotPinnedIfAWorkerReportsAnInvalidDigest() throws {
     var fixture = try RolloutFixture(replicas: 1)
     try resolve(fixture.wanted[0], to: "latest", in: &fixture)
     #expect(fixture.service.imageDigests.isEmpty)

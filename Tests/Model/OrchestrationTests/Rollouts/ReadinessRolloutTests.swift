@@ -61,7 +61,7 @@ import Testing
   }
 
   /// Five seconds is Docker's default start interval.
-  @Test func aLongStartIntervalStillAllowsASecondProbe() throws {
+  @Test func theReadinessDeadlineAllowsASecondProbeEvenWithALongStartInterval() throws {
     var web = try fixture(replicas: 1) { $0.task.readiness?.startInterval = .seconds(5) }
     try web.update()
     try web.settle(unready: ["web:2"])

@@ -33,7 +33,7 @@ import Testing
   }
 
   /// The cluster learns an image's platforms only when a node rejects a task.
-  @Test(arguments: [false, true]) func anUpdatePausesOnlyIfItsImageSupportsNoneOfTheNodes(_ isForNone: Bool) throws {
+  @Test(arguments: [false, true]) func anUpdatePausesIfNoNodeSupportsTheImagesPlatform(_ isForNone: Bool) throws {
     var web = try RolloutFixture(replicas: 3)
     try web.cluster.update { transaction in
       guard var node = transaction.view.node("m1") else { return }
@@ -122,7 +122,7 @@ import Testing
     #expect(policy.slotsAtOnce(of: 7) == 7)
   }
 
-  @Test func aBadUpdatePausesAndTheOldTasksServe() throws {
+  @Test func aFailingUpdatePausesWhileTheOldTasksKeepServing() throws {
     var web = try RolloutFixture()
     try web.update()
     try web.finish(bad: ["web:2"])
@@ -149,7 +149,7 @@ import Testing
     #expect(web.wanted.map(\.id) == before)
   }
 
-  @Test func aLateFailureAlsoRollsBackTheUpdatedSlots() throws {
+  @Test func aFailureLateInARolloutAlsoRollsBackTheReplicasAlreadyUpdated() throws {
     var web = try RolloutFixture {
       $0.update.failureAction = .rollback
       $0.update.order = .stopFirst
@@ -197,7 +197,7 @@ import Testing
     #expect(web.serving == ["1@2", "2@2", "3@2", "4@2"])
   }
 
-  @Test func resumingRetriesAndResetsTheFailureCount() throws {
+  @Test func resumingAPausedRolloutResetsTheFailureCountAndRetriesTheUpdate() throws {
     var web = try RolloutFixture()
     try web.update()
     try web.finish(bad: ["web:2"])

@@ -19,7 +19,7 @@ import Testing
     Scheduler.schedule(cluster.tasks + pending, nodes: cluster.nodes, now: cluster.now)
   }
 
-  @Test func theSchedulerSpreadsByServiceThenByTotalTaskCount() {
+  @Test func theSchedulerPrefersNodesWithFewerTasksOfTheServiceThenFewerTasksOverall() {
     var cluster = PlanFixture(nodes: 3)
     cluster.add(slot: 11, .running, on: "n1")
     cluster.add(slot: 12, .running, on: "n1")
@@ -32,7 +32,7 @@ import Testing
   }
 
   @Test(arguments: ["/dev/dri", "/dev/dri/card0:/dev/card:r", "nvidia.com/gpu=0:1"])
-  func aTaskWaitsForTheNodeWithItsDevice(device: String) {
+  func aTaskThatNeedsADeviceStaysPendingUntilANodeHasThatDevice(device: String) {
     var cluster = PlanFixture(nodes: 2)
     for index in cluster.nodes.indices { cluster.nodes[index].description.devices = NodeDevices() }
     let tasks = Self.pending(2, in: cluster) { $0.container.devices = [device] }
@@ -85,7 +85,7 @@ import Testing
     #expect(Set(cluster.tasks.map(\.nodeID)) == ["n1", "n2"])
   }
 
-  @Test func aManagersAPIAndRaftPortsAreReserved() {
+  @Test func aTaskThatPublishesAManagersAPIOrRaftPortIsPlacedOnAnotherNode() {
     var cluster = PlanFixture(nodes: 2)
     (cluster.nodes[0].apiAddress, cluster.nodes[0].raftAddress) = ("n1:8080", "n1:7946")
     func places(_ port: UInt16) -> [NodeID?] {
@@ -116,7 +116,7 @@ import Testing
       Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == [nil], "one that is stopping does")
   }
 
-  @Test func reservationsAddUpWithinABatch() {
+  @Test func tasksScheduledTogetherCannotReserveMoreCPUThanTheNodeHas() {
     let cluster = PlanFixture()
     let placed = Self.schedule(Self.pending(3, in: cluster) { $0.reservations.nanoCPUs = 800_000_000 }, in: cluster)
     #expect(placed.map(\.nodeID) == ["n1", "n1", nil])
@@ -159,7 +159,7 @@ import Testing
     }
   }
 
-  @Test func allServicesAvoidANodeOnlyAfterSeveralServicesFailThere() {
+  @Test func aNodeWhereSeveralServicesHaveFailedIsAvoidedByOtherServicesToo() {
     var cluster = PlanFixture(nodes: 2)
     for slot in 1...9 { cluster.add(slot: slot, .failed, on: "n1") }
     cluster.add(slot: 10, .running, on: "n2")
@@ -170,7 +170,7 @@ import Testing
       "of many services: it is the node")
   }
 
-  @Test func aTaskAvoidsThePlatformThatRejectedItsImage() {
+  @Test func afterANodeRejectsAnImageTheServiceAvoidsNodesOfTheSamePlatform() {
     var cluster = PlanFixture(nodes: 4)
     for position in 2...3 { cluster.nodes[position].description.architecture = "arm64" }
     cluster.add(slot: 1, .rejected, on: "n1", desired: .shutdown)

@@ -12,7 +12,7 @@ import Testing
     return spec.https.map(\.description)
   }
 
-  @Test func theHTTPSKeyAcceptsAndNormalizesOneOrSeveralHostNames() throws {
+  @Test func theHTTPSFieldInComposeAcceptsOneHostNameOrAListAndNormalizesTheNames() throws {
     #expect(try https("App.Example.com.") == ["app.example.com"])
     #expect(try https("['xn--bcher-kva.test:81', '*.a.test']") == ["xn--bcher-kva.test:81", "*.a.test"])
   }
@@ -31,7 +31,7 @@ import Testing
     #expect(throws: (any Error).self) { try https(value) }
   }
 
-  @Test func thePrintedIngressComposeFileParsesBackToTheProxySpec() throws {
+  @Test func exportingTheIngressProxyAsAComposeFileAndParsingItGivesTheSameSpec() throws {
     var spec = IngressStack().spec
     spec.task.container.args.append("--log.format=\"$x\": y")
     spec.task.container.env = ["A=b"]

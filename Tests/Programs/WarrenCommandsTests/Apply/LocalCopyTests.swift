@@ -79,7 +79,7 @@ import WarrenProto
     #expect(members == ["./", "./main", "./mod[1]/", "./src/", "./src/mod[1]/", "./src/mod[1]/own"])
   }
 
-  @Test func `A path hidden by a mount is not sent when only a subdirectory is copied`() async throws {
+  @Test func `Copying a local subdirectory skips the files that another mount hides`() async throws {
     let copy = try copy(["./src:/code", "/code/mod[1]"])
     #expect(try LocalSnapshot(copy).sync.files.keys.sorted() == ["src", "src/mod[1]"])
     try copy.checkFirstCopy()
@@ -87,12 +87,12 @@ import WarrenProto
     #expect(members == ["src/./", "src/./mod[1]/"])
   }
 
-  @Test func `The copy for a read-only mount keeps a file that is a mount point`() throws {
+  @Test func `A local file hidden by a mount is still copied if its parent directory is mounted read-only`() throws {
     let copy = try copy([".:/code:ro", "/code/mod[1]", "/dev/null:/code/env"])
     #expect(try LocalSnapshot(copy).sync.files["env"]?.kind == .file)
   }
 
-  @Test func `A local path counts as hidden only if no service can see it through any mount`() throws {
+  @Test func `A local path is treated as hidden only if it is hidden in every mount that includes it`() throws {
     let hiding = [".:/code", "/code/src"]
     #expect(try copy(hiding, [".:/app", "/app/src"], ["./main:/main"]).hidden.all == ["/src"])
     #expect(try copy(hiding, [".:/app", "/app/src/a"]).hidden.all == ["/src/a"])
@@ -100,7 +100,7 @@ import WarrenProto
     #expect(try copy([".:/code", "./src:/code/src"]).hidden.all.isEmpty)
   }
 
-  @Test func `The refusal of a large local tree names the limit and a working import command`() async throws {
+  @Test func `The error for an oversized local directory gives the size limit and an import command`() async throws {
     let text = refusal(try copy([".:/code", "/code/src"]))
     #expect(text.contains("(over \(ByteCount.text(16 << 20)))") && text.contains("all that they wrote to the trash"))
     #expect(text.hasSuffix("import top - --replace"))

@@ -283,7 +283,7 @@ import Testing
     )
   }
 
-  @Test func `Services that would wait for one another are refused`() throws {
+  @Test func `Services with a circular startup dependency are refused`() throws {
     let words = try Documents().refusal(
       "name: a\nimage: x\nstarts-after: b\n---\nname: b\nimage: x\nstarts-after: [C]\n---\nname: c\nimage: x\nstarts-after: a\n"
     )

@@ -43,7 +43,7 @@ struct DockerCommandLineTests {
     #expect(task.container.options.logMaxBytes == 1 << 20)
   }
 
-  @Test func `Docker's command groups accept prune and synonyms of top-level verbs`() async throws {
+  @Test func `Docker subcommands such as container prune, container port and image tag are accepted`() async throws {
     #expect(try await parse("docker container prune -f") is DockerContainerPrune)
     #expect(try await parse("docker container port web") is DockerPort)
     #expect(try await parse("docker image tag a b") is DockerTag)
@@ -57,7 +57,7 @@ struct DockerCommandLineTests {
     #expect(error?.message.contains(name) == true)
   }
 
-  @Test func `A docker list filter requires every label, but only one of several names`() throws {
+  @Test func `Docker list filters combine labels with AND and names with OR`() throws {
     let rows = [("a", ["x", "y"]), ("b", ["x"]), ("c", ["x", "y"])].map { name, labels in
       ListOptions.Row(record: .init(texts: ["Name": name]), attributes: ["name": [name], "label": labels])
     }

@@ -20,7 +20,7 @@ import Testing
     disk: .init(path: "/var/lib", freeBytes: 10 << 30, freeFiles: 1 << 20),
     clock: .init(now: 1_800_000_000, isSynchronised: true), kernelWireGuard: .works())
 
-  @Test func doctorGivesAHintButNoWarningForABlockedSecondPort() {
+  @Test func doctorGivesAHintButNoWarningIfTheFirewallBlocksAnUnusedFallbackPort() {
     var facts = Self.healthy
     facts.yieldedPorts = [.api]
     facts.secondPortFilters[.mesh] = InputFilter(table: "ip filter", chain: "INPUT", isUFW: true, closedPorts: [24784])
@@ -169,11 +169,11 @@ import Testing
   }
 
   @Test(arguments: [("1.6.20~ds1", true), ("v2.1.4", true), ("1.5.9", false), ("1.10.0", true), ("unknown", true)])
-  func containerdVersionsCompareNumericallyAndUnknownOnesPass(_ version: String, _ expected: Bool) {
+  func containerdVersionsAreComparedNumericallyAndAnUnknownVersionIsAccepted(_ version: String, _ expected: Bool) {
     #expect(DoctorRules.isAtLeast(1, 6, version) == expected)
   }
 
-  @Test func theDoctorReportPrintsAsATableOrJSONOrOnlyProblemNames() throws {
+  @Test func doctorPrintsATableOrJSONAndInQuietModeOnlyTheNamesOfFailedChecks() throws {
     let checks = [
       DoctorCheck.ok("root", "runs as root"), .warning("time", "the clock is not synchronised", fix: "install chrony"),
     ]

@@ -50,7 +50,7 @@ import Testing
     #expect(text == "# TYPE a_total gauge\na_total 1\n")
   }
 
-  @Test func seriesOverTheLimitAreCountedTogetherWithoutLabels() {
+  @Test func metricSeriesBeyondTheCardinalityLimitAreMergedIntoOneUnlabeledSeries() {
     for number in 0..<(PrometheusRegistry.seriesLimit + 50) {
       registry.makeCounter(label: "a", dimensions: [("id", "\(number)")]).increment(by: 1)
     }

@@ -24,7 +24,7 @@ import WarrenProto
     return meter
   }
 
-  @Test func aCPURateNeedsTwoSamplesOfOneContainer() {
+  @Test func cpuUsageIsShownOnlyAfterTheSameContainerHasBeenSampledTwice() {
     #expect(meter.rows(by: .task).map { $0.hasCpuPercent ? $0.cpuPercent : nil } == [nil, 50, 25])
   }
 

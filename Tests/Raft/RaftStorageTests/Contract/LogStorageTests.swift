@@ -251,7 +251,7 @@ import Testing
   }
 
   /// Otherwise every interrupted transfer would leave its chunks behind until one succeeds.
-  @Test(arguments: StorageKind.allCases) func aNewTransferDiscardsTheChunksOfTheEarlierOne(_ kind: StorageKind) throws {
+  @Test(arguments: StorageKind.allCases) func aNewSnapshotTransferDiscardsAnAbandonedOne(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(entries: entries(1...10))])
     let infos = [5, 50, 60].map { LogSnapshotInfo(index: $0, term: 1, configuration: founders, size: 400) }
@@ -268,7 +268,7 @@ import Testing
   }
 
   /// Chunks that are being sent stay, even when their snapshot is no longer the newest.
-  @Test(arguments: StorageKind.allCases) func staleChunksAreRemovedUnlessTheyAreBeingSent(_ kind: StorageKind) throws {
+  @Test(arguments: StorageKind.allCases) func oldSnapshotChunksAreDeletedUnlessBeingSent(_ kind: StorageKind) throws {
     let machine = try kind.machine()
     try machine.storage.write([LogWrite(entries: entries(1...10))])
     let infos = [3, 6].map { LogSnapshotInfo(index: $0, term: 1, configuration: founders, size: 400) }

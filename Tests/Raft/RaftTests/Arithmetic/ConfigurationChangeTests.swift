@@ -71,7 +71,7 @@ import Testing
   }
 
   @Test(arguments: 0..<20)
-  func everyReachableConfigurationKeepsTheInvariants(_ seed: Int) throws {
+  func randomMembershipChangesNeverProduceAnInvalidConfiguration(_ seed: Int) throws {
     var random = SeededRandom(seed + 1)
     var tracker = ProgressTracker(inflights: Inflights(messageLimit: 4))
     var changer = ConfigurationChanger(tracker: tracker, lastIndex: 1)

@@ -24,7 +24,7 @@ import Testing
     }
   }
 
-  @Test func equalityIgnoresOrderAndDuplicates() {
+  @Test func memberSetEqualityIgnoresOrderAndDuplicates() {
     #expect(MemberSet([3, 1, 2, 1]) == [1, 2, 3])
     #expect(MemberSet([3, 1]).description != "")
   }

@@ -68,7 +68,7 @@ import Testing
     #expect(quorum.committedIndex { [4: 9, 5: 9, 1: 9][$0] ?? 0 } == 0)
   }
 
-  @Test func anEmptyQuorumCommitsEverythingAndWinsEveryVote() {
+  @Test func aQuorumWithNoVotersTreatsEveryIndexAsCommittedAndEveryElectionAsWon() {
     let quorum = JointQuorum()
     #expect(quorum.committedIndex { _ in 0 } == .max)
     #expect(quorum.result { _ in nil } == .won)

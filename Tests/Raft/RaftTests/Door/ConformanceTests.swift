@@ -21,7 +21,7 @@ import raft_script
     }
   }
 
-  @Test func allVectorsAreLoaded() {
+  @Test func allEtcdConformanceScenariosAreLoaded() {
     #expect(Self.scenarios("quorum-confchange.json").map(\.directives.count).reduce(0, +) == 185)
     let interaction = Self.scenarios("interaction.json")
     #expect(interaction.count == 15)
@@ -39,7 +39,7 @@ import raft_script
   }
 
   @Test(arguments: scenarios("interaction.json"))
-  func interactionsMatchEtcd(in scenario: Scenario) throws {
+  func multiNodeScenariosProduceTheSameStatesAsEtcdRaft(in scenario: Scenario) throws {
     var door = JSONDoor()
     var nodes: [String: JSONValue] = [:]
     for directive in scenario.directives {

@@ -18,7 +18,7 @@ import raft_script
     #expect(try Directive(line: "simple v1 l2").input == "v1 l2")
   }
 
-  @Test func quotesAreKeptAsPartOfTheProposal() throws {
+  @Test func theScriptParserKeepsAQuotedProposalAsOneArgumentIncludingTheQuotes() throws {
     #expect(try Directive(line: "propose 1 \"two words = one\"").positional == ["1", "\"two words = one\""])
   }
 

@@ -3,7 +3,7 @@ import raft_script
 
 /// The JSON-lines interface answers every line with one line, whatever the input.
 @Suite struct DoorTests {
-  @Test func aRefusedDirectiveIsAnsweredWithTheReasonAndTheState() {
+  @Test func aRaftScriptCommandThatFailsReturnsTheErrorAndTheNodeStates() {
     var door = JSONDoor()
     _ = door.answer(
       #"{"cmd":"add-nodes","args":[{"key":"1"},{"key":"voters","vals":["1"]},{"key":"index","vals":["5"]}]}"#)

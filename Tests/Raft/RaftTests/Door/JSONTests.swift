@@ -19,7 +19,7 @@ import raft_script
     #expect(try JSONReader.read(#""\u00fc\ud83d\udea2\/\b\f""#) == "ü🚢/\u{08}\u{0C}")
   }
 
-  @Test func nodesAreSortedByNumber() {
+  @Test func numericKeysOfAJSONObjectArePrintedInNumericOrder() {
     #expect(JSONValue.object(["10": .null, "9": .null, "a": .null]).description == #"{"9":null,"10":null,"a":null}"#)
   }
 

@@ -12,7 +12,7 @@ import raft_script
     return files.filter { $0.hasSuffix(".raft") }.sorted()
   }()
 
-  @Test func theScriptsAreFound() {
+  @Test func theRaftScriptFixturesAreFound() {
     #expect(Self.names.count >= 18)
   }
 

@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test func oneMessageMayExceedTheByteLimit() {
+  @Test func theInflightWindowAcceptsTheMessageThatCrossesItsByteLimitAndIsThenFull() {
     var window = Inflights(messageLimit: 10, byteLimit: 100)
     window.add(1, bytes: 99)
     #expect(!window.isFull)

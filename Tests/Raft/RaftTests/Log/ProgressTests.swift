@@ -11,7 +11,7 @@ import Testing
     return progress
   }
 
-  @Test func aProbePausesSendingUntilItIsAcknowledged() {
+  @Test func aLeaderProbingAFollowerSendsOneAppendAndThenWaitsForTheAcknowledgement() {
     var progress = Self.progress()
     progress.sent(entries: 0, bytes: 0)
     #expect(!progress.isPaused)
@@ -48,7 +48,7 @@ import Testing
     #expect(progress.pendingSnapshot == 0 && !progress.isPaused)
   }
 
-  @Test func anOldAcknowledgementChangesNothing() {
+  @Test func aStaleAcknowledgementDoesNotChangeAFollowersProgress() {
     var progress = Self.progress()
     let before = progress
     let answers = [progress.update(to: 3), progress.update(to: 0)]
@@ -63,7 +63,7 @@ import Testing
       (true, 3, 3, nil),
       (true, 2, 2, nil), (false, 4, LogIndex.max, 4),
     ] as [(Bool, LogIndex, LogIndex, LogIndex?)])
-  func aRejectionLowersTheNextIndexUnlessItIsStale(
+  func aRejectedAppendLowersTheFollowersNextIndexUnlessTheRejectionIsStale(
     _ isReplicating: Bool, _ rejected: LogIndex, _ hint: LogIndex, _ next: LogIndex?
   ) {
     var progress = Self.progress()

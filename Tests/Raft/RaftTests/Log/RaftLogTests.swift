@@ -140,7 +140,7 @@ import Testing
     #expect(slice.count == expected.count || expected.prefix(slice.count + 1).totalSize > limit)
   }
 
-  @Test func theLogFindsTheLastIndexThatMayMatchAnotherLog() {
+  @Test func theConflictSearchFindsTheLastEntryWhoseTermIsAtMostTheGivenTerm() {
     var random = SeededRandom(5)
     for _ in 0..<2_000 {
       var term: Term = 1
@@ -175,7 +175,7 @@ import Testing
     #expect(log.committed == 2 && log.lastIndex == 3)
   }
 
-  @Test func committedEntriesAreHandedOutUpToTheApplyLimit() throws {
+  @Test func committedEntriesAreReturnedForApplyingInBatchesOfLimitedSize() throws {
     let entries = StableLogTests.entries([1, 1, 1, 1])
     var log = RaftLog(stable: StableLog(entries: entries), applyingLimit: 2 * entries[0].size)
     try log.commit(to: 4)

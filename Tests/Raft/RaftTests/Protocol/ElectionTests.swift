@@ -120,7 +120,7 @@ import Testing
     }
   }
 
-  @Test func anElectionStartsAfterOneToTwoElectionTimeouts() throws {
+  @Test func aFollowerCampaignsAfterARandomDelayOfBetweenOneAndTwoElectionTimeouts() throws {
     var counts: [Int: Int] = [:]
     for seed in 0..<2_000 {
       var options = RaftOptions(id: 1, electionTicks: 10, heartbeatTicks: 1)
@@ -187,7 +187,7 @@ import Testing
 
   // MARK: Pre-vote
 
-  @Test func aPreVoteChangesNothingOnEitherSide() throws {
+  @Test func aPreVoteChangesNeitherTheTermNorTheVoteOfEitherMember() throws {
     var asking = try LoneNode(terms: [1]) { $0.preVote = true }
     asking.node.campaign()
     let requests = asking.answers()
@@ -235,7 +235,7 @@ import Testing
     }
   }
 
-  @Test func aFollowerVotesAgainAfterAnElectionTimeout() throws {
+  @Test func aFollowerGrantsAVoteOnceItsLeaderHasBeenSilentForAnElectionTimeout() throws {
     var subject = try LoneNode { $0.checkQuorum = true }
     subject.node.setElectionTimeout(19)
     try subject.hear(Message(.heartbeat, from: 2, term: 1))

@@ -101,7 +101,7 @@ import Testing
   }
 
   @Test(arguments: 0..<60)
-  func randomMessagesNeverUndoATermVoteOrCommit(_ seed: Int) throws {
+  func randomMessagesNeverRollBackAMembersTermVoteOrCommitIndex(_ seed: Int) throws {
     var random = SeededRandom(seed + 1)
     var subject = try LoneNode(voters: [1, 2, 3], learners: [4], terms: [1, 1, 2]) { options in
       options.checkQuorum = random.chance(50)
@@ -162,7 +162,7 @@ import Testing
     #expect(throws: RaftError.malformed) { try subject.node.step(Message(.vote, to: 1, from: .none, term: 1)) }
   }
 
-  @Test func storageMessagesFromAnotherMemberAreRefused() throws {
+  @Test func localStorageResponsesAreRefusedIfTheyComeFromAnotherMember() throws {
     var subject = try LoneNode()
     #expect(throws: RaftError.localMessage) {
       try subject.hear(Message(.storageAppendResponse, from: 2, term: 1, index: 5))

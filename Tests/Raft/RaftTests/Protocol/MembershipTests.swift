@@ -4,7 +4,7 @@ import Testing
 @testable import raft_script
 
 @Suite struct MembershipTests {
-  @Test func aSecondChangeIsDroppedUntilTheFirstIsApplied() throws {
+  @Test func aMembershipChangeIsDroppedIfThePreviousChangeHasNotBeenApplied() throws {
     var scenario = try Scenario.led()
     try scenario.run("propose-conf-change 1 l4", "propose-conf-change 1 l5")
     #expect(scenario.member(1).entries.suffix(2).map(\.kind) == [.configurationChange, .command])
@@ -46,7 +46,7 @@ import Testing
     #expect(scenario.member(2).entries.last?.kind == .configurationChange)
   }
 
-  @Test func theLeaderLeavesAJointConfigurationByItself() throws {
+  @Test func theLeaderCompletesAJointConsensusChangeAutomatically() throws {
     var scenario = try Scenario.led()
     try scenario.run("add-nodes 2", "propose-conf-change 1 v4 v5 r2", "stabilize")
     #expect(scenario.leaders == [1])
@@ -55,7 +55,7 @@ import Testing
     }
   }
 
-  @Test func theNextLeaderLeavesAnInheritedJointConfiguration() throws {
+  @Test func aNewLeaderCompletesAJointConsensusChangeThatThePreviousLeaderStarted() throws {
     var scenario = try Scenario.led()
     try scenario.run(
       "add-nodes 1", "propose-conf-change 1 v4 transition=implicit", "process-ready 1", "deliver-msgs 2 3",
@@ -82,7 +82,7 @@ import Testing
     #expect(scenario[1].log.committed == before + 1)
   }
 
-  @Test func withoutValidationAnyChangeEntersTheLog() throws {
+  @Test func overlappingMembershipChangesAreAppendedIfValidationIsDisabled() throws {
     var scenario = try Scenario.led("disable-conf-change-validation=true")
     try scenario.run("propose-conf-change 1 l4", "propose-conf-change 1 l5")
     #expect(scenario.member(1).entries.suffix(2).allSatisfy { $0.kind == .configurationChange })
@@ -118,7 +118,7 @@ import Testing
 
   /// Member 2 was removed and knows it. Member 1 lost its leadership before it learned that the removal was committed.
   /// Member 2 no longer campaigns and rejects 1's vote request, so only that rejection can tell 1.
-  @Test func theLastMemberLearnsFromAVoteRejectionThatItsPeerWasRemoved() throws {
+  @Test func aRejectedVoteRequestTellsTheCandidateThatTheOtherVotersRemovalWasCommitted() throws {
     for (logTerm, index, leads) in [(1, 2, true), (1, 3, false), (2, 2, false), (0, 0, false)]
       as [(Term, LogIndex, Bool)]
     {

@@ -114,7 +114,7 @@ import Testing
   }
 
   @Test(arguments: 0..<30)
-  func aClusterStaysSafeUnderRandomCommandsAndThenHeals(_ seed: Int) throws {
+  func aRaftClusterStaysSafeUnderRandomEventsAndRecoversWhenTheFaultsStop(_ seed: Int) throws {
     var subject = try Subject(seed: seed)
     for _ in 0..<700 {
       try subject.step()

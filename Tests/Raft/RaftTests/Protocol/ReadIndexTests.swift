@@ -24,7 +24,7 @@ import Testing
     #expect(subject.readStates.count == 1, "answered once")
   }
 
-  @Test func theReadIndexIsTheCommitIndexAtTheRequest() throws {
+  @Test func theReadIndexIsTheCommitIndexAtTheTimeTheReadWasRequested() throws {
     var subject = try Self.leader()
     subject.node.readIndex(context: [7])
     try subject.node.propose([[1]])
@@ -54,7 +54,7 @@ import Testing
     #expect(subject.readStates.map(\.context) == [[1]])
   }
 
-  @Test func aResponseCannotConfirmFutureReads() throws {
+  @Test func aHeartbeatResponseCannotConfirmAReadThatIsRequestedLater() throws {
     var subject = try Self.leader()
     try subject.hear(Message(.heartbeatResponse, from: 2, term: 1, readPosition: 100))
     subject.node.readIndex(context: [1])
@@ -62,7 +62,7 @@ import Testing
     #expect(subject.readStates.isEmpty)
   }
 
-  @Test func theNextHeartbeatRepeatsALostConfirmationRequest() throws {
+  @Test func theNextHeartbeatAsksAgainToConfirmAReadIfTheFirstRequestWasLost() throws {
     var subject = try Self.leader()
     subject.node.readIndex(context: [1])
     subject.rest()

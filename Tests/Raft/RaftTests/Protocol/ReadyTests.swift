@@ -7,12 +7,12 @@ import Testing
 @Suite struct ReadyTests {
   static func asynchronous() throws -> LoneNode { try LoneNode(voters: [1]) { $0.asyncStorageWrites = true } }
 
-  @Test func aNewMemberHasNothingToDo() throws {
+  @Test func aNewlyCreatedRaftNodeHasNoReadyBatch() throws {
     #expect(try !LoneNode().node.hasReady)
     #expect(try !LoneNode(terms: [1, 1], hardState: HardState(term: 1, vote: 2, commit: 0)).node.hasReady)
   }
 
-  @Test func unappliedCommittedEntriesAreHandedOutAfterAStart() throws {
+  @Test func aStartingNodeReturnsItsCommittedButUnappliedEntriesForApplying() throws {
     var options = RaftOptions(id: 1)
     options.asyncStorageWrites = true
     let entries = StableLogTests.entries([1, 1, 1])
@@ -87,7 +87,7 @@ import Testing
     #expect(subject.node.ready().committedEntries.map(\.index) == [1, 2, 3])
   }
 
-  @Test func theAcknowledgementOfAnOverwrittenWriteIsIgnored() throws {
+  @Test func aLateStorageAcknowledgementIsIgnoredIfItsEntriesHaveSinceBeenOverwritten() throws {
     var follower = try LoneNode { $0.asyncStorageWrites = true }
     try follower.node.step(Message(.append, to: 1, from: 2, term: 1, entries: StableLogTests.entries([1, 1])))
     let old = follower.node.ready()

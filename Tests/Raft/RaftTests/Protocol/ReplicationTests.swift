@@ -44,14 +44,14 @@ import Testing
     #expect(subject.node.log.committed == 3, "it never goes back")
   }
 
-  @Test func anAppendBelowTheCommitIndexIsAnsweredWithThatIndex() throws {
+  @Test func aFollowerRepliesWithItsCommitIndexToAnAppendThatStartsBeforeThatIndex() throws {
     var subject = try LoneNode(terms: [1, 1, 1], hardState: HardState(term: 1, commit: 2))
     let answers = try subject.hear(
       Message(.append, from: 2, term: 1, logTerm: 1, index: 1, entries: Self.entries([1], from: 2)))
     #expect(answers.map(\.index) == [2] && !answers[0].isRejection)
   }
 
-  @Test func anAcknowledgementWaitsForTheDisk() throws {
+  @Test func aFollowerAcknowledgesAnAppendOnlyAfterWritingTheEntriesToDisk() throws {
     var subject = try LoneNode { $0.asyncStorageWrites = true }
     try subject.node.step(Message(.append, to: 1, from: 2, term: 1, entries: Self.entries([1], from: 1)))
     let ready = subject.node.ready()
@@ -210,7 +210,7 @@ import Testing
     #expect(scenario[1].progress(of: 3)?.state == .replicate)
   }
 
-  @Test func anOldSnapshotIsAnsweredWithTheCommitIndex() throws {
+  @Test func aFollowerIgnoresASnapshotThatIsOlderThanItsCommitIndex() throws {
     var scenario = try Scenario.led()
     try scenario.run("send-snapshot 1 2", "propose 1 a", "process-ready 1", "deliver-msgs 2 type=MsgApp", "stabilize")
     #expect(scenario[2].log.committed == 12 && scenario[2].log.firstIndex == 11)
@@ -236,7 +236,7 @@ import Testing
     #expect(answers.map(\.index) == [9])
   }
 
-  @Test func aSnapshotWhoseConfigurationOmitsTheMemberIsIgnored() throws {
+  @Test func aMemberIgnoresASnapshotWhoseConfigurationDoesNotIncludeThatMember() throws {
     var subject = try LoneNode(terms: [1])
     let snapshot = Snapshot(
       metadata: SnapshotMetadata(index: 9, term: 1, configuration: ConfigurationState(voters: [2, 3])))
@@ -248,7 +248,7 @@ import Testing
 
   /// The log does not hold the initial configuration, so from the log alone a new member would conclude that it is the
   /// only one.
-  @Test func aMemberAddedAfterFoundingMustStartFromASnapshot() throws {
+  @Test func aMemberAddedAfterClusterCreationIsSentASnapshotBeforeAnyEntries() throws {
     var subject = try LoneNode(voters: [1], learners: [2, 3]) { $0.founders = [1, 2] }
     subject.node.campaign()
     let first = subject.answers()

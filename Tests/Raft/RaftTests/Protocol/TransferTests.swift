@@ -4,7 +4,7 @@ import Testing
 @testable import raft_script
 
 @Suite struct TransferTests {
-  @Test func anUpToDateTransfereeTakesOverAtOnce() throws {
+  @Test func leadershipTransferToAnUpToDateFollowerHappensImmediately() throws {
     var scenario = try Scenario.led("checkquorum=true prevote=true")
     try scenario.run("transfer-leadership from=1 to=3", "process-ready 1")
     #expect(scenario.messages.map(\.kind) == [.timeoutNow])
@@ -18,7 +18,7 @@ import Testing
     #expect(scenario.leaders == [3])
   }
 
-  @Test func aLaggingTransfereeIsCaughtUpFirst() throws {
+  @Test func theLeaderBringsALaggingFollowerUpToDateBeforeTransferringLeadership() throws {
     var scenario = try Scenario.led()
     try scenario.run(
       "propose 1 a", "process-ready 1", "deliver-msgs drop=(2)", "stabilize 1 3", "deliver-msgs drop=(2)")
@@ -42,7 +42,7 @@ import Testing
     #expect(scenario.applied(1) == "a")
   }
 
-  @Test func aSecondTransferReplacesTheFirst() throws {
+  @Test func aSecondLeadershipTransferRequestReplacesThePendingRequest() throws {
     var scenario = try Scenario.led()
     try scenario.run("transfer-leadership from=1 to=2", "transfer-leadership from=1 to=3")
     #expect(scenario[1].transferee == 3)
@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func removingTheTransfereeAbortsTheTransfer() throws {
+  @Test func aLeadershipTransferIsAbortedIfItsTargetIsRemoved() throws {
     var scenario = try Scenario.led()
     try scenario.run(
       "propose-conf-change 1 r3", "process-ready 1", "deliver-msgs 2", "process-ready 2",

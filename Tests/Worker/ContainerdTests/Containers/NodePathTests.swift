@@ -22,7 +22,7 @@ import Testing
     server.signal()
   }
 
-  @Test func atMost64ThreadsWaitForOneHungPath() async throws {
+  @Test func checkingAPathOnAHungFileSystemBlocksAtMost64Threads() async throws {
     let (clock, server) = (ManualClock(), DispatchSemaphore(value: 0))
     let looks = (0..<64).map { _ in
       Task {

@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct DaemonProcessTests {
   /// An adopted process can be a child, as after execv(2), which replaces the program but keeps its children.
-  @Test func theExitOfAnAdoptedChildProcessIsNoticed() async throws {
+  @Test func theExitOfAChildProcessIsDetectedEvenIfTheProcessWasAttachedByPID() async throws {
     let child = try DaemonProcess(launching: ["/bin/sleep", "600"], output: "/dev/null", environment: [])
     // The child's arguments appear in /proc a moment after it starts.
     try await eventually("it is found") { DaemonProcess(running: child.pid, commandContains: "sleep") != nil }

@@ -38,7 +38,7 @@ import Testing
     #expect(await pulls.references.isEmpty)
   }
 
-  @Test func aSharedPullIsCancelledWhenItsLastCallerLeaves() async throws {
+  @Test func aSharedImagePullIsCancelledWhenItsLastWaitingCallerIsCancelled() async throws {
     let pulls = SharedPulls()
     let (started, start) = AsyncStream<Void>.makeStream()
     let (ended, end) = AsyncStream<Bool>.makeStream()
@@ -71,7 +71,7 @@ import Testing
     #expect(try await pulls.run("a", progress: { _ in }) { _ in Self.image } == Self.image)
   }
 
-  @Test func aChainIDHashesEachLayerWithTheChainBelowIt() throws {
+  @Test func aLayersChainIDIsTheHashOfItsParentsChainIDAndItsOwnDigest() throws {
     let a = Digest(of: [1])
     let b = Digest(of: [2])
     let c = Digest(of: [3])

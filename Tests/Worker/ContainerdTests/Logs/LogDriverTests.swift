@@ -4,7 +4,7 @@ import Testing
 @testable import Containerd
 
 @Suite struct LogDriverTests {
-  @Test func theLogDriversURIHasOnePercentEncodedQueryKey() {
+  @Test func theLogDriverURIPacksItsSettingsIntoOnePercentEncodedQueryParameter() {
     let uri = LogDriver.uri(
       program: "/opt/my warren/bin/warren", directory: "/var/lib/warren/logs/a&b", limits: LogLimits())
     #expect(uri == "binary:///opt/my%20warren/bin/warren?warren-log-driver=10000000,2,/var/lib/warren/logs/a%26b")

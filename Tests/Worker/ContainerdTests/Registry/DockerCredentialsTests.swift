@@ -95,7 +95,7 @@ import Testing
     }
   }
 
-  @Test func dockerHubsLoginIsUsedAndItsBrowserTokensAreIgnored() async throws {
+  @Test func dockerHubCredentialsComeFromTheLoginEntryAndNotFromTheOAuthTokenEntries() async throws {
     func entry(_ key: String, _ user: String) -> String { "\"\(key)\":{\"username\":\"\(user)\",\"password\":\"p\"}" }
     let hub = "https://index.docker.io/v1/"
     let tokens = [entry("\(hub)access-token", "access"), entry("\(hub)refresh-token", "refresh")]

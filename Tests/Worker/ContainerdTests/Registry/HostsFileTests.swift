@@ -4,7 +4,7 @@ import Testing
 @testable import Containerd
 
 @Suite struct HostsFileTests {
-  @Test func aHostsFileListsItsMirrorsInOrderAndTheServerLast() throws {
+  @Test func hostsTOMLYieldsTheMirrorsInFileOrderFollowedByTheUpstreamRegistry() throws {
     let text = """
       # mirrors
       server = "https://registry.example.com"

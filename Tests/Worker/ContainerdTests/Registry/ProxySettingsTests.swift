@@ -7,7 +7,7 @@ import Testing
     try ProxySettings { variables[$0] }.proxy(for: url).map { "\($0.host):\($0.port)" }
   }
 
-  @Test func eachSchemeTakesItsProxyFromAnUpperOrLowerCaseVariable() throws {
+  @Test func theHTTPAndHTTPSProxyVariablesAreReadInUpperOrLowerCase() throws {
     #expect(try Self.host("https://r.example/v2", ["HTTPS_PROXY": "http://p:3128"]) == "p:3128")
     #expect(try Self.host("http://r.example/v2", ["HTTPS_PROXY": "http://p:3128"]) == nil)
     #expect(try Self.host("http://r.example:5000/v2", ["http_proxy": "P.example:8080/"]) == "p.example:8080")

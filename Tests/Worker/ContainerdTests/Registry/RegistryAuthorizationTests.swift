@@ -64,7 +64,7 @@ import Testing
     }
   }
 
-  @Test(arguments: [true, false]) func aRejectedLoginFallsBackToTheLocalDockerConfig(usesTokens: Bool) async throws {
+  @Test(arguments: [true, false]) func dockerConfigIsTriedIfTheRegistryRejectsTheLogin(usesTokens: Bool) async throws {
     try await FakeRegistry.with({ request, address in
       if usesTokens { return Self.tokenServer(request, address, needsLogin: true) }
       return request.authorization == Self.basic

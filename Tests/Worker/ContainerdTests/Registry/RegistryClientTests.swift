@@ -45,7 +45,7 @@ import Testing
   }
 
   @Test(arguments: [("answers", "HEAD"), ("redirects", "HEAD HEAD"), ("refuses", "HEAD GET"), ("omits", "HEAD GET")])
-  func aTagsDigestIsRequestedWithHEADAndThenGET(registry: String, methods: String) async throws {
+  func resolvingATagToADigestUsesHEADAndFallsBackToGET(registry: String, methods: String) async throws {
     let handler: FakeRegistry.Handler = { request, _ in
       guard request.method == .HEAD else { return Self.served }
       switch registry {
@@ -108,7 +108,7 @@ import Testing
     }
   }
 
-  @Test func aRequestToAFailingRegistryGivesUpAfterItsAttempts() async throws {
+  @Test func theClientGivesUpOnAFailingRegistryAfterTheMaximumNumberOfAttempts() async throws {
     try await FakeRegistry.with({ _, _ in
       .json(.serviceUnavailable, #"{"errors":[{"code":"UNAVAILABLE","message":"down for repairs"}]}"#)
     }) {
@@ -153,7 +153,7 @@ import Testing
 
   /// In the second URL, a combining accent makes the path's first slash part of another `Character`.
   @Test(arguments: ["http://127.0.0.1:65536/there", "http://127.0.0.1:65536/\u{301}"])
-  func aRedirectOrRealmWithAPortOutOfRangeIsRefused(address: String) async throws {
+  func aRedirectOrTokenServerURLIsRefusedIfItsPortIsOutOfRange(address: String) async throws {
     for answer in [
       FakeRegistry.Response(status: .temporaryRedirect, headers: ["Location": address]),
       .init(status: .unauthorized, headers: ["WWW-Authenticate": "Bearer realm=\"\(address)\""]),

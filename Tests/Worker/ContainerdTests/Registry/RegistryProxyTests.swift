@@ -36,7 +36,7 @@ import Testing
     }
   }
 
-  @Test func tlsGoesThroughAProxyToTheRegistryItself() async throws {
+  @Test func anHTTPSRequestToARegistryIsTunneledThroughTheProxyWithCONNECT() async throws {
     try await TestAuthority.with { authority in
       try authority.issue("server")
       try await FakeRegistry.with(tls: try authority.server("server"), { _, _ in RegistryClientTests.served }) {

@@ -22,7 +22,7 @@ import Testing
     }
   }
 
-  @Test func aRedirectTargetIssuesItsOwnTokenAndNeverReceivesTheRegistryLogin() async throws {
+  @Test func afterARedirectTheClientGetsATokenFromTheNewServerWithoutSendingTheLogin() async throws {
     try await FakeRegistry.with({ request, address in
       if request.path == "/token" { return .json(.ok, #"{"token":"target"}"#) }
       return request.authorization == "Bearer target" ? RegistryClientTests.served : Self.challenge(address)

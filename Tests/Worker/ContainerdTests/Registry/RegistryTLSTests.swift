@@ -94,7 +94,7 @@ import Testing
   }
 
   /// A client certificate must be protected like a password.
-  @Test func aClientCertificateIsShownToItsRegistryOnly() async throws {
+  @Test func aClientCertificateIsSentOnlyToTheRegistryThatItIsConfiguredFor() async throws {
     try await TestAuthority.with { authority in
       for name in ["server", "client"] { try authority.issue(name) }
       let picky = try authority.server("server", asksClients: true)

@@ -32,7 +32,7 @@ struct ShimTests {
     #expect { _ = try TTRPCCall.answer(in: bytes) } throws: { ($0 as? WarrenError)?.code == .dataLoss }
   }
 
-  @Test func aShimsAddressIsReadFromTheFileOfEachContainerdVersion() throws {
+  @Test func aShimsAddressIsReadFromEitherTheOldAddressFileOrBootstrapJSON() throws {
     let folder = "\(NSTemporaryDirectory())/warren-shim-\(UUID().uuidString)"
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: folder) }

@@ -24,7 +24,7 @@ import Testing
     }
   }
 
-  @Test func aCDIDeviceRequiresAHostDeviceAndCopiesItsNumbers() throws {
+  @Test func aCDIDeviceGetsTheHostDevicesMajorAndMinorNumbersAndFailsIfThatDeviceIsMissing() throws {
     func spec(from source: String) throws -> RuntimeSpec {
       var facts = SpecBuilderTests.facts
       facts.cdiEdits = [.init(deviceNodes: [.init(path: "/dev/card", hostPath: source, permissions: "r")])]

@@ -42,8 +42,7 @@ import Testing
     try SpecBuilder(recipe: recipe(change), facts: facts, users: users, cgroupRoot: "warren").build()
   }
 
-  @Test("In a user namespace, ping is allowed to the groups that it has")
-  func thePingGroupRangeIsLimitedToTheGroupsOfTheUserNamespace() throws {
+  @Test func thePingGroupRangeIsLimitedToTheGroupsOfTheUserNamespace() throws {
     let guest = IDMap("         0     100000      65536\n")
     #expect(!guest.isComplete && IDMap("         0          0 4294967295\n").isComplete && IDMap("").isComplete)
     var facts = Self.facts
@@ -51,7 +50,7 @@ import Testing
     #expect(try Self.spec(facts: facts).linux.sysctl?["net.ipv4.ping_group_range"] == "0 65535")
   }
 
-  @Test("A plain service and one that uses everything, byte for byte", arguments: ["plain", "everything", "cgroup-v2"])
+  @Test(arguments: ["plain", "everything", "cgroup-v2"])
   func theRuntimeSpecMatchesItsGoldenFile(name: String) throws {
     var facts = Self.facts
     facts.cgroupV2 = name == "cgroup-v2"
@@ -92,7 +91,7 @@ import Testing
   }
 
   @Test(arguments: [(Int64(1_000_000), "100", UInt64(1025)), (500_000_000, "150", 1536), (.max, "10000", 102_400)])
-  func aCPUReservationAddsToTheDefaultWeight(nanoCPUs: Int64, weight: String, shares: UInt64) throws {
+  func aCPUReservationRaisesTheCgroupsCPUWeight(nanoCPUs: Int64, weight: String, shares: UInt64) throws {
     var unified = Self.facts
     unified.cgroupV2 = true
     let v2 = try Self.spec(facts: unified) { $0.reservations.nanoCPUs = nanoCPUs }.linux.resources
@@ -151,7 +150,7 @@ import Testing
     #expect(throws: WarrenError.self) { try Self.spec { $0.spec.mounts = [Mount(kind: .tmpfs, target: "/")] } }
   }
 
-  @Test func lowPortsNeedNoPrivilegeInAContainersOwnNetwork() throws {
+  @Test func bindingAPortBelow1024NeedsNoPrivilegeExceptWithHostNetworking() throws {
     #expect(try Self.spec().linux.sysctl?["net.ipv4.ip_unprivileged_port_start"] == "0")
     #expect(try Self.spec { $0.network = .host }.linux.sysctl == nil, "the node's ports are the node's")
   }

@@ -37,7 +37,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(mesh.run(seconds: 3) { $0.status(2, 1)?.path == .direct } != nil)
   }
 
-  @Test(arguments: seeds) func blockedPeersFailOverBetweenRelaysAndReconnectDirectlyWhenUnblocked(seed: UInt64) throws {
+  @Test(arguments: seeds) func peersWithNoDirectPathSwitchRelaysIfOneDiesAndReconnectLater(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open, .open, .open], relays: 2, seed: seed)
     mesh.run(seconds: 10)
     mesh.blocked = [[2, 3]]
@@ -67,7 +67,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(mesh.restarts == restarts)
   }
 
-  @Test(arguments: seeds) func aPathThatDropsLargePacketsGetsASmallerMTUUntilItHeals(seed: UInt64) throws {
+  @Test(arguments: seeds) func aPathsMTUIsLoweredOnlyWhileThePathDropsLargePackets(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
     mesh.largestPacket = 1280
     #expect(mesh.run(seconds: 70) { $0.status(0, 1)?.mtu == 1200 } != nil)
@@ -75,7 +75,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(mesh.run(seconds: 130) { $0.status(0, 1)?.mtu == 1420 } != nil)
   }
 
-  @Test(arguments: seeds) func aOneWayCutIsNoticedAtBothEndsUntilItHeals(seed: UInt64) throws {
+  @Test(arguments: seeds) func bothPeersReportUnreachableWhileOneDirectionIsBlocked(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
     mesh.run(seconds: 10)
     mesh.blockedOneWay = [[0, 1]]
@@ -86,7 +86,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
   }
 
   @Test(arguments: seeds, [[0, 1], [0, 2], [1, 2]])
-  func anyTwoOfThreeManagersAreRelayedByTheThird(seed: UInt64, pair: [Int]) throws {
+  func twoManagersThatCannotReachEachOtherUseTheThirdManagerAsARelay(seed: UInt64, pair: [Int]) throws {
     var mesh = try MeshSimulation([.open, .open, .open], relays: 3, seed: seed)
     mesh.run(seconds: 10)
     mesh.blocked = [Set(pair)]
@@ -118,7 +118,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     }
   }
 
-  @Test func aNodeDoesNotBlameAPeerForItsOwnPause() {
+  @Test func aPeerIsNotMarkedDisconnectedBecauseTheLocalNodeWasPaused() {
     var path = PeerPath()
     let reading = PeerPath.Reading(receivedBytes: 100)
     for now in [Duration.zero, .seconds(20)] {
@@ -152,7 +152,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     }
   }
 
-  @Test func aStoppingTaskWaitsForAPeerWhoseDaemonRestarts() throws {
+  @Test func aStoppingTaskWaitsALimitedTimeForAnUnresponsivePeerToStopRoutingToTheTask() throws {
     var mesh = try MeshSimulation([.open, .open], relays: 1, seed: 1)
     let task = IPv4Address("10.72.1.9")!
     _ = mesh.nodes[1].paths?.announce(serving: [], inUse: ["n0": [task]], now: .zero)
@@ -162,7 +162,7 @@ private let seeds: ClosedRange<UInt64> = 1...8
     #expect(waited.map { (Duration.seconds(10)...(.seconds(16))).contains($0) } == true)
   }
 
-  @Test(arguments: seeds) func `A quiet path stays up, and its loss is still noticed`(seed: UInt64) throws {
+  @Test(arguments: seeds) func `An idle mesh path stays up, and its failure is still detected`(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
     mesh.run(seconds: 10)
     #expect(mesh.run(seconds: 400) { !both($0, 0, 1, .direct) } == nil)

@@ -45,7 +45,7 @@ import Testing
   }
 
   /// Also runs on a hybrid machine, whose containers use cgroup v1.
-  @Test(.enabled(if: unifiedRoot != nil)) func aV2CgroupIsFrozenAndItsWatchdogThawsIt() async throws {
+  @Test(.enabled(if: unifiedRoot != nil)) func aWatchdogThawsAFrozenV2CgroupAfterATimeout() async throws {
     let cgroups = ContainerCgroups(namespace: "warren-test-\(TaskID.random())", root: try #require(Self.unifiedRoot))
     let parent = "\(cgroups.root)/\(cgroups.namespace)"
     try FileManager.default.createDirectory(atPath: "\(parent)/a", withIntermediateDirectories: true)

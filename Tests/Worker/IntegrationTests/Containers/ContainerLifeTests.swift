@@ -70,7 +70,7 @@ import Testing
   }
 
   /// A runtime that is killed while it makes a container leaves unrecorded cgroups, perhaps with a process in them.
-  @Test(arguments: [false, true]) func cgroupsGoWithTheContainer(frozen: Bool) async throws {
+  @Test(arguments: [false, true]) func removingAContainerRemovesItsCgroups(frozen: Bool) async throws {
     try await TemporaryContainerd.with { box in
       let sleeper = try ChildProcess("/bin/sleep", ["1000"])
       try box.makeCgroups("half", process: sleeper.pid, frozen: frozen)
@@ -144,7 +144,7 @@ import Testing
     }
   }
 
-  @Test func limitsLimit() async throws {
+  @Test func resourceLimitsAreEnforced() async throws {
     try await TemporaryContainerd.with { box in
       let memory = try await box.run(
         "memory",
@@ -196,7 +196,7 @@ import Testing
   }
 
   /// containerd and its clients take no message of more than 16 MiB.
-  @Test func containersAreListedEvenIfTheirRecordsExceedOneMessage() async throws {
+  @Test func listingContainersWorksWhenTheirMetadataExceedsTheGRPCMessageLimit() async throws {
     try await TemporaryContainerd.with { box in
       for number in 1...5 {
         let recipe = try await box.recipe("large-\(number)", "true") { $0.memo = [UInt8](repeating: 1, count: 4 << 20) }

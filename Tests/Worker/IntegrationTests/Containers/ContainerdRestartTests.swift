@@ -6,7 +6,7 @@ import Testing
 
 /// Needs root, containerd, runc and busybox-static. Each test has a containerd of its own.
 @Suite("Containers on a real containerd: containerd dies", .serialized) struct ContainerdRestartTests {
-  @Test func containersLiveOnAndNoExitIsLost() async throws {
+  @Test func containersSurviveAContainerdRestartAndNoExitIsLost() async throws {
     try await TemporaryContainerd.with { box in
       let pid = try await box.start("long", "echo one; sleep 1000")
       try await box.start("short", "while [ ! -e /data/go ]; do sleep 0.05; done; echo gone; exit 42") {
@@ -57,7 +57,7 @@ import Testing
     }
   }
 
-  @Test func aContainerWhoseShimDiedIsLostAndCanBeDeleted() async throws {
+  @Test func aContainerIsReportedAsLostAfterItsShimDiesAndCanStillBeDeleted() async throws {
     try await TemporaryContainerd.with { box in
       let pid = try await box.start("web", "sleep 1000")
       let parent = try String(contentsOfFile: "/proc/\(pid)/status", encoding: .utf8).split(separator: "\n").first {

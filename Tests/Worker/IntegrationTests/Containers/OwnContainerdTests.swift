@@ -51,7 +51,7 @@ import Testing
     await ContainerdProbe.answers(folder + "/containerd.sock", within: .seconds(5))
   }
 
-  @Test func outlivesWarrenAndIsTakenOver() async throws {
+  @Test func containerdOutlivesTheDaemonAndTheNextDaemonAdoptsIt() async throws {
     try await Self.withFolder { folder in
       await #expect(processExitsWith: .signal(SIGKILL)) { [folder = folder as String] in
         let daemon = try await ContainerdDaemon.find(Self.configuration(folder), logger: TemporaryContainerd.silence)

@@ -18,7 +18,7 @@ import Testing
   }
 
   /// With this cause, a task waits for containerd instead of failing.
-  @Test func aDownloadReportsContainerdsDeathAsUnreachable() async throws {
+  @Test func aDownloadFailsWithContainerdUnreachableIfContainerdDies() async throws {
     try await TemporaryContainerd.with { box in
       let error = await #expect(throws: WarrenError.self) {
         try await Self.sink([1], box.client, DownloadTurns()).append { _, _ in

@@ -153,7 +153,7 @@ import Testing
     }
   }
 
-  @Test func theLeasesOfAKilledProcessAreRemoved() async throws {
+  @Test func cleanupRemovesTheContainerdLeasesThatAKilledProcessLeftBehind() async throws {
     try await ImageStoreFixture.with { store, client async throws in
       try await client.leaveLease()
       #expect(try await client.leaseCount() == 1)
@@ -193,7 +193,7 @@ import Testing
     }
   }
 
-  @Test func aPruneKeepsAnImageThatCameIntoUseMeanwhile() async throws {
+  @Test func pruningKeepsAnImageThatStartsBeingUsedDuringThePrune() async throws {
     let one = try ImageStoreFixture.image("warren.test/one:1")
     let two = try ImageStoreFixture.image("warren.test/two:1")
     try await ImageStoreFixture.with { store, _ async throws in

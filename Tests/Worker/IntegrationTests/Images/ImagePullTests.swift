@@ -10,7 +10,7 @@ import Testing
 
 /// Runs on a real containerd and Debian's docker-registry. See `ImageStoreFixture` and `TemporaryRegistry`.
 @Suite struct ImagePullTests {
-  @Test func pullsAnonymously() async throws {
+  @Test func anImageIsPulledWithoutCredentials() async throws {
     let image = try ImageStoreFixture.image()
     try await TemporaryRegistry.with { registry in
       try registry.storage.put(image, repository: "team/hello", tag: "v1")

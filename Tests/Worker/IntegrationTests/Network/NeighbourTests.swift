@@ -31,7 +31,7 @@ import Testing
     }
   }
 
-  @Test func aNeighbourReachesOnlyPublishedPorts() async throws {
+  @Test func anotherMachineOnTheLANCanReachOnlyPublishedPorts() async throws {
     try await TestNetwork.with(8) { network in
       let neighbour = Neighbour(number: 1)
       try await neighbour.arrive()
@@ -146,7 +146,7 @@ import Testing
   }
 
   /// The node is a namespace, so that the test can set its forwarding switch.
-  @Test func forwardingForContainersDoesNotMakeTheNodeARouter() async throws {
+  @Test func aNodeForwardsContainerTrafficButNotTrafficBetweenOtherMachines() async throws {
     let (left, right) = (Neighbour(number: 3), Neighbour(number: 4))
     _ = try await TestNetwork.shell("ip netns add wnode3; ip netns exec wnode3 sysctl -qw net.ipv4.ip_forward=1")
     let outcome: Result<Void, any Error>
@@ -179,7 +179,7 @@ import Testing
     try outcome.get()
   }
 
-  @Test func foreignFirewallChainsThatDropContainersPacketsAreFound() async throws {
+  @Test func thirdPartyFirewallChainsThatDropContainerTrafficAreDetected() async throws {
     let file = "/tmp/warren-firewall-\(getpid())"
     func table(_ name: String, _ chain: String, policy: String, _ rules: String...) -> String {
       "table \(name) {\n chain \(chain) {\n type filter hook \(chain == "input" ? "input" : "forward") priority 0; policy \(policy);\n"

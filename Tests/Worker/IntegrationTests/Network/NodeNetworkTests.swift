@@ -26,7 +26,7 @@ import Testing
     }
   }
 
-  @Test func makingANamespaceTwiceFailsAndKeepsTheFirst() async throws {
+  @Test func creatingANetworkNamespaceThatAlreadyExistsFailsAndLeavesItIntact() async throws {
     try await withNetwork(6) { network in
       let path = try await network.makeNamespace("a")
       #expect(try await Self.shell("ip -n wtest6-a -o link show up | cut -d: -f2") == "lo")
@@ -37,7 +37,7 @@ import Testing
     }
   }
 
-  @Test func aTaskIsPublishedEarlyOnlyIfNoOtherTaskUsesItsPorts() async throws {
+  @Test func aTasksPortsArePublishedBeforeItsProcessStartsOnlyIfNoOtherTaskUsesThem() async throws {
     try await withNetwork(7) { network in
       let port = { PublishedPort(hostIP: $0, hostPort: $1, containerPort: 80) }
       #expect(try await network.firewall.publishFirst("a", address: "10.254.7.2", ports: [port("", 18507)]))
@@ -78,7 +78,7 @@ import Testing
     }
   }
 
-  @Test func tasksShareAPortAndTheClientsAddressIsKept() async throws {
+  @Test func aPortPublishedByTwoTasksIsLoadBalancedAndPreservesTheClientIP() async throws {
     try await TestNetwork.with(2) { network in
       try await network.serving(["a", "b"]) { addresses in
         for (id, address) in addresses {
@@ -132,7 +132,7 @@ import Testing
   }
 
   /// A UDP client that keeps its port and never pauses is one flow, which the kernel would keep on the first container.
-  @Test func aUDPClientFollowsAPublishedPortToItsNewTask() async throws {
+  @Test func anOngoingUDPFlowToAPublishedPortIsRedirectedToTheReplacementTask() async throws {
     try await withNetwork(4) { network in
       let client = """
         import socket, sys
@@ -232,7 +232,7 @@ import Testing
     for _ in 1...2 { try HostPorts.check([PublishedPort(hostPort: 18099, containerPort: 80)]) }
   }
 
-  @Test func publishingOnAForeignAddressFailsAndListsTheNodesAddresses() throws {
+  @Test func publishingOnAnAddressThatTheNodeLacksFailsAndListsTheNodesAddresses() throws {
     try HostPorts.check([PublishedPort(hostIP: "127.0.0.9", hostPort: 18098, containerPort: 80)])
     let error = try #require(throws: WarrenError.self) {
       try HostPorts.check([PublishedPort(hostIP: "203.0.113.77", hostPort: 18098, containerPort: 80)])

@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test func aFreezeDoesNotUseUpTheGracePeriod() async throws {
+  @Test func timeSpentFrozenDoesNotCountAgainstAContainersStopGracePeriod() async throws {
     try await TemporaryContainerd.with { box in
       try await box.start("db", "trap 'echo stopping; sleep 0.5; sleep 0.5; exit 0' TERM; echo up; sleep 1000 & wait")
       try await box.logged("db", "up")

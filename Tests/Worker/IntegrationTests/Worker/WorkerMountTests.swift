@@ -35,7 +35,7 @@ import Worker
     }
   }
 
-  @Test func mountsPropagateInTheDirectionsAskedFor() async throws {
+  @Test func aBindMountPropagatesSubmountsAccordingToItsPropagationMode() async throws {
     let source = "/tmp/warren-propagation-\(UUID().uuidString)"
     let modes = ["", "private", "rprivate", "slave", "rslave", "shared", "rshared"]
     try await WorkerNode.with(28) { node in

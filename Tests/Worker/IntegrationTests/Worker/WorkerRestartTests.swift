@@ -7,7 +7,7 @@ import Worker
 
 /// Restarts the worker, and kills containerd. Needs what `WorkerTaskTests` needs.
 @Suite("A worker on real containerd: restarts", .serialized) struct WorkerRestartTests {
-  @Test func whatRunsIsAdoptedAndWhatEndedIsReportedWithItsCode() async throws {
+  @Test func aRestartedWorkerAdoptsRunningContainersAndReportsExitCodes() async throws {
     try await WorkerNode.with(11) { node in
       let pid = try await node.life { _ in
         await node.manager.assign(node.task("runs"))

@@ -15,7 +15,7 @@ import Worker
       cgroup
   }
 
-  @Test func leftoversAreRemovedPeriodically() async throws {
+  @Test func theWorkerPeriodicallyRemovesOrphanedContainerResources() async throws {
     try await WorkerNode.with(20) { node in
       defer {
         let pid = (try? String(contentsOfFile: Self.sleeper(node), encoding: .utf8)).flatMap { Int32($0.dropLast()) }
@@ -44,7 +44,7 @@ import Worker
     }
   }
 
-  @Test func leftoversAreRemovedWhenContainerdIsBack() async throws {
+  @Test func theWorkerRemovesOrphanedContainerResourcesAfterContainerdRestarts() async throws {
     try await WorkerNode.with(21) { node in
       try await node.life { _ in
         await node.manager.assign(node.task("keeps"))
@@ -63,7 +63,7 @@ import Worker
     }
   }
 
-  @Test func aSweepWithoutLeftoversWritesNothingToDisk() async throws {
+  @Test func periodicCleanupWritesNothingToDiskIfThereIsNothingToRemove() async throws {
     try await WorkerNode.with(22) { node in
       let clock = ManualClock()
       try await node.life(clock: clock, sweepInterval: .seconds(600)) { _ in

@@ -123,7 +123,7 @@ import Testing
     }
   }
 
-  @Test func aTaskWaitsForAnImageThatCannotBePulled() async throws {
+  @Test func aTaskStaysInTheWaitingStateWhileItsImageCannotBePulled() async throws {
     try await WorkerNode.with(4) { node in
       try await node.life { _ in
         await node.manager.assign(node.task("t") { $0.container.image = "127.0.0.1:1/none:v1" })
@@ -195,7 +195,7 @@ import Testing
     func close() { _ = Glibc.close(descriptor) }
   }
 
-  @Test func aHealthCheckThrowsInsteadOfFailingWhileContainerdHangs() async throws {
+  @Test func aHungContainerdMakesAHealthCheckThrowRatherThanReportTheTaskAsUnhealthy() async throws {
     try await WorkerNode.with(23) { node in
       try await node.life { _ in
         let task = node.task("t")
@@ -216,7 +216,7 @@ import Testing
   }
 
   /// A published port leads to the container's address.
-  @Test func aLoopbackOnlyServerIsAliveButNotReadyOnItsPublishedPort() async throws {
+  @Test func aServerListeningOnlyOnLoopbackPassesLivenessButFailsReadinessOnAPublishedPort() async throws {
     try await WorkerNode.with(25) { node in
       try await node.life { _ in
         var task = node.task("t") {
@@ -283,7 +283,7 @@ import Testing
   }
 
   /// A file server that is gone may delay its own task, but must not hold a creation slot that other tasks need.
-  @Test func mountsAreCheckedBeforeATaskQueuesForContainerCreation() async throws {
+  @Test func aMissingBindMountSourceIsReportedBeforeTheTaskWaitsItsTurnToCreateAContainer() async throws {
     try await WorkerNode.with(24) { node in
       try await node.life { _ in
         let reconcilers = try node.reconcilers(parallelCreations: 0)

@@ -36,7 +36,7 @@ import Testing
     JournaledState(try Journal(path: path), clock: ManualClock(), logger: TemporaryContainerd.silence)
   }
 
-  @Test func anOlderJournalKeepsItsRowsAndEncryptsNewBackupPlans() async throws {
+  @Test func anUpgradedJournalKeepsItsRowsAndStoresBackupPasswordsEncrypted() async throws {
     let destination = BackupDestination(id: "d", name: "d", repository: "/b")
     let access = BackupAccess(repository: "/b", password: "node password")
     var assignment = Assignment()

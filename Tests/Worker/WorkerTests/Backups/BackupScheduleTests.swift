@@ -20,14 +20,14 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
 
   @Test func severalMissedBackupTimesCauseOneBackup() { #expect(isDue(200, last: 3) && !isDue(201, last: 200)) }
 
-  @Test func aFailedBackupIsRetriedAFewTimesAndThenOnSchedule() {
+  @Test func aFailedBackupIsRetriedAFewTimesAndThenWaitsForItsNextScheduledTime() {
     #expect(!isDue(3.01, last: 3, failures: 1) && isDue(3.04, last: 3, failures: 1))
     #expect(!isDue(26, last: 6, failures: 5) && isDue(27, last: 6, failures: 5))
   }
 
   @Test func aClockThatIsSetBackDoesNotStopBackups() { #expect(isDue(5, last: 90000) && !isDue(2.9, last: 3)) }
 
-  @Test func groupedVolumesAreBackedUpTogetherButNotDuringAMove() {
+  @Test func volumesInOneGroupAreBackedUpTogetherUnlessAVolumeIsBeingMoved() {
     var destination = BackupDestination(id: "d", name: "d", repository: "/b")
     destination.meta.createdAt = at(0)
     var plan = BackupPlan(destination: destination, access: .init(repository: "/b", password: "p"), cluster: "c")
@@ -61,7 +61,7 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
     #expect(try kept("2y", of: [-400, -20, -10, 1, 2]) == [-10, 2])
   }
 
-  @Test func aManualBackupDoesNotExpireTheNightlyOne() throws {
+  @Test func dailyRetentionKeepsTheNightlyBackupEvenIfAManualBackupFollowsOnTheSameDay() throws {
     #expect(try kept("1d", of: [0.1, 1.1, 1.5]) == [1.1, 1.5])
     #expect(try kept("1", of: [0.1, 1.1, 1.5]) == [1.5])
   }
@@ -71,7 +71,7 @@ private func at(_ hours: Double) -> Timestamp { Timestamp(seconds: 1_767_571_200
     #expect(try kept("2d", of: [1, 2, -9000]) == [1, 2, -9000])
   }
 
-  @Test func emptyOrIncompleteSnapshotsDoNotExpireGoodOnes() throws {
+  @Test func retentionDoesNotDeleteAGoodSnapshotInFavorOfAnEmptyOrIncompleteSnapshot() throws {
     #expect(try kept("1", of: [1, 2, 3, 4]) { $1.isEmpty = $0 > 2 } == [2, 4])
     #expect(try kept("2", of: [1, 2, 3, 4]) { $1.isIncomplete = $0 == 3 } == [2, 3, 4])
   }

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct Poly1305Tests {
   /// Test vectors 5, 6 and 8 of RFC 8439, appendix A.3, whose sums are next to the prime or overflow 128 bits.
-  @Test func poly1305ReducesSumsAtItsArithmeticLimits() {
+  @Test func poly1305MatchesTheRFCTestVectorsForOverflowAndModularReduction() {
     func block(_ first: UInt8, then rest: UInt8) -> [UInt8] { [first] + [UInt8](repeating: rest, count: 15) }
     let zeros = block(0, then: 0)
     let ones = block(0xff, then: 0xff)

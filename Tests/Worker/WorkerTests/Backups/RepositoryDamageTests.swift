@@ -35,7 +35,7 @@ import Testing
     #"  tree 12: file "forbidden \" x509: " blob \#(pack) not found in index"#,
     "Load(<data/99da7c43f8>, 0, 0) failed: open /mnt/access denied/volumes/data/99/99da: no such file or directory",
   ])
-  func aMisleadingFileNameDoesNotHideRepositoryDamage(line: String) {
+  func repositoryDamageIsDetectedEvenIfAFileNameInResticsOutputResemblesAnotherError(line: String) {
     #expect(read(line).error(status: 1, of: restic).cause is RepositoryDamage)
   }
 
@@ -62,7 +62,7 @@ import Testing
     #expect(error.code == .failedPrecondition && error.message.contains("no repair can heal"))
   }
 
-  @Test func aPackOnBadSectorsCountsAsRepositoryDamage() {
+  @Test func anIOErrorWhileResticReadsAPackFileCountsAsRepositoryDamage() {
     let messages = read(
       "Load(<data/99da7c43f8>, 9, 0) returned error, retrying after 5ms: read /b/data/99/99da: input/output error",
       "pack \(Self.pack) failed to download: input/output error")

@@ -72,7 +72,7 @@ import Testing
 
   @Test(arguments: [
     "Fatal: server response unexpected: 404 Not Found (404)", "unexpected HTTP response (404): 404 Not Found",
-  ]) func aRepositoryPathTooDeepForRestServerIsExplained(cause: String) {
+  ]) func theErrorExplainsThatResticsRESTServerLimitsTheDepthOfARepositoryPath(cause: String) {
     let restic = Restic(BackupAccess(repository: "rest:https://host/me/site", password: "p"), .volumes)
     var messages = ResticMessages(of: restic.repository)
     messages.add("Fatal: create repository at \(restic.repository)/ failed: \(cause)")
@@ -80,7 +80,7 @@ import Testing
   }
 
   /// Runs the real restic.
-  @Test func theNodePasswordOpensVolumeBackupsButNotClusterStateBackups() async throws {
+  @Test func theResticPasswordGivenToNodesDecryptsVolumeBackupsButNotClusterStateBackups() async throws {
     let owner = BackupAccess(repository: "\(NSTemporaryDirectory())/warren-restic-\(UUID())", password: "owner's")
     defer { try? FileManager.default.removeItem(atPath: owner.repository) }
     var node = owner

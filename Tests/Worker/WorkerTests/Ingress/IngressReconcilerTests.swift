@@ -17,7 +17,7 @@ import Testing
     #expect(pairs == [["certFile": certificate.chain, "keyFile": certificate.key]])
   }
 
-  @Test func aLostJournalDoesNotEraseTheProxyConfigurationButAnEmptyFullAssignmentDoes() async throws {
+  @Test func theProxyConfigurationSurvivesLossOfTheJournalAndIsClearedWhenTheManagerSendsNone() async throws {
     let directory = ProxyDirectory(root: "/tmp/ingress-\(UUID())")
     defer { directory.remove() }
     try directory.write(try TraefikConfiguration([.certificate(certificate)]).file())

@@ -7,7 +7,7 @@ import Testing
 @testable import Worker
 
 struct LeaseReconcilerTests {
-  @Test func aWriterStopsWithoutItsLeaseAndRestartsWhenItIsGranted() async throws {
+  @Test func aTaskThatWritesReplicatedDataStopsWhenItsLeaseExpiresAndRestartsWithANewLease() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       try await site.life { _ in
@@ -26,7 +26,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func aWorkerRestartKeepsFenceDeadlinesAndRemovesUnneededFences() async throws {
+  @Test func aWorkerRestartKeepsEachContainersLeaseExpiryTimerAndRemovesUnneededTimers() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       try await site.life { _ in try await site.start(.auto) }
@@ -43,7 +43,7 @@ struct LeaseReconcilerTests {
     }
   }
 
-  @Test func aWriterWaitsForManagerConfirmationAfterItsStandbyIsRemoved() async throws {
+  @Test func aTaskWaitsForAManagersConfirmationToStartAfterItsVolumesStandbyIsRemoved() async throws {
     try await AgentFixture.with { node in
       let site = LeaseFixture(node: node)
       site.answer.withLockedValue { $0 = nil }

@@ -65,7 +65,7 @@ import Testing
     try await pair.expectPromotion(toEqual: "earlier")
   }
 
-  @Test func aStandbyCopyFromALaterEpochGoesToTheTrashAfterAClusterRestore() async throws {
+  @Test func restoringAnOlderClusterStateTrashesAStandbyCopyMadeAfterALaterFailover() async throws {
     pair.plan.group.epoch = 0
     try await pair.assign(to: pair.a, pair.b)
     try await pair.shell("echo older >source/f")
@@ -103,7 +103,7 @@ import Testing
     #expect(await pair.replica?.dataIDs == [dataID])
   }
 
-  @Test func onlyAFailoverMayPromoteAVolumeThatHasNoCopy() async throws {
+  @Test func aStandbyWithNoCopyOfAVolumeCanBePromotedOnlyDuringAFailover() async throws {
     let volumes = ["v": VolumeCopy(dataID: "new", name: "rows"), "w": VolumeCopy(dataID: "empty", name: "cache")]
     let promotion = ReplicaPromotion(group: "g", epoch: 1, volumes: volumes)
     await pair.expectFailure(.failedPrecondition, "no full copy") {
@@ -115,7 +115,7 @@ import Testing
     #expect(try await pair.shell("cmp earlier/f b/new/data/f; ls -A b/empty/data") == "")
   }
 
-  @Test func aReplicatedVolumeThatIsNotPromotedGoesToTheTrash() async throws {
+  @Test func promotingOnlySomeVolumesOfAStandbyMovesTheOtherCopiesToTheTrash() async throws {
     try await pair.shell("mkdir second; echo kept >second/f")
     var second = ClusterVolume(id: "w", path: "\(pair.base)/second", on: "a")
     second.name = "wal"
@@ -135,7 +135,7 @@ import Testing
     #expect(try await pair.shell("ls b") == "new\n")
   }
 
-  @Test func aStandbyThatWasRolledBackIsComparedAgainWithThePrimary() async throws {
+  @Test func aStandbyWhoseFilesRevertedToAnOlderStateIsResynchronizedWithThePrimary() async throws {
     try await pair.shell("cp -a b/g.replica saved; head -c 1M /dev/urandom >source/f; touch -r earlier/f source/f")
     try await pair.copy()
     try await pair.shell("rm -r b/g.replica; mv saved b/g.replica")
@@ -160,7 +160,7 @@ import Testing
     try await pair.expectPromotion(toEqual: "earlier")
   }
 
-  @Test func aBusyCopyIsNotReusedAndAPinnedCopyIsNotRemoved() async throws {
+  @Test func aLocalVolumeCopyIsNotReusedWhileInUseAndNotRemovedWhilePinned() async throws {
     let store = CopyStore(directories: pair.a.directories)
     let original = try await store.locate("v", name: "rows", hostPath: "\(pair.base)/source")
     let during = try await store.withCopy(of: ["v": original]) {

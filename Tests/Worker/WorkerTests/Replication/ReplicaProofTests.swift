@@ -63,7 +63,7 @@ import Testing
     try await expectEqualData(in: "b/new/data")
   }
 
-  @Test func aCorruptLocalCopyIsNotCommittedToTheReplica() async throws {
+  @Test func aCorruptStagingCopyOnThePrimaryDoesNotOverwriteTheStandbysData() async throws {
     try await pair.shell(Self.flip("a/v.copy/data/d/f"))
     let difference = await #expect(throws: ReplicaCheck.Difference.self) { try await pair.copy() }
     #expect(difference?.names == ["rows/d/f"])
@@ -71,7 +71,7 @@ import Testing
     try await expectEqualData(in: "b/new/data")
   }
 
-  @Test func aCorruptSpareCopyOnTheStandbyIsDetectedAndRepaired() async throws {
+  @Test func corruptionInTheStandbysSecondCopyIsDetectedAndRepaired() async throws {
     try await pair.shell("echo later >source/g; chmod 644 source/g")
     try await pair.copy()
     try await pair.shell(Self.flip("\(Self.spare)/d/f"))
@@ -100,7 +100,7 @@ import Testing
     }
   }
 
-  @Test func corruptionInUnchangedBlocksOfTheSpareCopyIsDetected() async throws {
+  @Test func corruptionInTheStandbysSecondCopyIsDetectedEvenInBlocksThatWereNotResent() async throws {
     try await changeLargeFileTwice()
     try await pair.shell(Self.flip("\(Self.spare)/big"))
     await pair.expectFailure(.failedPrecondition, "differs between the standby's two trees") { try await pair.copy() }

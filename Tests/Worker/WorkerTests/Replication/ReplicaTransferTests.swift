@@ -96,7 +96,7 @@ import Testing
     try await pair.expectPromotion()
   }
 
-  @Test func replicationSendsOnlyChangesAndConfirmsAnUnchangedCopyAsCurrent() async throws {
+  @Test func replicationSendsOnlyChangesAndMarksTheStandbyUpToDateIfNothingChanged() async throws {
     let pair = try await ReplicationPair()
     try await pair.shell("head -c 1M /dev/urandom >source/large; sleep 2")
     try await pair.settle()
@@ -109,7 +109,7 @@ import Testing
     #expect(try await pair.copy().changedBytes == 4)
   }
 
-  @Test func aVolumeMoveMakesOnlyOneCopyAndPromotesItOnlyAfterTheFinalSync() async throws {
+  @Test func movingAVolumeKeepsASingleCopyOnTheTargetWhichIsUsableOnlyAfterTheFinalSync() async throws {
     let pair = try await ReplicationPair(isMove: true)
     try await pair.shell("echo 1 >source/f")
     try await pair.sync(isFinal: false)
@@ -127,7 +127,7 @@ import Testing
     try await pair.expectPromotion()
   }
 
-  @Test func promotingAReplicatedFilePutsItInADirectory() async throws {
+  @Test func promotingTheStandbyOfASingleFileCreatesAVolumeThatContainsTheFile() async throws {
     let pair = try await ReplicationPair()
     try await pair.shell("rmdir source; echo 1 >source; chown 5 source")
     try await pair.copy()
@@ -137,7 +137,7 @@ import Testing
     #expect(try await pair.shell("cd b/new/data; cat source; stat -c %u source") == "2\n5\n")
   }
 
-  @Test func aPromotedVolumeKeepsTheBaselineForSyncingLocalFiles() async throws {
+  @Test func aPromotedStandbyKeepsTheRecordOfWhichLocalFilesWereLastSynced() async throws {
     let pair = try await ReplicationPair()
     pair.plan.volumes[0].path = ""
     try await pair.shell("mkdir -p a/v/data")

@@ -23,13 +23,13 @@ import Testing
   }
 
   @Test(arguments: [(5, 60), (100, 110)])
-  func theReplicationIntervalIsMeasuredBetweenStartsAndLeavesAMinimumPause(took: Int, due: Int) {
+  func replicationIsDueOneIntervalAfterTheLastRunBeganButNeverRightAfterItEnded(took: Int, due: Int) {
     var schedule = ReplicationSchedule()
     schedule.note(.copied, start: .zero, end: .seconds(took), interval: .seconds(60))
     #expect(schedule.due == .seconds(due))
   }
 
-  @Test func elapsedTimeIsTheLargerOfTheUptimeAndWallClockDifferences() {
+  @Test func elapsedTimeIsMeasuredByUptimeOrByTheWallClockWhicheverAdvancedMore() {
     func age(boot: String, uptime: Int64, date: Int64) -> Duration {
       NodeTime(boot: boot, uptimeNanoseconds: uptime, dateNanoseconds: date)
         .elapsed(since: NodeTime(boot: "first", uptimeNanoseconds: 100, dateNanoseconds: 1000))

@@ -92,7 +92,7 @@ import Testing
     #expect(forecast(hours: 3) { 52 - $0 } == 0)
   }
 
-  @Test func aSingleDownloadOrLogRotationDoesNotTriggerAFullDiskForecast() {
+  @Test func aOneTimeJumpOrASawtoothInDiskUsageIsNotForecastAsAFullDisk() {
     #expect(forecast { $0 < 9 ? 100 : 30 } == 0)
     #expect(forecast { 30 - $0.truncatingRemainder(dividingBy: 11.5) } == 0)
   }

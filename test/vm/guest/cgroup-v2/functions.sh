@@ -54,7 +54,8 @@ run_test() {
   case $1 in
     demo) WARREN_DEMO_BINARY=$warren test/demo.sh ;;
     integration)
-      scripts/swift-tests.sh integration --filter 'limitsLimit|cgroupsGoWithTheContainer|ContainerFreezeTests'
+      scripts/swift-tests.sh integration \
+        --filter 'resourceLimitsAreEnforced|removingAContainerRemovesItsCgroups|ContainerFreezeTests'
       ;;
     # Four rounds of "faults" have each of its faults once, and the power cut last.
     *) ROUNDS=4 test/e2e/run.sh $warren 1 "$1" ;;
