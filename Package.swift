@@ -467,7 +467,7 @@ let package = Package(
 
     tests("Support/ChildProcessTests", ["ChildProcess", "ClusterModel"]),
     tests("Support/ImageArchivesTests", ["ImageArchives", "ClusterModel", "OCI", "TestKit"]),
-    tests("Support/LogFilesTests", ["LogFiles", "ClusterModel"]),
+    tests("Support/LogFilesTests", ["LogFiles", "CLogWriter", "ClusterModel"]),
     tests("Model/ClusterModelTests", ["ClusterModel"]),
     tests("Support/FaultTests", ["warren-faults"]),
     tests("Model/LeaseSimulatorTests", ["LeaseSimulator", "SimulationEngine"], exclude: ["Mutations"]),

@@ -49,7 +49,7 @@ package struct EventLog: Service {
     var limits = LogLimits()
     limits.files = Self.files
     limits.bytesPerFile = Self.bytesPerFile
-    var log = OutputLog(directory: directory, limits: limits)
+    let log = OutputLog(directory: directory, limits: limits)
     defer { log.close() }
     await withGracefulShutdownHandler {
       try? await recallIncidents()

@@ -1,4 +1,5 @@
 import CLinux
+import CLogWriter
 import Glibc
 
 /// Lists a container's log files, and finds where their last lines begin.
@@ -15,6 +16,11 @@ enum LogTail {
   }
 
   private static let chunk = 64 << 10
+
+  /// The path that `CLogWriter` gives the file with this index.
+  static func path(_ directory: String, _ index: Int) -> String {
+    directory + "/container.log" + (index == 0 ? "" : ".\(index)")
+  }
 
   /// Returns a consistent list of the log files, oldest first.
   static func files(_ directory: String) -> [File] {
@@ -33,7 +39,7 @@ enum LogTail {
     // Continue past a single missing file number, because a rotation leaves a gap while it renames the files.
     while index <= (result.last?.index ?? -1) + 2 {
       var file = clinux_file()
-      if clinux_stat(LogFile.path(directory, index), &file) { result.append(File(index: index, inode: file.inode)) }
+      if clinux_stat(path(directory, index), &file) { result.append(File(index: index, inode: file.inode)) }
       index += 1
     }
     return result
@@ -42,7 +48,7 @@ enum LogTail {
   /// Opens the log file with this inode, whatever its name is now. Returns nil if a rotation has removed it.
   static func open(_ directory: String, inode: UInt64) -> Int32? {
     while let file = files(directory).first(where: { $0.inode == inode }) {
-      let descriptor = Glibc.open(LogFile.path(directory, file.index), O_RDONLY | O_CLOEXEC)
+      let descriptor = Glibc.open(path(directory, file.index), O_RDONLY | O_CLOEXEC)
       guard descriptor >= 0 else {
         if errno == ENOENT { continue }
         return nil
@@ -92,6 +98,6 @@ enum LogTail {
 
   private static func completesLine(_ descriptor: Int32, _ record: Int) -> Bool {
     var tag: UInt8 = 0
-    return pread(descriptor, &tag, 1, off_t(record + LogRecord.tagOffset)) == 1 && tag == UInt8(ascii: "F")
+    return pread(descriptor, &tag, 1, off_t(record + LOG_TAG_OFFSET)) == 1 && tag == UInt8(ascii: "F")
   }
 }

@@ -1,34 +1,50 @@
-import CLinux
+import CLogWriter
 package import ClusterModel
+import Synchronization
 
-/// Lets the daemon itself write a log in the same format as the containers' logs.
-package struct OutputLog {
-  private var file: LogFile
-  private var framings = [LogFraming(stream: .stdout), LogFraming(stream: .stderr)]
+/// Writes a log from within the daemon, with the same code as the log driver.
+package final class OutputLog: Sendable {
+  private struct State {
+    var file: log_file
+    var streams = [false, true].map { log_stream(is_stderr: $0, partial: log_buffer()) }
+  }
 
-  package init(directory: String, limits: LogLimits) { file = LogFile(directory: directory, limits: limits) }
+  private let state: Mutex<State>
 
-  package static var time: [UInt8] { Timestamp(nanosecondsSinceEpoch: clinux_realtime()).logText }
+  package init(directory: String, limits: LogLimits) {
+    state = Mutex(State(file: log_file_open(directory, Int64(limits.bytesPerFile), Int64(limits.files))))
+  }
 
-  package mutating func append(_ bytes: [UInt8], to stream: LogLine.Stream) {
-    var records: [UInt8] = []
-    framings[stream == .stdout ? 0 : 1].append(bytes[...], time: Self.time, to: &records)
-    if !records.isEmpty { file.append(records) }
+  deinit { close() }
+
+  package func append(_ bytes: [UInt8], to stream: LogLine.Stream) {
+    write { streams, records in
+      log_stream_append(&streams[stream == .stdout ? 0 : 1], bytes, bytes.count, log_time_now(), &records)
+    }
   }
 
   /// Appends whole lines with the given time instead of the current one.
-  package mutating func append(_ lines: [[UInt8]], at time: Timestamp) {
-    var records: [UInt8] = []
-    for line in lines {
-      LogRecord.write(line[...], time: time.logText, stream: .stdout, isComplete: true, to: &records)
+  package func append(_ lines: [[UInt8]], at time: Timestamp) {
+    let time = log_time_at(time.nanosecondsSinceEpoch)
+    write { streams, records in
+      for line in lines { log_stream_record(&streams[0], line, line.count, true, time, &records) }
     }
-    if !records.isEmpty { file.append(records) }
   }
 
-  package mutating func close() {
-    var records: [UInt8] = []
-    for index in framings.indices { framings[index].flush(isComplete: true, time: Self.time, to: &records) }
-    if !records.isEmpty { file.append(records) }
-    file.close()
+  /// Ends any unterminated lines, and closes the file. Later output is ignored.
+  package func close() {
+    write { streams, records in
+      for index in streams.indices { log_stream_flush(&streams[index], true, log_time_now(), &records) }
+    }
+    state.withLock { log_file_close(&$0.file) }
+  }
+
+  private func write(_ makeRecords: @Sendable (inout [log_stream], inout log_buffer) -> Void) {
+    state.withLock { state in
+      var records = log_buffer()
+      makeRecords(&state.streams, &records)
+      log_file_append(&state.file, records.bytes, records.count)
+      log_buffer_free(&records)
+    }
   }
 }

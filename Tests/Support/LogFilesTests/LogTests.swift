@@ -1,3 +1,4 @@
+import CLogWriter
 import ClusterModel
 import Foundation
 import Testing
@@ -23,11 +24,7 @@ import Testing
   private func record(_ text: String, second: Int64 = 0, stream: LogLine.Stream = .stdout, isComplete: Bool = true)
     -> [UInt8]
   {
-    var result: [UInt8] = []
-    LogRecord.write(
-      Array(text.utf8)[...], time: Timestamp(seconds: second).logText, stream: stream, isComplete: isComplete,
-      to: &result)
-    return result
+    records(of: [Array(text.utf8)], at: Timestamp(seconds: second), stream: stream, endsComplete: isComplete)
   }
 
   private func read(_ query: LogQuery = LogQuery()) async throws -> [String] {
@@ -41,7 +38,7 @@ import Testing
   @Test(arguments: [0, 1, 951_782_399, 1_767_225_599, 1_782_345_678, 4_107_542_400] as [Int64])
   func logTimestampsKeepEveryNanosecond(seconds: Int64) {
     let time = Timestamp(seconds: seconds, nanoseconds: 123_456_789)
-    let text = time.logText
+    let text = records(of: [Array("line".utf8)], at: time).prefix(LOG_TIME_LENGTH)
     #expect(Timestamp(logText: text[...]) == time)
     let formatter = DateFormatter()
     formatter.locale = Locale(identifier: "en_US_POSIX")
@@ -54,27 +51,17 @@ import Testing
 
   @Test func logRecordsDoNotDependOnHowTheOutputIsChunked() {
     let text = Array("one\n\ntwo and a half\nrest".utf8)
-    let time = Timestamp(seconds: 1).logText
-    var whole: [UInt8] = []
-    var framing = LogFraming(stream: .stderr)
-    framing.append(text[...], time: time, to: &whole)
-    var pieces: [UInt8] = []
-    var other = LogFraming(stream: .stderr)
-    for byte in text { other.append([byte], time: time, to: &pieces) }
-    #expect(whole == pieces)
-    #expect(framing.partial == Array("rest".utf8))
-    framing.flush(isComplete: true, time: time, to: &whole)
-    let records = whole.split(separator: UInt8(ascii: "\n")).compactMap { LogRecord($0) }
-    #expect(records.map { String(decoding: $0.bytes, as: UTF8.self) } == ["one", "", "two and a half", "rest"])
-    #expect(records.allSatisfy { $0.stream == .stderr && $0.isComplete })
+    let whole = records(of: [text], stream: .stderr)
+    #expect(whole == records(of: text.map { [$0] }, stream: .stderr))
+    let parsed = whole.split(separator: UInt8(ascii: "\n")).compactMap { LogRecord($0) }
+    #expect(parsed.map { String(decoding: $0.bytes, as: UTF8.self) } == ["one", "", "two and a half", "rest"])
+    #expect(parsed.allSatisfy { $0.stream == .stderr && $0.isComplete })
   }
 
   @Test func anOverlongLogLineIsSplitIntoRecordsAndRejoined() async throws {
     try await withDirectory { () async throws in
-      var framing = LogFraming(stream: .stdout)
-      var output: [UInt8] = []
-      let long = [UInt8](repeating: UInt8(ascii: "x"), count: LogFraming.mostLineBytes * 2 + 5)
-      framing.append((long + [UInt8(ascii: "\n")])[...], time: Timestamp.epoch.logText, to: &output)
+      let long = [UInt8](repeating: UInt8(ascii: "x"), count: LOG_MOST_LINE_BYTES * 2 + 5)
+      let output = records(of: [long + [UInt8(ascii: "\n")]])
       #expect(output.split(separator: UInt8(ascii: "\n")).count == 3)
       var file = LogFile(directory: directory, limits: LogLimits())
       file.append(record("before"))
@@ -83,6 +70,18 @@ import Testing
       file.close()
       #expect(try await read().map(\.utf8.count) == [6, long.count, 5])
       #expect(try await read(LogQuery(tail: 2)).map(\.utf8.count) == [long.count, 5])
+    }
+  }
+
+  @Test func anOutputLogKeepsItsStreamsApartAndEndsTheirLinesWhenClosed() async throws {
+    try await withDirectory { () async throws in
+      let log = OutputLog(directory: directory, limits: LogLimits())
+      log.append(Array("one ".utf8), to: .stdout)
+      log.append(Array("error\n".utf8), to: .stderr)
+      log.append(Array("line\nrest".utf8), to: .stdout)
+      log.close()
+      log.append(Array("too late\n".utf8), to: .stdout)
+      #expect(try await read() == ["error", "one line", "rest"])
     }
   }
 
@@ -137,7 +136,7 @@ import Testing
       for line in ["a", "b", "c", "d"] { file.append(record(line)) }
       file.close()
       for index in (unusedIndex...3).reversed() {
-        #expect(rename(LogFile.path(directory, index), LogFile.path(directory, index + 1)) == 0)
+        #expect(rename(LogTail.path(directory, index), LogTail.path(directory, index + 1)) == 0)
       }
       #expect(try await read() == ["a", "b", "c", "d"])
       #expect(try await read(LogQuery(tail: 3)) == ["b", "c", "d"])

@@ -15,7 +15,7 @@ package final class AttachedProcess: Sendable {
   private let process: ExecProcess
   private let streams: ExecProcess.Streams
   private let stopGrace: Duration
-  private let log: NIOLockedValueBox<OutputLog?>
+  private let log: OutputLog?
   /// Whether a client, or `close`, has claimed the streams.
   private let isTaken = NIOLockedValueBox(false)
   private let attached = AsyncStream<Never>.makeStream()
@@ -34,7 +34,7 @@ package final class AttachedProcess: Sendable {
     self.process = process
     stopGrace = recipe.spec.stopGrace
     let limits = containers.logLimits(of: recipe)
-    log = NIOLockedValueBox(isLogged ? OutputLog(directory: recipe.logDirectory, limits: limits) : nil)
+    log = isLogged ? OutputLog(directory: recipe.logDirectory, limits: limits) : nil
     do { try await containers.createTask(prepared, fifos: fifos) } catch {
       close()
       throw error
@@ -74,7 +74,7 @@ package final class AttachedProcess: Sendable {
     process.fifos.remove()
     guard take() else { return }
     streams.close()
-    log.withLockedValue { $0?.close() }
+    log?.close()
   }
 
   private func take() -> Bool { isTaken.withLockedValue { !exchange(&$0, with: true) } }
@@ -85,7 +85,7 @@ package final class AttachedProcess: Sendable {
     async let errors: Void = read(streams.stderr, as: .stderr, to: outputs)
     await read(streams.stdout, as: .stdout, to: outputs)
     await errors
-    log.withLockedValue { $0?.close() }
+    log?.close()
     do {
       await outputs.send(.exit(try await exit.code))
       outputs.finish()
@@ -121,7 +121,7 @@ package final class AttachedProcess: Sendable {
   private func read(_ channel: ExecProcess.Reader?, as stream: LogLine.Stream, to outputs: Outputs) async {
     guard let channel else { return }
     try? await process.read(channel) { bytes in
-      log.withLockedValue { $0?.append(bytes, to: stream) }
+      log?.append(bytes, to: stream)
       await outputs.send(stream == .stdout ? .stdout(bytes) : .stderr(bytes))
     }
   }

@@ -20,7 +20,7 @@ struct UsageLog: Sendable {
     var limits = LogLimits()
     limits.files = Self.files
     limits.bytesPerFile = Self.bytesPerFile
-    var log = OutputLog(directory: directory, limits: limits)
+    let log = OutputLog(directory: directory, limits: limits)
     defer { log.close() }
     let entries = periods.sorted(on: \.key).map { Self.text(of: $1, named: $0, at: time) }
     log.append([Array((entries + [Self.end]).joined(separator: " ").utf8)], at: time)
