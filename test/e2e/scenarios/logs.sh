@@ -29,6 +29,9 @@ services:
   tagged: {<<: *common, logging: {driver: journald, options: {tag: "app/{{.Name}}"}}}
   private: {<<: *common, logging: {driver: json-file}}
   proxy: {<<: *common, volumes: ["/var/run/docker.sock:/var/run/docker.sock"]}
+  rotating:
+    <<: *common
+    logging: {driver: local, options: {max-size: 1m, max-file: "3"}}
   shipper: {<<: *common, volumes: ["/var/run/docker.sock:/var/run/docker.sock"], x-warren: {docker_logs: true}}
 YAML
 check "the stack runs" api compose -f "$MACHINE/compose.yaml" up -d
@@ -48,8 +51,24 @@ check "and its own log is whole" eventually 20 says finished api service logs fl
 on h1 pkill -CONT -x systemd-journal
 check "the journal says what it lacks" eventually 30 says 'lines are missing' entries .MESSAGE -t flood -p warning
 
-echo "  -- the Docker API"
+echo "  -- the log driver"
 task_of() { running "shop_$1" '.[0].id'; }
+# A release build needs a quarter of this. A debug build links Swift's libraries dynamically, which adds to each process.
+drivers_are_small() {
+  on h1 sh -c 'for pid in $(pgrep -f "[w]arren-log-driver"); do grep RssAnon "/proc/$pid/status"; done' |
+    awk '{ print } $2 > 1024 { large++ } END { exit large || NR != 7 }'
+}
+check "uses less than 1 MiB of its own, also after a burst" eventually 10 drivers_are_small
+pid=$(running shop_rotating '.[0].status.pid')
+files=$FLEET/$FABRIC-h1/disk/warren/logs/$(task_of rotating)
+ends KILL h1
+on h1 sh -c "seq 200000 >/proc/$pid/fd/1"
+check "writes while the daemon is away" eventually 10 grep -q ' stdout F 200000$' "$files/container.log"
+check "and rotates its files" equal "$(cd "$files" && echo *)" "container.log container.log.1 container.log.2"
+starts h1 start
+check "without losing a line" cmp <(seq 180001 200000) <(api task logs "$(task_of rotating)" --tail 20000)
+
+echo "  -- the Docker API"
 # docker_in SERVICE ARGUMENTS...: through that container's own mount of the socket.
 docker_in() {
   on h1 "$(program docker)" -H "unix:///proc/$(running "shop_$1" '.[0].status.pid')/root/var/run/docker.sock" "${@:2}"
