@@ -254,6 +254,15 @@ private struct Site: Sendable {
     }
   }
 
+  @Test func aLoginLinkStopsWorkingAfterCARotation() async throws {
+    try await Site.run { site in
+      let code = try await site.fixture.invite(.admin, "ann")
+      try await site.fixture.admission.rotateAuthority()
+      #expect(try await site.ask(.post, "/session/login", with: code).status == 401)
+      #expect(site.fixture.store.view.contexts.isEmpty)
+    }
+  }
+
   @Test(arguments: ["same-site", "cross-site"]) func crossOriginReadsAndActionsAreForbidden(_ origin: String)
     async throws
   {

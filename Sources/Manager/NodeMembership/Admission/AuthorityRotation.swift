@@ -59,6 +59,8 @@ extension NodeAdmission {
       // The rotation invalidates all client certificates, so delete their records.
       cluster.contexts = []
       for context in transaction.view.contexts { try transaction.remove(context) }
+      // Whoever had a stolen certificate could otherwise use an open invitation to log in under the new authority.
+      cluster.dashboard?.invitations = []
       try transaction.put(cluster)
     }
   }
