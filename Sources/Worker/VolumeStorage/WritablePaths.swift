@@ -74,8 +74,9 @@ struct WritablePaths: Sendable {
       throw WarrenError(
         .failedPrecondition, "cannot \(verb) \(path); its links form a loop or too long a path; remove one")
     }
-    let roots = (stored.directories + others).map { FilePath($0) }
-    let isExposed = resolved.searched.contains { directory in roots.contains(where: directory.starts(with:)) }
+    // The directories above a searched one were searched too, so this finds every writable directory on the way.
+    let roots = (stored.directories + others).map { FilePath($0) }.filter(Set(resolved.searched).contains)
+    let isExposed = !roots.isEmpty
     let target = resolved.path
     // Refuse a path that is not UTF-8. Converting it to a `String` would change it into a path that was not checked.
     if isExposed, String(validating: target) == nil {
