@@ -38,10 +38,11 @@ import Testing
         ports: [PublishedPort(hostIP: "127.0.0.1", hostPort: 53, containerPort: 5353, transport: .udp)]),
     ])
     let specific = try #require(
-      script.firstRange(of: "ip daddr 127.0.0.1 udp dport 53 dnat ip to numgen inc mod 1 map { 0 : 10.88.0.3 . 5353 }"))
+      script.firstRange(of: "ip daddr 127.0.0.1 udp dport 53 dnat ip to 10.88.0.3:5353"))
     let wildcard = try #require(
-      script.firstRange(of: "    udp dport 53 dnat ip to numgen inc mod 1 map { 0 : 10.88.0.2 . 53 }"))
+      script.firstRange(of: "    udp dport 53 dnat ip to 10.88.0.2:53"))
     #expect(specific.lowerBound < wildcard.lowerBound)
+    #expect(!script.contains("numgen"), "a port with one task needs no map")
   }
 
   @Test func containersCannotReachTheNodesLoopback() {

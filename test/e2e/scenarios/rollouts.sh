@@ -31,8 +31,10 @@ hammer() {
 }
 # How many tasks are in the published ports.
 serving() {
-  for worker in h4 h5; do on "$worker" nft list ruleset | sed -n 's/.*dport 8088 dnat .* mod \([0-9]*\) .*/\1/p'; done |
-    awk '{ sum += $1 } END { print sum + 0 }'
+  # The rule of a port with one task has no modulus.
+  for worker in h4 h5; do
+    on "$worker" nft list ruleset | sed -n 's/.*dport 8088 dnat .* mod \([0-9]*\) .*/\1/p; s/.*dport 8088 dnat .*/1/p' | sed -n 1p
+  done | awk '{ sum += $1 } END { print sum + 0 }'
 }
 observe() {
   while [ ! -e "$log/over" ] && kill -0 $$ 2>/dev/null; do

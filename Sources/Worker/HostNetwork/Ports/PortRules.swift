@@ -153,13 +153,16 @@ package struct PortRules: Sendable {
         && others == addresses
     }
 
-    /// Two rules for each port: a round-robin map, and a fallback to the first task. While the ruleset is being
-    /// replaced, a packet can find the old map already empty. Without the fallback, its connection would be refused.
+    /// One rule for a port that has one task, because each map slows every later run of nft. With several tasks, a map
+    /// comes first, and the plain rule catches a packet that arrives while the rules are replaced. Such a packet finds
+    /// the old map empty, and its connection would otherwise be refused.
     var singleRules: [String] {
       zip(hostPorts, containerPorts).flatMap { hostPort, ports in
         let rule = "\(match) \(hostPort) dnat ip to"
+        let toFirst = "\(rule) \(addresses[0]):\(ports[0])"
+        if addresses.count == 1 { return [toFirst] }
         let map = addresses.indices.map { "\($0) : \(addresses[$0]) . \(ports[$0])" }.joined(separator: ", ")
-        return ["\(rule) numgen inc mod \(addresses.count) map { \(map) }", "\(rule) \(addresses[0]):\(ports[0])"]
+        return ["\(rule) numgen inc mod \(addresses.count) map { \(map) }", toFirst]
       }
     }
 
