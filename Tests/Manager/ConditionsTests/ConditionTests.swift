@@ -6,6 +6,7 @@ import Crypto
 import Raft
 import Testing
 
+@testable import Conditions
 @testable import ManagerTestKit
 @testable import NodeMembership
 
@@ -157,6 +158,28 @@ import Testing
     }
     try site.crash(times: 3)
     #expect(site.kinds == [fits ? "rollout-failed" : "rollout-stalled"])
+  }
+
+  @Test mutating func `Skipping the services that were well in the same view misses no condition`() throws {
+    try site.deploy("job") { $0.schedule = JobSchedule("* * * * *") }
+    try site.deploy("calm")
+    try site.pass(60)
+    try site.run("job")
+    try site.crash(times: 3)
+    var inputs = ConditionInputs(view: site.cluster.view, now: site.cluster.now)
+    var troubled = Set(ServiceConditions.find(inputs).map(\.subject))
+    var kinds: Set<String> = []
+    for _ in 0..<200 {
+      inputs.now = inputs.now + .seconds(10)
+      inputs.troubledSubjects = nil
+      let all = ServiceConditions.find(inputs).map(\.id)
+      inputs.troubledSubjects = troubled
+      let found = ServiceConditions.find(inputs)
+      #expect(found.map(\.id) == all)
+      troubled = Set(found.map(\.subject))
+      kinds.formUnion(found.map(\.kind))
+    }
+    #expect(kinds.contains("job-waiting"))
   }
 
   @Test mutating func aJobThatHangsOrLosesItsNodeIsReported() throws {

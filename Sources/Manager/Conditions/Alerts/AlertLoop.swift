@@ -16,6 +16,8 @@ package actor AlertLoop {
 
   private var hasCaughtUp = false
   private var history = ConditionHistory()
+  /// The index of the view that `history` last observed.
+  private var observedIndex: UInt64?
   private var outboxes: [AlertReceiver.ID: AlertOutbox] = [:]
   private var busy: Set<AlertReceiver.ID> = []
 
@@ -55,7 +57,8 @@ package actor AlertLoop {
   private func observe(after step: Duration, connected: Set<NodeID>) {
     let view = store.view
     let now = store.now()
-    history.observe(reader.conditionsAndNews(in: view), after: step, now: now)
+    let earlier = exchange(&observedIndex, with: view.index) == view.index ? history.current : nil
+    history.observe(reader.conditionsAndNews(in: view, after: earlier), after: step, now: now)
     let onsets = history.entries.mapValues(\.since)
     reader.onsets.withLockedValue { $0 = onsets }
     let workers = view.nodes.filter { $0.state == .ready && $0.isWorker }

@@ -28,11 +28,13 @@ package final class ConditionReader: Sendable {
     conditionsAndNews(in: view).filter { !$0.isNews }
   }
 
-  func conditionsAndNews(in view: StoreView) -> [Condition] {
+  /// - Parameter earlier: an earlier result for this same view. The services that were well then are skipped.
+  func conditionsAndNews(in view: StoreView, after earlier: [Condition]? = nil) -> [Condition] {
     Conditions.find(
       ConditionInputs(
         view: view, now: store.now(), raft: overview(), failoverObstacles: failoverObstacles.withLockedValue { $0 },
         onsets: onsets.withLockedValue { $0 }, replicas: replicas.reports(of: view.standbyGroups, now: store.now()),
-        failingLoops: loopFailures.conditions, outdatedCopies: outdatedCopies.withLockedValue { $0 }))
+        failingLoops: loopFailures.conditions, outdatedCopies: outdatedCopies.withLockedValue { $0 },
+        troubledSubjects: earlier.map { Set($0.map(\.subject)) }))
   }
 }

@@ -35,7 +35,11 @@ struct ServiceConditions {
   }
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {
-    inputs.view.services.filter(\.isMeantToRun).flatMap { service in
+    // Time alone can end a service's condition, but cannot begin one, except for a job that overruns its schedule.
+    let examined = inputs.view.services.filter {
+      $0.isMeantToRun && ($0.spec.schedule != nil || inputs.troubledSubjects?.contains(.service($0.spec.name)) != false)
+    }
+    return examined.flatMap { service in
       let rules = Self(service, inputs)
       let rollout = rules.rollout() ?? rules.stalledRollout()
       return [rules.health(), rollout, rules.dataLeftBehind(), rules.missingJournal()].compactMap(\.self)

@@ -43,7 +43,10 @@ extension MeshSurroundings {
 
 extension Underlay {
   /// Describes this machine's current addresses and routes.
-  package init(publicKey: [UInt8], port: UInt16, beside configuration: NetworkConfiguration) {
+  /// - Parameter routes: the routes of an earlier survey; nil reads them from the kernel.
+  package init(
+    publicKey: [UInt8], port: UInt16, routes: [IPv4Subnet]? = nil, beside configuration: NetworkConfiguration
+  ) {
     self.init(publicKey: publicKey, port: port)
     let usable = HostAddress.interfaces().filter { interface in
       let isLocal =
@@ -51,6 +54,6 @@ extension Underlay {
       return !isLocal && !configuration.links.owns(interface.name)
     }
     addresses = Array(usable.map(\.address).prefix(Self.maximumAddresses))
-    routes = Array(HostRoutes.occupied(beside: configuration).prefix(Self.maximumRoutes))
+    self.routes = routes ?? Array(HostRoutes.occupied(beside: configuration).prefix(Self.maximumRoutes))
   }
 }

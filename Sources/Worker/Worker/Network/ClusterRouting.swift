@@ -91,15 +91,15 @@ package actor ClusterRouting {
 
   /// Returns the facts about this machine's network that the managers need.
   func underlay() async -> Underlay {
-    var underlay = Underlay(publicKey: publicKey, port: await mesh.report.port, beside: network.configuration)
+    let port = await mesh.report.port
+    // Routes matter only until the node has its address block. Reporting later changes would write to the Raft log for
+    // nothing.
+    let routes = router.peers[node] == nil ? nil : surveyed?.routes
+    var underlay = Underlay(publicKey: publicKey, port: port, routes: routes, beside: network.configuration)
     // Look for remote hosts only once per daemon run. A later search would miss an administrator who has logged out
     // since, and the cluster could then allocate that administrator's IP address for its own use.
     underlay.remoteHosts = surveyed?.remoteHosts ?? RemoteHosts.find(nameServers: network.configuration.nameServers)
-    if router.peers[node] != nil, let surveyed {
-      // The node's routes matter only until it has an address block, and it has one now. Reporting later changes would
-      // cause needless writes to the Raft log.
-      underlay.routes = surveyed.routes
-    } else if router.peers[node] == nil {
+    if router.peers[node] == nil {
       let bridge = network.configuration.bridge
       let filter = await ForwardFilter.find(for: network.configuration)?.first {
         !$0.interfaces.contains(bridge) && $0.interfaces != [network.configuration.links.ipv6] && !$0.isOpenedByWarren
