@@ -13,6 +13,8 @@ struct DataReport {
   private let after: [MountedData]
   /// The data mounted by all services that are not part of the change.
   private let others: [MountedData]
+  /// The writes that this change adds to data that a service outside the change also writes to.
+  private var newSharing: [(own: MountedData, other: MountedData)] = []
 
   /// The limit on informational findings per mount. A mount can have a separate record, and finding, for each replica.
   private static let mostRecordsOfMount = 5
@@ -31,12 +33,13 @@ struct DataReport {
       !before.isEmpty || !after.isEmpty
       || services.contains { $0.spec.stack != nil || !$0.spec.task.writtenPaths.isEmpty }
     let undeclared = isNeeded ? view.services.filter { !declared.contains($0.id) && !$0.deleting } : []
-    others = undeclared.sorted(on: \.spec.name).flatMap(resolver.data)
+    others = undeclared.flatMap(resolver.data)
+    newSharing = findNewSharing(with: undeclared, resolver)
   }
 
   /// - Throws: `failedPrecondition` when two tasks would unintentionally write to the same directory.
   func requireOneWriter() throws(WarrenError) {
-    for (own, other) in newSharing() {
+    for (own, other) in newSharing {
       guard let orphan = orphans.first(where: { $0.spec.name == other.service }) else { continue }
       // An orphan (a service removed from the Compose file) counts as a writer even if its tasks are yet to be created.
       let tasks = view.wantedTasks(of: orphan)
@@ -244,23 +247,20 @@ struct DataReport {
     }.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
   }
 
-  /// The new pairs of overlapping writable mounts, where only one mount of the pair belongs to a changed service.
-  private func newSharing() -> [(own: MountedData, other: MountedData)] {
-    let declared = Set(services.map(\.id))
-    let resolver = MountResolver(view)
+  private func findNewSharing(
+    with undeclared: [ClusterService], _ resolver: MountResolver
+  ) -> [(own: MountedData, other: MountedData)] {
     let own = after.filter(\.isWritten) + services.flatMap(resolver.unplacedWrites)
     if own.isEmpty { return [] }
-    let undeclared = view.services.filter { !declared.contains($0.id) && !$0.deleting }
-    let writers =
-      others.filter(\.isWritten)
-      + undeclared.sorted(on: \.spec.name).flatMap(resolver.unplacedWrites)
+    let writers = others.filter(\.isWritten) + undeclared.flatMap(resolver.unplacedWrites)
     let earlier = earlierWrites()
     return own.flatMap { own in
       let met = writers.filter { other in
         other.record.overlaps(own.record)
           && !earlier.contains { $0.service == own.service && $0.record.overlaps(other.record) }
       }
-      return met.map { (own, $0) }
+      let ordered = met.sorted { ($0.isCertain ? 0 : 1, $0.service) < ($1.isCertain ? 0 : 1, $1.service) }
+      return ordered.map { (own, $0) }
     }
   }
 
@@ -282,7 +282,7 @@ struct DataReport {
   }
 
   func sharing() -> [Finding] {
-    newSharing().distinct { [$0.own.service, $0.other.service, $0.own.target] }.map { own, other in
+    newSharing.distinct { [$0.own.service, $0.other.service, $0.own.target] }.map { own, other in
       let stack = view.service(named: other.service)?.spec.stack.map { " of stack \($0)" } ?? ""
       let text =
         own.isCertain && other.isCertain

@@ -27,7 +27,11 @@ struct HomeCheck {
     self.view = view
     self.movesVolumes = movesVolumes
     resolver = MountResolver(view)
-    for slot in Self.services(in: view).filter({ !$0.spec.task.namedVolumes.isEmpty }).flatMap(\.slots) {
+    let claimants = Self.services(in: view) { [resolver] service in
+      !service.spec.task.namedVolumes.isEmpty
+        && service.slots.contains { !resolver.slotData($0).unplacedVolumes.isEmpty }
+    }
+    for slot in claimants.flatMap(\.slots) {
       let data = resolver.slotData(slot)
       let held = (data.pinned + data.anonymous + data.expectedPaths).first { $0.nodeID != nil }
       // A path that no task has mounted yet does not decide where the slot's unplaced volumes must go.
@@ -43,7 +47,7 @@ struct HomeCheck {
   ///     point does not count as split by the command.
   ///   - declared: the services that the command targets.
   func requireHomes(since base: StoreView, repaired: StoreView? = nil, declared: [ServiceID] = []) throws(WarrenError) {
-    let services = Self.services(in: view)
+    let services = Self.services(in: view) { $0.slots.contains { split(of: $0, since: base) != nil } }
     for service in services.filter({ declared.contains($0.id) }) + services.filter({ !declared.contains($0.id) }) {
       let old = base.service(service.id)
       let isDeclared = declared.contains(service.id)
@@ -57,8 +61,9 @@ struct HomeCheck {
     }
   }
 
-  private static func services(in view: StoreView) -> [ClusterService] {
-    view.services.filter { !$0.deleting && $0.spec.mode.replicas ?? 0 > 0 }.sorted(on: \.spec.name)
+  /// The wanted services, sorted by name. Filtering first saves sorting all services in every deploy.
+  private static func services(in view: StoreView, where isWanted: (ClusterService) -> Bool) -> [ClusterService] {
+    view.services.filter { !$0.deleting && $0.spec.mode.replicas ?? 0 > 0 && isWanted($0) }.sorted(on: \.spec.name)
   }
 
   private func split(of slot: DataSlot, since base: StoreView) -> Split? {

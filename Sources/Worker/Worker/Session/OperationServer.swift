@@ -261,7 +261,8 @@ struct OperationServer: Sendable {
   }
 
   private func write(_ data: NodeData, _ writer: Writer) async throws {
-    for copy in data.copies { try await writer.write(.with { $0.volume = copy.wire }) }
+    // Write in one batch, because each write wakes the connection's thread and the manager.
+    try await writer.write(contentsOf: data.copies.map { copy in .with { $0.volume = copy.wire } })
     for (path, state) in data.paths {
       try await writer.write(
         .with {
