@@ -12,6 +12,8 @@ package struct ExecSession: Sendable {
   var service: String
   var command: [String]
   package var choice = TaskChoice.any
+  /// The id of a task that is known to belong to the service. It is used instead of `choice`, which needs two calls.
+  package var taskID: String?
   package var env: [String] = []
   package var user = ""
   package var workdir = ""
@@ -28,7 +30,7 @@ package struct ExecSession: Sendable {
   package func run(client: WarrenClient, options: ClientSettings) async throws -> Int32 {
     if detaches { try await client.require(.verification, options.callOptions) }
     let task = choice == .any ? nil : try await choice.tasks(of: service, client: client, options: options).first
-    let start = start(in: task?.id)
+    let start = start(in: taskID ?? task?.id)
     let raw = tty && passesInput ? RawTerminal() : nil
     defer { raw?.restore() }
     let input = StandardInput()

@@ -21,8 +21,8 @@ package struct RunWatch {
     let name = first.displayName
     do {
       return try await untilInterrupted(with: WarrenError(.cancelled, "stopped waiting for \(name)")) {
-        guard let timeout = options.timeout else { return try await poll(until: goal) }
-        return try await withDeadline(timeout) { try await poll(until: goal) }
+        guard let timeout = options.timeout else { return try await follow(until: goal) }
+        return try await withDeadline(timeout) { try await follow(until: goal) }
       }
     } catch is DeadlineExceeded {
       throw WarrenError(.deadlineExceeded, "\(name) was not \(goal) in time; allow more with --timeout")
@@ -38,16 +38,37 @@ package struct RunWatch {
     _ = try? await client.call { try await $0.endRun(request, options: .limited(to: .seconds(5))) }
   }
 
+  /// The watch ends the wait without delay. The slow poll beside it explains a long wait, and notices a removed task or
+  /// a cluster that does not answer.
+  private func follow(until goal: TaskState) async throws -> Warren_V1_Task {
+    try await firstToEnd({ try await poll(until: goal) }, { try await watch(until: goal) })
+  }
+
+  /// Returns the task when it reaches `goal`. If the stream ends before that, this waits until it is cancelled.
+  private func watch(until goal: TaskState) async throws -> Warren_V1_Task {
+    let (arrivals, arrival) = AsyncStream.makeStream(of: Warren_V1_Task.self)
+    try? await client.followTasks(ofService: first.serviceID) { change in
+      guard change.kind == .updated, change.task.id == first.id,
+        let state = try? TaskStatus(wire: change.task.status).state, state >= goal
+      else { return true }
+      arrival.yield(change.task)
+      return false
+    }
+    for await task in arrivals { return task }
+    throw CancellationError()
+  }
+
   private func poll(until goal: TaskState) async throws -> Warren_V1_Task {
     let start = ContinuousClock.now
     var task = first
     var told: Set<String> = [""]
+    var pauses = ExponentialBackoff(.milliseconds(50)...(.milliseconds(250)))
     while try TaskStatus(wire: task.status).state < goal {
       let isSlow = .now - start > .seconds(2)
       if isSlow, told.insert(task.status.message).inserted {
         Terminal.safeNote("\(task.displayName): \(task.status.words)")
       }
-      try await Task.sleep(for: .milliseconds(isSlow ? 250 : 25))
+      try await Task.sleep(for: pauses.next())
       do {
         task = try await client.task(first.id, options.callOptions)
       } catch let error where ErrorKind(error) == .notFound {

@@ -22,7 +22,7 @@ struct ComposeExec: AsyncParsableCommand {
     let status = try await project.options.withClient { client in
       let task = try await project.runningContainer(of: service, index: index, client).task
       var session = ExecSession(service: task.serviceName, command: Array(command.trimmingPrefix(["--"])))
-      session.choice = .task(task.id.rawValue)
+      session.taskID = task.id.rawValue
       session.env = ShellVariables.assignments(process.env)
       session.user = process.user
       session.workdir = process.workdir

@@ -44,7 +44,7 @@ struct ComposeLogs: AsyncParsableCommand {
         if let end, Timestamp(wire: entry.at) > end { return false }
         return !hidden.contains(entry.taskID) && (index == nil || entry.slot == index)
       }
-      guard follow else { return try await logs.print() }
+      guard follow else { return try await logs.print(client) }
       try await logs.follow {
         try await ProjectWatch(project: project, services: deployed, client: client).run { _ in
           end.map { Timestamp.now < $0 } ?? true

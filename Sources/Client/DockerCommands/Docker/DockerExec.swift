@@ -22,7 +22,7 @@ struct DockerExec: AsyncParsableCommand {
     let status = try await ContainerIndex.connected { index in
       let task = try index.find(container).task
       var session = ExecSession(service: task.serviceName, command: command)
-      session.choice = .task(task.id.rawValue)
+      session.taskID = task.id.rawValue
       session.env = ShellVariables.assignments(env)
       session.user = user
       session.workdir = workdir

@@ -25,8 +25,10 @@ struct ProjectDeploy {
     deployment = try await Deployment(client, project.options)
     try await DockerGuard.check(request, among: deployment.nodes, client, project.options)
     var request = request
-    request.images = try await ProjectImages(request.documents, in: project, client)
-      .prepare(Set(keys.map(project.serviceName)), preparing, isDryRun: request.isDryRun)
+    if !ProjectImages.areLeftToNodes(request.documents, preparing) {
+      request.images = try await ProjectImages(request.documents, in: project, client)
+        .prepare(Set(keys.map(project.serviceName)), preparing, isDryRun: request.isDryRun)
+    }
     self.request = request
   }
 

@@ -25,6 +25,17 @@ struct ProjectImages {
     inventory = await ImageInventory(of: nodes, client)
   }
 
+  /// Whether `prepare` would do nothing, because no image is built, and the nodes pull the images that they lack.
+  static func areLeftToNodes(_ declared: DocumentSet, _ preparing: PreparationOptions) -> Bool {
+    declared.services.allSatisfy { service in
+      service.build == nil && service.namesImage && !["always", "never"].contains(policy(of: service, preparing))
+    }
+  }
+
+  private static func policy(of service: DeclaredService, _ preparing: PreparationOptions) -> String? {
+    preparing.pull == .policy ? service.statedPullPolicy : preparing.pull.rawValue
+  }
+
   /// Returns the service that builds the image of `service`: either `service` itself, or another with the same image.
   func builder(of service: DeclaredService) -> DeclaredService? {
     service.build != nil ? service : declared.services.first { $0.build != nil && $0.image == service.image }
@@ -54,7 +65,7 @@ struct ProjectImages {
   private func needsBuild(_ service: DeclaredService, wasBuilt: Bool, _ preparing: PreparationOptions) async throws
     -> Bool
   {
-    let policy = preparing.pull == .policy ? service.statedPullPolicy : preparing.pull.rawValue
+    let policy = Self.policy(of: service, preparing)
     let mayBuild = service.build != nil && !preparing.noBuild
     if mayBuild, preparing.build || policy == "build" { return true }
     if wasBuilt { return false }

@@ -23,10 +23,10 @@ struct ProjectLogs: Sendable {
   }
 
   /// Prints the logs of all services. An error, such as an unreachable node, is thrown only at the end.
-  func print() async throws {
+  func print(_ client: WarrenClient) async throws {
     var failure: (any Error)?
     for service in services {
-      do { try await read(service, request, Positions()) } catch { failure = error }
+      do { try await read(service, request, Positions(), over: client) } catch { failure = error }
     }
     if let failure { throw failure }
   }
@@ -53,9 +53,11 @@ struct ProjectLogs: Sendable {
     return try result.get()
   }
 
-  private func read(_ service: Warren_V1_Service, _ request: Warren_V1_ServiceLogsRequest, _ positions: Positions)
-    async throws
-  {
+  /// - Parameter client: nil makes a new connection, and another after each restart of the daemon.
+  private func read(
+    _ service: Warren_V1_Service, _ request: Warren_V1_ServiceLogsRequest, _ positions: Positions,
+    over client: WarrenClient? = nil
+  ) async throws {
     var request = request
     request.service = service.id
     let printed = positions.times.withLock { $0 }
@@ -71,7 +73,9 @@ struct ProjectLogs: Sendable {
       try Terminal.show("")
     } onNote: {
       Terminal.notes([$0])
-    }.run(request, .defaults) { try await project.options.withClient($0) }
+    }.run(request, .defaults) { body in
+      if let client { try await body(client) } else { try await project.options.withClient(body) }
+    }
   }
 
   private func label(of serviceName: String, number: String) -> String {
