@@ -57,4 +57,55 @@ import WarrenProto
       #expect(again.effects == [.created, .created] && again.services == first.services)
     }
   }
+
+  @Test func `A deploy that needs the client's files stores nothing`() async throws {
+    try await VolumeFixture.run { fixture in
+      var request = Self.request(volumes: ["files"], fixture)
+      request.intent.services[1].spec.task.container.mounts = [
+        Mount(kind: .bind, source: "/p/site", target: "/www").wire
+      ]
+      request.intent.services[1].relativeMounts = [
+        .with {
+          $0.target = "/www"
+          $0.origin = ClusterVolume.Origin(project: "shop", path: "./site").wire
+          $0.hasContent_p = true
+        }
+      ]
+      request.unlessFilesNeeded = true
+      let index = fixture.view.index
+      let preview = try await Self.send(request, fixture)
+      #expect(preview.needsFiles && preview.resolvedPaths.map(\.target) == ["/www"] && fixture.view.index == index)
+
+      request.localNodeID = "n1"
+      request.intent.services[1].spec.task.placement.constraints = []
+      let committed = try await Self.send(request, fixture)
+      #expect(!committed.needsFiles && fixture.view.service(named: "web") != nil)
+    }
+  }
+
+  @Test func `A list of one stack leaves out the objects of others`() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addUser()
+      var request = Self.request(volumes: ["files"], fixture)
+      request.intent.services.removeFirst()
+      _ = try await Self.send(request, fixture)
+      let services = try await fixture.client.call { try await $0.listServices(.with { $0.stack = "shop" }) }.services
+      #expect(services.map(\.spec.name) == ["web"])
+      let tasks = try await fixture.client.call { try await $0.listTasks(.with { $0.stack = "shop" }) }.tasks
+      #expect(tasks.isEmpty && fixture.view.tasks.count == 1)
+      #expect(try await fixture.client.allVolumes(project: "shop", .defaults).volumes.map(\.name) == ["files"])
+    }
+  }
+
+  @Test func `The leader holds back a verdict that has no news`() async throws {
+    try await VolumeFixture.run { fixture in
+      var request = Warren_V1_CheckDeployRequest()
+      request.serviceIds = try await Self.send(Self.request(volumes: ["files"], fixture), fixture).services.map(\.id)
+      request.previous = try await fixture.client.call { [request] in try await $0.checkDeploy(request) }
+      let began = ContinuousClock.now
+      let held = try await fixture.client.call { [request] in try await $0.checkDeploy(request) }
+      let waited = ContinuousClock.now - began
+      #expect(waited >= .seconds(1) && !held.waiting.isEmpty && held.waiting == request.previous.waiting)
+    }
+  }
 }

@@ -253,6 +253,39 @@ import WarrenProto
     #expect(outcome == "ok")
   }
 
+  /// Stops the slot's old task, and starts its new one.
+  private mutating func replace(slot: Int) throws {
+    try report(slot: slot) { $0.state = .shutdown }
+    try report(slot: slot, revision: 2) { $0.state = .running }
+    try cluster.advance(.milliseconds(30))
+  }
+
+  private var declaredVerdict: DeployVerdict {
+    DeployVerdict(of: ["web"], in: cluster.view, since: .epoch, now: cluster.now, waitsForNodes: false, watch: watch)
+  }
+
+  @Test mutating func `An update shows its monitor time, and only the last one can be skipped`() throws {
+    try create(replicas: 2) { $0.update.order = .stopFirst }
+    try run(slots: 1, 2)
+    try beginUpdate()
+    awaitRollout()
+    watch.isLenient = false
+    watch.skipsMonitor = true
+    try replace(slot: 1)
+    #expect(!declaredVerdict.waiting.isEmpty, "the second slot still runs the old revision")
+    try cluster.advance(.seconds(5))
+    #expect(!declaredVerdict.waiting.isEmpty, "the second slot is between its tasks")
+    try replace(slot: 2)
+    #expect(declaredVerdict.waiting.isEmpty && declaredVerdict.failures.isEmpty)
+    #expect(cluster.view.service("web")?.rollout?.state == .running)
+
+    watch.skipsMonitor = false
+    #expect(declaredVerdict.progress.flatMap(\.wire.steps) == ["web.2: started; checking that it stays up for 5s"])
+    watch.skipsMonitor = true
+    try crash(slot: 2, revision: 2)
+    #expect(declaredVerdict.failures.count == 1)
+  }
+
   @Test mutating func anUpdateThatToleratesFailuresReportsTheirCount() throws {
     try create(replicas: 1) { $0.update.failureAction = .proceed }
     try run(slots: 1)
