@@ -13,6 +13,8 @@ from servers import RECOVERY_TIME, Result, Servers, Snapshot
 # What `down -v` deletes, and what a backup saves by default.
 VOLUMES = {"volume", "image"}
 SAVED = VOLUMES | {"relative"}
+# How Warren's messages end the name of each kind of mount.
+STORE_NAMES = {"volume": "_{}-rows", "relative": r"_{}-rows-\w+", "absolute": "/rows/{}", "image": r"_{}\.1\S*"}
 
 
 @dataclass
@@ -276,7 +278,16 @@ class Project:
         self.disturb()
         with self.site.snapshot(self.services) as replaced:
             result = self.site.must("stack", "rollback", self.name, "--to", str(target), "--with-data", "--yes")
-        self.site.return_to(self.checkpoints.pop(target), first_row)
+        used = self.checkpoints.pop(target)
+        for service in self.services:
+            copied = used.data[service.name].keys()
+            for store in service.stores_of(self.deploys[target][service.name]) - copied:
+                if not re.search(rf"{STORE_NAMES[store].format(service.name)} has no copy", result.output):
+                    raise Violation(f"rule 3: the rollback does not say that {service.name} keeps its {store} mount")
+            # The copy for undoing this rollback holds exactly the data that it replaces.
+            before = service.data | replaced.data[service.name]
+            replaced.data[service.name] = {store: before[store].copy() for store in copied}
+        self.site.return_to(used, first_row)
         for deploy in re.findall(r"--to (\d+) --with-data", result.output):
             self.checkpoints[int(deploy)] = replaced
         self.expect_rollback(target, result)

@@ -84,6 +84,11 @@ package struct DataRollback: Sendable {
   ) throws {
     let now = store.now()
     let used = transaction.view.checkpoint(ofDeploy: request.to, ofStack: stack)
+    // The outgoing deploy may write data that this rollback does not replace, and that therefore gets no copy.
+    let outgoing = CheckpointPlan(ofStack: stack, in: transaction.view)
+    let uncovered = (outgoing.records + outgoing.uncovered.map(\.record)).filter { record in
+      !plan.items.contains { $0.record.id == record.id || record.isInside($0.record) }
+    }
     transaction.caller = request.caller
     let outcome = try deploy(in: transaction.view).apply(
       to: &transaction, Deploy.Context(sealer: context.sealer, now: now, survey: survey))
@@ -94,7 +99,7 @@ package struct DataRollback: Sendable {
     }
     try DeployHistory.setCheckpoint(nil, ofDeploy: request.to, ofStack: stack, in: &transaction)
     try DeployHistory.setCheckpoint(
-      DataCheckpoint(at: now, copies: replaced, uncovered: used?.uncovered ?? []), ofDeploy: request.from,
+      DataCheckpoint(at: now, copies: replaced, uncovered: uncovered.map(\.backupName)), ofDeploy: request.from,
       ofStack: stack, in: &transaction)
     var operation = try transaction.view.findOperation(id.rawValue)
     operation.garbage = (used?.copies ?? []) + operation.garbage
