@@ -18,7 +18,8 @@ check "the ingress runs on h2" enable_ingress --constraint node.id==h2
 check "an application runs on both" echo_service app --mode global --https app.example.com:8000 \
   --label traefik.enable=true --label 'traefik.http.routers.app.rule=Host(`label.example.com`)' \
   --label traefik.http.services.app.loadbalancer.server.port=8000
-check "and another on h1" echo_service files --https files.example.com:8000 --constraint node.id==h1
+check "and another on h1" echo_service files --https files.example.com:8000 --http files.lan:8000 \
+  --constraint node.id==h1
 for name in app label files; do check "$name is served" eventually 120 fetch ca h2 $name.example.com; done
 reaches_both() { equal "$(for _ in $(seq 20); do fetch ca h2 "$1"; done | sort -u | wc -l)" 2; }
 check "by both tasks" reaches_both app.example.com
@@ -35,6 +36,9 @@ slow_request() {
 }
 slow_request 'POST /upload HTTP/1.1\r\nContent-Length: 4' >"$log/upload" &
 upload=$!
+{ sleep 65 && echo abc; } | on ca curl -sS -T - -H Expect: -H Transfer-Encoding: -H 'Content-Length: 4' \
+  -H 'Host: files.lan' http://h2/upload >"$log/plain-upload" 2>&1 &
+plain_upload=$!
 slow_request 'GET / HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: websocket' >"$log/websocket" &
 websocket=$!
 
@@ -56,8 +60,9 @@ check "a label changes" api service update app \
 check "and the proxy follows" eventually 120 fetch ca h2 late.example.com
 check "no request is lost" stop_requests
 check "the proxy was never restarted" equal "$(on h2 pidof traefik)" "$proxy"
-wait $upload $websocket || true
+wait $upload $plain_upload $websocket || true
 check "a slow upload has outlasted all that" grep '/upload 4' "$log/upload"
+check "on port 80 too" grep '/upload 4' "$log/plain-upload"
 check "and so has an idle WebSocket" grep -x abc "$log/websocket"
 start_all
 check "an update of the proxy" api service update warren-ingress_proxy --force
