@@ -23,13 +23,15 @@ cluster_up() {
   load_traefik h1
   load_image h1
   api service create app --image "$(traefik_name)" --http app.lan:8080 -- --ping
-  printf '{"http": {"routers": {"app": {"rule": "PathPrefix(`/`)", "service": "app"}},
-    "services": {"app": {"loadBalancer": {"servers": [{"url": "http://%s:8080"}]}}}}}' \
-    "$(addresses app)" >"$MACHINE/hand.yaml"
+  echo_service sink --https sink.lan:8000
+  printf '{"http": {"routers": {"app": {"rule": "PathPrefix(`/`)", "service": "app"},
+      "sink": {"rule": "PathPrefix(`/`)", "service": "sink", "tls": {}}},
+    "services": {"app": {"loadBalancer": {"servers": [{"url": "http://%s:8080"}]}},
+      "sink": {"loadBalancer": {"servers": [{"url": "http://%s:8000"}]}}}}}' \
+    "$(addresses app)" "$(addresses sink)" >"$MACHINE/hand.yaml"
   api config create hand "$MACHINE/hand.yaml"
   api service create hand --image "$(traefik_name)" --publish 81:80 --config hand,target=/hand.yaml -- \
     --providers.file.filename=/hand.yaml
-  echo_service sink --https sink.lan:8000
   api ingress enable --email admin@example.com --acme-server https://127.0.0.1:1/dir
 }
 
@@ -39,14 +41,22 @@ requests() {
 }
 ingress_requests() { requests 80; }
 hand_requests() { requests 81; }
+# upload PROTOCOL PORT: prints seconds. curl 7.88 would spin while HTTP/2's window is full, and so take a core from the
+# proxy and the application.
 upload() {
-  on client curl -kfsS -o /dev/null -w '%{time_total}' --resolve "sink.lan:443:$(address_of h1)" -H Expect: \
-    -T "$MACHINE/upload" "$1" https://sink.lan/up
+  local microseconds
+  rm -f "$MACHINE/upload.log"
+  on client h2load --npn-list "$1" --data "$MACHINE/upload" --log-file "$MACHINE/upload.log" \
+    --connect-to "$(address_of h1):$2" https://sink.lan/up >/dev/null
+  microseconds=$(awk '$2 == 200 { print $3 }' "$MACHINE/upload.log" | grep .) &&
+    awk "BEGIN { print $microseconds / 1e6 }"
 }
-http2_upload() { upload --http2; }
-http1_upload() { upload --http1.1; }
+http2_upload() { upload h2 443; }
+http1_upload() { upload http/1.1 443; }
+hand_upload() { upload h2 81; }
 
 cluster_up >/dev/null
 head -c 200M /dev/zero >"$MACHINE/upload"
 compare "requests a second, against a Traefik with keep-alive" ingress_requests hand_requests
 compare "seconds to upload 200 MB over HTTP/2, against HTTP/1.1" http2_upload http1_upload
+compare "the same over HTTP/2, against a Traefik set up by hand" http2_upload hand_upload

@@ -127,6 +127,7 @@ for purpose in "$@"; do
       need ab apache2-utils
       need dnsperf dnsperf
       need dnsmasq dnsmasq-base
+      need h2load nghttp2-client
       need iperf3 iperf3
       need wg wireguard-tools
       need valgrind valgrind
