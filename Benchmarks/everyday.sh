@@ -53,8 +53,12 @@ compose() {
   [ "$side" = docker ] || program=("$WARREN" compose)
   on_host env -C "$MACHINE/$side/p$1" "${program[@]}" "${@:2}"
 }
+up_unmonitored() { if [ "$side" = docker ]; then compose "$1" up -d; else compose "$1" up -d --no-monitor; fi; }
 set_version() { echo "VERSION=$2" >"$MACHINE/$side/p$1/.env"; }
+# write_project NUMBER [unchecked]
 write_project() {
+  local check='{test: [CMD, wget, -qO-, "http://127.0.0.1/"], interval: 30s}'
+  [ -z "${2:-}" ] || check='{disable: true}'
   mkdir -p "$MACHINE/$side/p$1/site"
   echo hello >"$MACHINE/$side/p$1/site/index.html"
   set_version "$1" 0
@@ -70,7 +74,7 @@ services:
     image: box:1
     restart: unless-stopped
     volumes: ["db:/data"]
-    healthcheck: {test: [CMD, wget, -qO-, "http://127.0.0.1/"], interval: 30s}
+    healthcheck: $check
   cache:
     image: box:1
     restart: unless-stopped
@@ -85,12 +89,23 @@ all_answer() {
     "${host[@]}" --net curl --noproxy '*' --fail-early -fsS -m 2 "http://192.0.2.1:[8101-$((8100 + projects))]/"
 }
 
-measure_idle() {
+# deploy_all [unchecked]: and waits until the host is at rest.
+deploy_all() {
+  local number
+  for number in $(seq "$projects"); do
+    write_project "$number" "$@"
+    quietly up_unmonitored "$number"
+  done
+  eventually 60 all_answer
+  sleep 10
+}
+
+# idle_rate SECONDS: in ms of CPU a minute.
+idle_rate() {
   local cpu
   cpu=$(cpu_ms)
-  sleep "$idle_seconds"
-  idle_cpu=$((($(cpu_ms) - cpu) * 60 / idle_seconds))
-  record "ms of CPU" "an idle minute" "$idle_cpu"
+  sleep "$1"
+  echo $((($(cpu_ms) - cpu) * 60 / $1))
 }
 
 # Counts the processes named warren… or docker…. containerd and its shims are alike on both sides, and are left out.
@@ -103,15 +118,13 @@ measure_memory() {
 
 # measure_commands NUMBER: of a new project, beside the others.
 measure_commands() {
-  local unwatched=(up -d)
-  [ "$side" = docker ] || unwatched+=(--no-monitor)
   write_project "$1"
   measure "a new project" compose "$1" up -d
   measure "up, no change" compose "$1" up -d
   set_version "$1" 1
   measure "up, one changed variable" compose "$1" up -d
   set_version "$1" 2
-  measure "the same with --no-monitor" compose "$1" "${unwatched[@]}"
+  measure "the same with --no-monitor" up_unmonitored "$1"
   # Let that update end, so that its work is not counted for the next command.
   quietly compose "$1" up -d
   measure restart compose "$1" restart
@@ -169,18 +182,16 @@ for side in ${SIDES:-docker warren}; do
   start_surroundings
   counted "${side}_start"
   load_images "$side"
-  deployed=0 trial_project=$many
+  trial_project=$many
   for projects in "$few" "$many"; do
     echo "$side, $projects projects" >&2
-    while ((deployed < projects)); do
-      write_project $((++deployed))
-      quietly compose $deployed up -d
-    done
-    eventually 60 all_answer
-    sleep 10
-    measure_idle
-    measure_memory
+    # One health check costs as much CPU as a short command, so the other projects have none during the trials.
+    deploy_all unchecked
+    idle_cpu=$(idle_rate 10)
     for _ in $(seq "$TRIALS"); do measure_commands $((++trial_project)); done
+    deploy_all
+    record "ms of CPU" "an idle minute" "$(idle_rate "$idle_seconds")"
+    measure_memory
     measure_boot
   done
   machine_power_off
