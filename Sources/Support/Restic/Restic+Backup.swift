@@ -53,7 +53,7 @@ extension Restic {
   ) async throws -> Upload {
     let url = URL(filePath: path)
     var arguments = backupArguments(url.lastPathComponent, as: snapshot)
-    arguments.insert(contentsOf: parent.options, at: 1)
+    arguments.insert(contentsOf: parent.options, at: 2)
     return try await upload(arguments, in: url.deletingLastPathComponent().path, as: snapshot, progress: progress)
   }
 
