@@ -10,7 +10,7 @@ struct NetworkPeers: AsyncParsableCommand {
     commandName: "peers", abstract: "Show how each node reaches the others.",
     discussion: example(
       "warren network peers", "warren network peers --node edge-3",
-      note: "A path is direct, relayed, unreachable, or idle when the two nodes have no network in common."))
+      note: "A path is direct, relayed, unreachable, or idle when the two nodes have no traffic to exchange."))
 
   @Option(help: ArgumentHelp("Only this node's peers.", valueName: "id"), completion: .nodeNames) var node: String?
   @OptionGroup var options: GlobalOptions

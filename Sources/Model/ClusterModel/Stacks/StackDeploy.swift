@@ -1,5 +1,5 @@
-/// A record of a stack's contents after one deploy. Only the `checkpoint` field ever changes. Each deploy is stored
-/// separately from its stack, so that a Raft entry holds one deploy and not the whole history.
+/// A record of what a stack contained after one deploy. Each deploy is stored separately from its stack, so that a Raft
+/// entry holds one deploy and not the whole history.
 package struct StackDeploy: Hashable, Sendable, Identifiable {
   package let id: Identifier<StackDeploy>
   package var meta = Meta()

@@ -6,7 +6,7 @@ import VolumeStorage
 
 extension DataCopier: NodeReconciler {
   /// Periodically removes unused point-in-time copies. Copies that a backup plan will reuse are removed only when the
-  /// disk is nearly full. Copies that are pinned for standbys are never removed.
+  /// disk is nearly full. This loop skips the copies that are pinned for standbys.
   package func run() async {
     while (try? await ContinuousClock().tick(every: TrashPolicy.interval)) != nil {
       await removeIdle { id in
