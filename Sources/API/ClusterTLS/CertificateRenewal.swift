@@ -84,8 +84,8 @@ package struct CertificateRenewal: Service {
           do {
             if try await renewNow() {
               (failures, spread) = (0, random())
-              // A renewal through a manager presents the old certificate and changes the key. If the key is unchanged,
-              // no manager has seen that certificate.
+              // A normal renewal presents the old certificate to a manager, and changes the key. An unchanged key means
+              // that this manager signed its new certificate itself, and presented the old one to nobody.
               let wasShown = credentials.value?.key.publicKey.rawRepresentation != own.key.publicKey.rawRepresentation
               if wasShown, own.trust.hasSigned(own.certificate) { shown = own.trust.pins.first }
               if credentials.value.map({ mustShow($0, shown) }) ?? false { continue }

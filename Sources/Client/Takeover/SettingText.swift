@@ -46,7 +46,7 @@ struct SettingText {
   private static func files(in mount: DockerContainer.Mount, of project: DockerProject) -> [SettingText] {
     let bind = Mount(kind: .bind, source: mount.source ?? "/", target: mount.target).dataPath
     let volume = project.server.volume(mount.volume).map { VolumeOptions($0.options ?? [:]).boundPath ?? $0.mountpoint }
-    // Skip Docker's data directory and the project's source files: they contain Docker's addresses for other reasons.
+    // Skip Docker's data directory and the Compose files. They name Docker's addresses, but do not configure a program.
     let isOfDocker = bind?.realPath.overlaps(path: project.server.root.realPath) == true
     guard let top = mount.type == "bind" ? (isOfDocker ? nil : bind) : volume else { return [] }
     let ownFiles = project.documents.sourceFiles.files.map(\.path)

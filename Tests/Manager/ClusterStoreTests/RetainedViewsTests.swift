@@ -62,7 +62,7 @@ struct RetainedViewsTests {
     #expect(log.commands.count == 2)
   }
 
-  @Test func aWatchReleasesARemovedServiceOnceItsEventIsRead() async throws {
+  @Test func aWatchKeepsARemovedServiceInMemoryOnlyUntilItsEventIsRead() async throws {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     let trace = try await Self.store("a", in: store)

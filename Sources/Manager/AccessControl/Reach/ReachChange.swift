@@ -52,7 +52,7 @@ struct ReachChange {
     return gains
   }
 
-  /// Returns the grants that the stacks would gain from a service spec that is not in the store, such as a run's.
+  /// Returns the grants that the deployer's stacks would gain from a spec that is not stored, such as a one-off run.
   func gains(of service: ClusterService, slots: ClosedRange<Int>? = nil) -> [Grant] {
     after.grants(of: service, slots: slots).filter { !isHeld($0) || reachesForeignData($0) }
   }
