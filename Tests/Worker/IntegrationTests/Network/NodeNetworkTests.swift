@@ -47,7 +47,7 @@ import Testing
       #expect(try await network.firewall.publishFirst("c", address: "10.254.7.4", ports: [port("127.0.0.1", 18508)]))
       let rules = try await Self.shell("nft list chain ip wtest7 publish")
       #expect(
-        rules.contains("10.254.7.2 . 80") && !rules.contains("10.254.7.3") && rules.contains("10.254.7.4 . 80"),
+        rules.contains("10.254.7.2:80") && !rules.contains("10.254.7.3") && rules.contains("10.254.7.4:80"),
         "\(rules)")
     }
   }
@@ -74,7 +74,7 @@ import Testing
       #expect(try await Self.shell("nft -a list table ip wtest9") == rules, "what is there is not written again")
       _ = try await Self.shell("nft delete table ip wtest9")
       try await network.firewall.reopen()
-      #expect(try await Self.shell("nft list chain ip wtest9 publish").contains("10.254.9.2 . 80"))
+      #expect(try await Self.shell("nft list chain ip wtest9 publish").contains("10.254.9.2:80"))
     }
   }
 

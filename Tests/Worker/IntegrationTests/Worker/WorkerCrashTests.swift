@@ -20,7 +20,7 @@ import Worker
           ], "after \(step)")
         let surroundings = try await node.surroundings()
         #expect(
-          surroundings.prefix(2) == ["links 1", "leases 0"] && surroundings[2].contains("\(status.address) . 80"),
+          surroundings.prefix(2) == ["links 1", "leases 0"] && surroundings[2].contains("\(status.address):80"),
           "\(step): \(surroundings)")
         #expect(surroundings.filter { $0.hasPrefix("mount") }.count == 2, "after \(step): \(surroundings)")
         #expect(status.attempt <= 1, "after \(step) nothing but the attempt that was cut short is lost")
