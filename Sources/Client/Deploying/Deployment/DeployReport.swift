@@ -72,8 +72,16 @@ package struct DeployReport {
     wait.request.watch.skipMonitor = skipsMonitor
     wait.request.watch.wayBack = wayBack ?? ""
     wait.request.watch.lenient = services.allSatisfy { $0.stack == nil }
+    var failed: [String] = []
     try await wait.wait {
+      // Without the monitor time, an update can fail between its verdict and this report.
+      if skipsMonitor, $0.hasFailedUpdate { return failed.append($0.service.spec.name) }
       if isText { Terminal.line($0.line(isOver: true)) } else if notesRollouts { Terminal.note($0.line(isOver: true)) }
+    }
+    if let name = failed.first {
+      throw WarrenError(
+        .failedPrecondition, "the update of \(name) failed after its containers started; see: warren service ps \(name)"
+      )
     }
     for result in all where !untilStarted { result.service.printWhyIdle() }
   }

@@ -17,6 +17,12 @@ package struct ApplyResult: Sendable {
   /// Whether the service's tasks are being replaced, by this change or by an earlier one that has not finished.
   package var isRolling: Bool { service.hasRollout && (effect == .replaced || service.rollout.state != .completed) }
 
+  /// Whether a failure has paused this change's update, or has rolled it back.
+  var hasFailedUpdate: Bool {
+    guard !isUnchanged, let rollout = try? ClusterService(wire: service).rollout else { return false }
+    return rollout.state == .paused && rollout.isPausedByFailure || rollout.isRolledBackByFailure
+  }
+
   /// Describes the change for a dry run.
   /// - Parameter old: the stored service, if it would change.
   func planText(old: ClusterService?, tasks: [ClusterTask]) throws -> String {

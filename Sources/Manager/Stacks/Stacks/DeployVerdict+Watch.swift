@@ -40,7 +40,10 @@ extension ClusterService {
   func isOnlyMonitored(in view: StoreView) -> Bool {
     guard let rollout, rollout.kind == .update, rollout.failures == 0 else { return false }
     let tasks = view.tasks(ofService: id)
-    let renewed = Set(tasks.filter { $0.revision == revision && $0.isMeantToRun }.map(\.displayName))
+    let new = tasks.filter { $0.revision == revision && $0.isMeantToRun }
+    // The planner counts a crash as a failure of the rollout only in its next pass.
+    if new.contains(where: { $0.status.lastExit?.isCrash == true }) { return false }
+    let renewed = Set(new.map(\.displayName))
     let old = tasks.filter { $0.revision != revision }
     return renewed.count >= spec.mode.replicas ?? 1
       && old.allSatisfy { !$0.isMeantToRun && $0.status.state.isTerminal }
