@@ -13,7 +13,8 @@ extension StoreView {
   package func findBackupDestinations(_ name: String) throws(WarrenError) -> [BackupDestination] {
     if !name.isEmpty { return [try findBackupDestination(name)] }
     if backupDestinations.isEmpty {
-      throw WarrenError(.failedPrecondition, "there is no backup destination; add one with 'warren backup add'")
+      throw WarrenError(
+        .failedPrecondition, "there is no backup destination; to add one, see 'warren backup add --help'")
     }
     return backupDestinations.sorted(on: \.name)
   }

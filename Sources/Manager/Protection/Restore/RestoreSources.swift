@@ -28,7 +28,7 @@ package struct RestoreSources: Sendable {
       request.destination.isEmpty
       ? Array(view.backupDestinations) : [try view.findBackupDestination(request.destination)]
     if destinations.isEmpty {
-      throw WarrenError(.notFound, "the cluster has no backup destination; add the repository with 'warren backup add'")
+      throw WarrenError(.notFound, "the cluster has no backup destination; to add one, see 'warren backup add --help'")
     }
     var listing = Listing()
     for (destination, result) in await read(destinations) {
