@@ -1,6 +1,5 @@
 import ClientKit
 import ClusterModel
-import CommandKit
 import Deploying
 import OCI
 import WarrenAPI
@@ -14,10 +13,8 @@ struct TakeoverCopies {
   private var options: ClientSettings { site.options }
 
   /// Loads an image from Docker, and returns its name in Warren.
-  /// - Parameter isNameTaken: whether this takeover has already loaded an image under that name. No service uses that
-  ///   image yet, but one soon will.
-  func load(_ image: ProjectPlan.Image, isNameTaken: Bool) async throws -> String {
-    let name = try await copy(image, isNameTaken: isNameTaken)
+  func load(_ image: ProjectPlan.Image) async throws -> String {
+    let name = try await copy(image)
     if image.build == nil, name == image.name { try await noteOrigin(of: image) }
     return name
   }
@@ -44,8 +41,8 @@ struct TakeoverCopies {
     }
   }
 
-  /// Copies an image. It gets another name if something in the cluster relies on a different image under its tag.
-  private func copy(_ image: ProjectPlan.Image, isNameTaken: Bool) async throws -> String {
+  /// Copies an image. If the cluster has a different image under its tag, Docker's image gets another name.
+  private func copy(_ image: ProjectPlan.Image) async throws -> String {
     let inventory = await ImageInventory(of: site.nodes, client)
     let id = String(image.source.trimmingPrefix("sha256:").prefix(12))
     if let build = image.build {
@@ -54,39 +51,19 @@ struct TakeoverCopies {
       return name
     }
     let known = inventory.copies(of: image.name)
+    if known.isEmpty {
+      _ = try await load(image.source, as: try ImageReference(image.name).description)
+      return image.name
+    }
     // Check whether the cluster's tag is already this image. The registry and `docker save` may give one image
     // different digests, so compare with Docker's digests first, and then with the digest of the loaded archive.
     let isSame = known.allSatisfy { image.digests.contains($0.digest) }
     if isSame, known.contains(where: { $0.nodeID == site.node.id.rawValue }) { return image.name }
-    var isNameFree = known.isEmpty
-    if !isNameFree, !isNameTaken { isNameFree = try await removeIfUnused(known) }
-    if isNameFree {
-      _ = try await load(image.source, as: try ImageReference(image.name).description)
-      if !isSame { Terminal.notes(["Docker's \(image.name) replaces the cluster's, which nothing used"]) }
-      return image.name
-    }
     let name = "localhost/from-docker:\(id)"
     let loaded = try await load(image.source, as: name)
     guard known.allSatisfy({ $0.digest == loaded.first?.digest }) else { return name }
     _ = try await client.removeImages(loaded, options.callOptions)
     return image.name
-  }
-
-  /// Removes an image from all nodes, if `image prune` would remove it. An undo or a deleted stack leaves such images.
-  /// - Returns: whether the image was removed.
-  private func removeIfUnused(_ copies: [Warren_V1_Image]) async throws -> Bool {
-    // An older manager would prune even in a dry run.
-    guard (try? FeatureLevel.verification.require(ofManagersAmong: site.nodes)) != nil else { return false }
-    let request = Warren_V1_PruneImagesRequest.with {
-      $0.allNodes = true
-      $0.dryRun = true
-    }
-    let unused = try await client.call { try await $0.pruneImages(request, options: options.callOptions) }.images
-    let isUnused = copies.allSatisfy { copy in
-      unused.contains { $0.nodeID == copy.nodeID && $0.reference == copy.reference }
-    }
-    guard isUnused else { return false }
-    return try await client.removeImages(copies, options.callOptions).inUse.isEmpty
   }
 
   private func load(_ id: String, as name: String) async throws -> [Warren_V1_Image] {

@@ -89,8 +89,7 @@ struct TakeoverSwitch {
       for image in project.images {
         let key = [image.source, image.name, image.build?.repository ?? ""]
         if loaded[key] == nil {
-          let isNameTaken = loaded.values.contains { $0.isSameImage(as: image.name) }
-          loaded[key] = try await flag.run { try await copies.load(image, isNameTaken: isNameTaken) }
+          loaded[key] = try await flag.run { try await copies.load(image) }
           Terminal.safeNote("✓ Image taken: \(loaded[key] ?? "")")
         }
         if let build = image.build {

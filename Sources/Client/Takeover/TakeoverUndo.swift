@@ -40,6 +40,8 @@ package struct TakeoverUndo {
       try? site.records.write(record)
       if record.hasDeployed { try await deleteStacks() }
       result = try await DockerRecovery(record: record, site: site).run()
+      // Ignore a failure: a leftover image only makes the next takeover warn.
+      try? await removePulledImages()
       trash = try await deleteCopies()
     } catch {
       throw WarrenError(
@@ -117,6 +119,29 @@ package struct TakeoverUndo {
       // Use a fixed timeout, since the timeout given for the deploy may be too short for a container to stop.
       try await OperationWait(client: site.client, timeout: .seconds(600)).followInTime(started).requireSuccess()
     }
+  }
+
+  /// Removes the images that updates have pulled under the stacks' tags, unless something else needs them. Otherwise
+  /// the next takeover would find a newer image under each tag, and would have to give Docker's image another name.
+  /// Loaded and built images stay, because they cannot be pulled again.
+  private func removePulledImages() async throws {
+    guard let names = record.imageNames?.values else { return }
+    // An older manager would prune even in a dry run.
+    try await site.client.require(.verification, site.options.callOptions)
+    let inventory = await ImageInventory(of: site.nodes, site.client)
+    let pulled = Set(names).flatMap(inventory.copies).filter { !$0.hasRecordedAt }
+    if pulled.isEmpty { return }
+    let request = Warren_V1_PruneImagesRequest.with {
+      $0.allNodes = true
+      $0.dryRun = true
+    }
+    let unused = try await site.client.call { [site] in
+      try await $0.pruneImages(request, options: site.options.callOptions)
+    }.images
+    let removable = pulled.filter { copy in
+      unused.contains { $0.nodeID == copy.nodeID && $0.reference == copy.reference }
+    }
+    _ = try await site.client.removeImages(removable, site.options.callOptions)
   }
 
   /// Deletes Warren's copies of the volumes, so that nobody later mistakes them for current data.

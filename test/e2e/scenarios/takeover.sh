@@ -81,5 +81,5 @@ on_host "$WARREN" docker exec notes sh -c 'echo new >/files/file' </dev/null
 check "a stack is deleted after it has written to a path" on_host "$WARREN" stack delete shop
 check "so the way back asks" refuses 1 'shop/files has changed since the switch' takeover --undo shop
 dock create --name later notes:1 sleep 3600 >/dev/null
-check "Docker's image gets the tag now that nothing uses it" says "Docker's notes:1 replaces the cluster's" takeover later
-check "and the tag names that image" says VERSION=2 on_host "$WARREN" docker run --rm notes:1 sh -c 'echo VERSION=$VERSION'
+check "a takeover finds a loaded image that nothing uses" says 'the cluster has another notes:1' takeover later
+check "and leaves that image under its tag" equal "$(digest)" "$before"
