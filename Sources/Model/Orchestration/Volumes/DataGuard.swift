@@ -219,10 +219,15 @@ struct DataGuard {
     demand.preferred = demand.preferred ?? tied.first { $0.kind == .anonymous }?.nodeID
     demand.followers = Array(Set(group.users.map(\.service.spec.task.placement)))
     demand.followerContainers = group.users.map(\.service).distinct(by: \.id).map(\.spec.task.container)
-    let own = task.spec.namedVolumes.compactMap(slot(of: task).volumeName).map { $0.lowercased() }
-    return group.users.filter { $0.service.dataSlots.contains($0.slot) }.map { DataSlot($0.service, $0.slot) }.filter {
-      $0.task.namedVolumes.compactMap($0.volumeName).contains { own.contains($0.lowercased()) }
+    let own = slot(of: task).volumeNames
+    let slots = group.users.filter { $0.service.dataSlots.contains($0.slot) }.map { DataSlot($0.service, $0.slot) }
+    // The group includes slots that only a rollback would tie to the task. If its data is on several nodes, follow the
+    // slots that are tied to the task now.
+    if case .conflict = home {
+      let others = slots.linked(toVolumes: own).filter { $0.serviceID != task.serviceID }
+      demand.follow(others.flatMap { data(of: $0).pinned }.first { $0.nodeID != nil })
     }
+    return slots.filter { !$0.volumeNames.isDisjoint(with: own) }
   }
 
   /// Whether the task, as specified now, may share data with `user`. `DataGraph` cannot answer this, because it also
@@ -279,5 +284,18 @@ struct DataGuard {
 extension TaskSpec {
   fileprivate func reads(around path: String) -> Bool {
     container.mounts.contains { $0.readOnly && $0.dataPath?.overlaps(path: path) == true }
+  }
+}
+
+extension DataSlot {
+  fileprivate var volumeNames: Set<String> { Set(task.namedVolumes.compactMap(volumeName).map { $0.lowercased() }) }
+}
+
+extension [DataSlot] {
+  /// The slots that mount one of these volumes, or share a volume with such a slot, directly or through other slots.
+  fileprivate func linked(toVolumes names: Set<String>) -> [DataSlot] {
+    let users = filter { !$0.volumeNames.isDisjoint(with: names) }
+    let reached = names.union(users.flatMap(\.volumeNames))
+    return reached == names ? users : linked(toVolumes: reached)
   }
 }
