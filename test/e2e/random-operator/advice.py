@@ -17,3 +17,9 @@ def advised_commands(message: str) -> list[list[str]]:
         if changing := [each for each in commands if LOOKING.isdisjoint(each[:2]) and "--help" not in each]:
             return changing
     return []
+
+
+def advised_deploy(message: str) -> int | None:
+    """Returns the deploy of the last `stack rollback --with-data` that the message names."""
+    numbers = re.findall(r"--to (\d+) --with-data", message)
+    return int(numbers[-1]) if numbers else None

@@ -23,6 +23,7 @@ PORTS = {"proxy": 8000, "web": 8001, "db": 8002, "blog": 8003}
 CALLS = [("proxy", "web"), ("proxy", "blog"), ("web", "db")]
 MOUNTS = {"volume": "{name}-rows", "relative": "./{name}-rows", "absolute": "/srv/rows/{name}"}
 BROKEN = "broken"
+QUALITIES = ["good", "migrates", "crashes", "wrecks"]
 
 START = """#!/bin/sh
 [ "$VARIABLE" != broken ] || { echo "the variable is wrong"; exit 1; }
@@ -99,6 +100,10 @@ class Service(Expectation):
     candidates: set[int] = field(default_factory=set)
     # Whether the next `up` may find no image on its node, and pull the tag.
     may_lack_image: bool = False
+
+    @property
+    def full_name(self) -> str:
+        return f"{self.project}_{self.name}"
 
     @property
     def image(self) -> str:

@@ -78,6 +78,19 @@ class Expectation:
     def rows(self, store: str) -> Rows:
         return self.data.setdefault(store, Rows())
 
+    def expect_restart(self, config: str) -> None:
+        """A restart starts a new process, which has to read the configuration file as it is now."""
+        self.release = Release(self.release.version, replace(self.release.settings, config=config))
+        self.other_configs = set()
+        self.keeps_process = False
+
+    def faults_of_write(self, acknowledged: list[str] | None) -> list[str]:
+        """Judges the answer to a new row: the mounts that have stored it, or None for no answer."""
+        if acknowledged is None:
+            return [f"rule 1: {self.name} does not answer a write"]
+        refused = sorted(self.stores.difference(acknowledged))
+        return [f"rule 1: {self.name} cannot write to its {store} mount" for store in refused]
+
     def faults(self, answer: Answer | None) -> list[str]:
         if self.state is not State.RUNNING:
             return [f"rule 1: {self.name} answers, but is {self.state.value}"] if answer else []

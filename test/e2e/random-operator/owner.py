@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from random import Random
 
-from applications import BROKEN, MOUNTS, PROJECTS, Service
+from applications import BROKEN, MOUNTS, PROJECTS, QUALITIES, Service
 from expectations import Release, Settings, State
 from hosts import Failure
 from judge import Violation
@@ -31,9 +31,6 @@ class Owner:
     def play(self, seed: int, steps: int) -> Counter[str]:
         return self.take(self.random_script(Random(seed), steps))
 
-    def replay(self, script: str) -> Counter[str]:
-        return self.take(line for line in script.splitlines() if line.strip() and not line.startswith("#"))
-
     def take(self, lines: Iterable[str]) -> Counter[str]:
         for line in lines:
             self.script.append(line)
@@ -53,11 +50,14 @@ class Owner:
 
     def judge(self) -> None:
         self.site.judge()
+        is_full = bool(self.site.full_hosts())
         for service in self.site.services.values():
             service.other_configs = {service.file.config}
             if service.state is State.RUNNING:
-                self.site.add_row(service)
-        if not self.site.full_hosts() and not any(service.may_wait for service in self.site.services.values()):
+                faults = service.faults_of_write(self.site.add_row(service))
+                if faults and not is_full and not service.may_wait:
+                    raise Violation("\n".join(faults))
+        if not is_full and not any(service.may_wait for service in self.site.services.values()):
             self.site.await_none(self.false_alarms, RECOVERY_TIME)
 
     def false_alarms(self) -> list[str]:
@@ -194,7 +194,7 @@ class Owner:
         pullable = [each for each in projects if all(s.images[-1].quality != "wrecks" for s in each.services)]
         with_data = [each for each in running if any(service.stores & SAVED for service in each.services)]
         outdated = [each for each in running if any(s.tag != s.release.version for s in each.services)]
-        quality = rng.choices(["good", "migrates", "crashes", "wrecks"], [4, 3, 1, 2])[0]
+        quality = rng.choices(QUALITIES, [4, 3, 1, 2])[0]
         ways = ["update", "update", "update --no-rehearsal"] if has_data_rollback else ["update"]
         drained = self.servers.drained
         return [

@@ -4,6 +4,7 @@
 play.py data SEED STEPS    moves, deletes and restores data; the judge reads the disks
 play.py owner SEED STEPS   lives with a server; the judge asks the applications
 play.py replay SCRIPT      repeats the steps that a failure of `owner` has printed
+play.py check SCRIPT       only checks the script's words, and needs no machine
 """
 
 import sys
@@ -13,6 +14,14 @@ from data_operator import DataOperator
 from hosts import Failure
 from judge import Violation
 from owner import Owner
+from script import parse
+
+
+def read_script(path: str) -> list[str]:
+    try:
+        return parse(Path(path).read_text())
+    except OSError as error:
+        raise Failure(f"cannot read the script {path}: {error.strerror}") from None
 
 
 def main() -> None:
@@ -23,7 +32,10 @@ def main() -> None:
             case ["owner", seed, steps]:
                 done = Owner().play(int(seed), int(steps))
             case ["replay", script]:
-                done = Owner().replay(Path(script).read_text())
+                done = Owner().take(read_script(script))
+            case ["check", script]:
+                read_script(script)
+                return
             case _:
                 sys.exit(__doc__)
     except (Failure, Violation) as error:

@@ -5,8 +5,10 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any
 
+from advice import advised_commands, advised_deploy
 from applications import BROKEN, PROJECTS, Service, ask, write_files
 from expectations import Release, State
+from hosts import Failure
 from judge import Violation
 from servers import RECOVERY_TIME, Result, Servers, Snapshot
 
@@ -24,6 +26,9 @@ class Project:
     # By the number of a deploy that worked: what it ran, and the data that was kept for a return to it.
     deploys: dict[int, dict[str, Release]] = field(default_factory=dict)
     checkpoints: dict[int, Snapshot] = field(default_factory=dict)
+    # The deploy that runs, and the one to which a rollback has to return. None means that it has to be refused.
+    current: int | None = None
+    previous: int | None = None
     # The configuration files that the last `up` has sent, and those of each deploy. A restart may read newer ones.
     sent: dict[str, str] = field(default_factory=dict)
     sent_by_deploy: dict[int, dict[str, str]] = field(default_factory=dict)
@@ -62,7 +67,7 @@ class Project:
 
     def expect_claims(self, result: Result) -> None:
         for service in self.services:
-            unchanged = rf"Service unchanged: {self.name}_{service.name}$|{self.name}-{service.name}-1 +Running"
+            unchanged = rf"Service unchanged: {service.full_name}$|{self.name}-{service.name}-1 +Running"
             if re.search(unchanged, result.output, re.MULTILINE) and service.state is State.RUNNING:
                 service.keeps_process = True
 
@@ -71,7 +76,7 @@ class Project:
         sent = self.sent_by_deploy[target]
         for service in self.services:
             self.doubt_pull(service)
-            if f"{self.name}_{service.name} gets that deploy's copy" in result.output:
+            if f"{service.full_name} gets that deploy's copy" in result.output:
                 service.other_configs = {sent[service.name]}
             elif sent[service.name] != self.sent[service.name]:
                 service.other_configs = set()
@@ -84,11 +89,17 @@ class Project:
         self.deploys.clear()
         self.checkpoints.clear()
         self.sent_by_deploy.clear()
+        self.current = None
+        self.previous = None
 
-    def note_deploy(self) -> None:
+    def note_deploy(self, undoes_failure: bool = False) -> None:
         """Judges a deploy that has worked, and remembers it for rollbacks."""
         self.site.judge()
         numbers = [int(deploy["number"]) for deploy in self.history()]
+        if numbers[0] != self.current:
+            # A second rollback undoes the first, but never returns to a deploy that has failed.
+            self.previous = None if undoes_failure else self.current
+            self.current = numbers[0]
         self.deploys.setdefault(numbers[0], self.releases())
         self.sent_by_deploy.setdefault(numbers[0], self.sent)
         self.checkpoints = {number: copy for number, copy in self.checkpoints.items() if number in numbers}
@@ -149,7 +160,10 @@ class Project:
         if "--rehearse" in options:
             for service in running:
                 service.keeps_process = True
-            self.site.judge()
+            if was_running:
+                self.note_deploy()
+            else:
+                self.site.judge()
             return self.correct_files()
         self.require_bad_status()
         may_have_migrated = any(
@@ -166,7 +180,7 @@ class Project:
         for service in self.services:
             service.pulled = None
             service.other_configs.add(self.sent[service.name])
-        self.note_deploy()
+        self.note_deploy(undoes_failure=True)
         self.correct_files()
 
     def correct_files(self) -> None:
@@ -189,9 +203,12 @@ class Project:
 
     def require_bad_status(self) -> None:
         def faults() -> list[str]:
-            silent = [each.name for each in self.services if not ask(self.site.entrances[0], each.name)]
-            is_wrong = silent and not self.site.conditions()
-            return [f"rule 3: status says that all is healthy, but {silent[0]} does not answer"] if is_wrong else []
+            silent = [each.full_name for each in self.services if not ask(self.site.entrances[0], each.name)]
+            critical = [each for each in self.site.conditions() if each["severity"].endswith("CRITICAL")]
+            # One is enough, since a service that only waits for a failing one has no condition of its own.
+            if not silent or any(each.get("subject", {}).get("name") in silent for each in critical):
+                return []
+            return [f"rule 3: status has no critical condition for {' or '.join(silent)}, which does not answer"]
 
         self.site.await_none(faults, RECOVERY_TIME)
 
@@ -199,11 +216,20 @@ class Project:
 
     def outdated(self) -> None:
         result = self.site.run("stack", "outdated", self.name)
-        self.site.follow(result.output)
+        if result.status:
+            raise Violation(f"rule 3: 'stack outdated' of {self.name} exits with {result.status}")
+        # Warren may ask whether an image came from its registry. It must not make a wrong claim about it meanwhile.
+        advice = " ".join(word for command in advised_commands(result.output) for word in command)
+        self.require_image_states(unconfirmed=[each.name for each in self.services if each.image in advice])
+        if self.site.follow(result.output):
+            self.require_image_states(unconfirmed=[])
+
+    def require_image_states(self, unconfirmed: list[str]) -> None:
         states = {each["service"]: each["state"] for each in self.site.hosts.query("stack", "outdated", self.name)}
         for service in self.services:
             true = "IMAGE_STATE_CURRENT" if service.release.version == service.tag else "IMAGE_STATE_OUTDATED"
-            if (said := states[f"{self.name}_{service.name}"]) != true:
+            said = states[service.full_name]
+            if said != true and not (said == "IMAGE_STATE_UNTRACKED" and service.name in unconfirmed):
                 raise Violation(f"rule 3: 'stack outdated' says {said} of {service.name}, not {true}")
 
     def update(self, *options: str) -> None:
@@ -219,7 +245,11 @@ class Project:
         self.note_copies(snapshot, result)
         if result.status == 0 and not is_good:
             raise Violation(f"rule 3: the update of {self.name} exits with 0, although a new image cannot start")
+        if is_good and wanted != before and any(service.stores for service in running):
+            self.require_way_back(result)
         for service in running:
+            if "nothing was changed" in result.output:
+                service.keeps_process = True
             if is_good:
                 service.release = wanted[service.name]
             if service.pulled is not None and is_good:
@@ -234,7 +264,7 @@ class Project:
                 for deploy in (left, *(int(word) for word in command if word.isdigit())):
                     self.checkpoints.pop(deploy, None)
                 self.site.return_to(snapshot, first_row)
-        self.note_deploy()
+        self.note_deploy(undoes_failure=not is_good and not is_rehearsed)
 
     def doubt_pull(self, service: Service) -> None:
         """The manual leaves open whether a pulled image that was never deployed outlasts a rollback."""
@@ -245,18 +275,24 @@ class Project:
     def note_copies(self, snapshot: Snapshot, result: Result) -> None:
         if self.backups:
             self.backups.append(snapshot)
-        for deploy in re.findall(r"--to (\d+) --with-data", result.output)[-1:]:
-            self.checkpoints[int(deploy)] = snapshot
+        if deploy := advised_deploy(result.output):
+            self.checkpoints[deploy] = snapshot
+
+    def require_way_back(self, result: Result) -> int:
+        """Returns the deploy whose data the command has kept. Without one, seeds would never roll data back."""
+        if deploy := advised_deploy(result.output):
+            return deploy
+        raise Violation(f"rule 4: the output names no rollback to the earlier data of {self.name}")
 
     def rollback(self) -> None:
-        target = int(self.history()[0].get("previous", 0))
+        target = self.previous
+        if target is None:
+            if not self.site.run("stack", "rollback", self.name).status:
+                raise Violation(f"rule 3: the rollback of {self.name} exits with 0, but has no deploy to return to")
+            return
         before = self.releases()
         self.disturb()
         result = self.site.run("stack", "rollback", self.name)
-        if not target and result.status:
-            return
-        if target not in self.deploys:
-            raise Violation(f"rule 1: the previous deploy of {self.name} is {target}, which has never worked")
         releases = self.deploys[target]
         is_too_old = not all(service.can_start(releases[service.name]) for service in self.services)
         if is_too_old != bool(result.status):
@@ -270,9 +306,11 @@ class Project:
                 service.other_configs.add(self.sent[service.name])
         else:
             self.expect_rollback(target, result)
-        self.note_deploy()
+        self.note_deploy(undoes_failure=is_too_old)
 
     def rollback_with_data(self) -> None:
+        if not self.checkpoints:
+            raise Failure(f"'rollback {self.name} --with-data' needs an update before it that has kept the data")
         target = max(self.checkpoints, key=lambda deploy: self.checkpoints[deploy].began)
         first_row = self.site.next_row
         self.disturb()
@@ -288,8 +326,7 @@ class Project:
             before = service.data | replaced.data[service.name]
             replaced.data[service.name] = {store: before[store].copy() for store in copied}
         self.site.return_to(used, first_row)
-        for deploy in re.findall(r"--to (\d+) --with-data", result.output):
-            self.checkpoints[int(deploy)] = replaced
+        self.checkpoints[self.require_way_back(result)] = replaced
         self.expect_rollback(target, result)
         self.note_deploy()
 
@@ -303,9 +340,7 @@ class Project:
             self.note_files_sent()
         for service in services:
             if verb == "restart":
-                settings = replace(service.release.settings, config=service.file.config)
-                service.release = Release(service.release.version, settings)
-                service.keeps_process = False
+                service.expect_restart(service.file.config)
             service.state = State.STOPPED if verb == "stop" else State.RUNNING
         if verb == "restart":
             self.note_deploy()

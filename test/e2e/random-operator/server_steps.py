@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from advice import advised_commands
 from applications import Service, request
 from expectations import Release, State
+from hosts import Failure
 from judge import Violation
 from project_steps import VOLUMES, Project
 from servers import RECOVERY_TIME, Servers, Snapshot
@@ -34,6 +35,8 @@ class ServerSteps:
         self.switch: Switch | None = None
         self.is_on_docker = False
         self.drained: str | None = None
+        # The projects that have filled a disk since the owner last made room.
+        self.leaking: set[str] = set()
 
     @property
     def services(self) -> list[Service]:
@@ -123,7 +126,8 @@ class ServerSteps:
 
     def undo(self, preferred_side: str) -> None:
         """Where Warren asks, the owner keeps the preferred side, unless Docker's images could not read its data."""
-        assert self.switch
+        if not self.switch:
+            raise Failure("'undo' needs a takeover before it")
         releases = dict(self.switch.releases)
         first_row = self.site.next_row
         self.disturb()
@@ -161,7 +165,7 @@ class ServerSteps:
     def require_warnings(self, output: str, releases: dict[str, Release]) -> None:
         """The owner can only choose well if the undo names the data that Docker would not get, or could not read."""
         for service in self.services:
-            name = f"{service.project}_{service.name}"
+            name = service.full_name
             release = releases[service.name]
             if not service.can_start(release) and not re.search(f"{name} has (run another image|been deleted)", output):
                 raise Violation(f"rule 2: the undo does not say that Docker's {service.name} may not read its data")
@@ -193,13 +197,14 @@ class ServerSteps:
         # Rows that reached a new anonymous volume meanwhile would go when the old one returns.
         self.site.has_clients = False
         self.restart_hosts(hosts, "fleet_power_off")
-        advised: list[list[str]] = []
+        # The manual lets a service with only an anonymous volume start elsewhere, and `status` names the way back.
+        movable = {each.full_name for each in self.services if each.stores == {"image"} and len(self.site.names) > 1}
 
         def faults() -> list[str]:
-            # The manual lets a service with only an anonymous volume start elsewhere, and `status` names the way back.
-            for condition in self.site.conditions() if len(self.site.names) > 1 and not advised else []:
-                if condition["kind"] == "data-left-behind":
-                    advised.extend(self.site.follow(condition["nextStep"]))
+            for condition in self.site.conditions() if movable else []:
+                if condition["kind"] == "data-left-behind" and condition["subject"]["name"] in movable:
+                    movable.remove(condition["subject"]["name"])
+                    self.site.follow(condition["nextStep"])
             return self.site.faults()
 
         self.site.await_none(faults, RECOVERY_TIME)
@@ -222,6 +227,7 @@ class ServerSteps:
 
     def fill(self, service: Service) -> None:
         request(self.site.entrances[0], service.name, "leak")
+        self.leaking.add(service.project)
         self.site.await_none(lambda: [] if self.site.full_hosts() else ["the disk does not fill"], RECOVERY_TIME)
         self.site.await_none(lambda: [] if self.disk_advice() else ["rule 3: status hides a full disk"], RECOVERY_TIME)
         # Warren empties the trash and removes unused images to make room.
@@ -238,7 +244,10 @@ class ServerSteps:
         return [] if advised_commands(advice) else [f"rule 4: status names no command for the full disk: {advice}"]
 
     def make_room(self) -> None:
-        self.disturb()
+        for service in self.services:
+            if service.project in self.leaking or service.may_wait:
+                service.keeps_process = None
+        self.leaking.clear()
         while self.site.full_hosts():
             self.site.await_none(self.lacks_disk_advice, MEASURING_SECONDS)
             for command in self.site.follow(self.disk_advice()):
@@ -268,6 +277,7 @@ class ServerSteps:
         self.drained = host
 
     def activate(self) -> None:
-        assert self.drained
+        if not self.drained:
+            raise Failure("'activate' needs a drain before it")
         self.site.must("node", "activate", self.drained)
         self.drained = None

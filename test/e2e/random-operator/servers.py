@@ -109,7 +109,7 @@ class Servers:
 
         def write(service: Service) -> None:
             while self.has_clients and service.state is State.RUNNING and not done.wait(0.7):
-                if not self.add_row(service) and service.keeps_process and not service.may_wait:
+                if self.add_row(service) is None and service.keeps_process and not service.may_wait:
                     missed.append(service.name)
 
         threads = [threading.Thread(target=write, args=[service]) for service in self.services.values()]
@@ -124,7 +124,8 @@ class Servers:
         if missed:
             raise Violation(f"rule 5: requests to {', '.join(missed)} failed meanwhile")
 
-    def add_row(self, service: Service) -> bool:
+    def add_row(self, service: Service) -> list[str] | None:
+        """Returns the mounts that have stored the row, or None if the service does not answer."""
         with self.lock:
             self.next_row += 1
             row = self.next_row
@@ -133,7 +134,7 @@ class Servers:
         stores = request(self.entrances[0], service.name, f"add={row}", timeout=10 if service.keeps_process else 2)
         for store in stores or []:
             service.rows(store).required.add(row)
-        return stores is not None
+        return stores
 
     @contextmanager
     def snapshot(self, services: list[Service]) -> Iterator[Snapshot]:

@@ -27,6 +27,7 @@ run_once() {
 }
 
 if [ -n "${OPERATOR_SCRIPT:-}" ]; then
+  check "the script is valid" python3 "$E2E/random-operator/play.py" check "$OPERATOR_SCRIPT"
   run_once owner_fleet_up "the steps of $OPERATOR_SCRIPT" replay "$(realpath "$OPERATOR_SCRIPT")"
   return
 fi
