@@ -76,7 +76,8 @@ package struct DeployReport {
     try await wait.wait {
       // Without the monitor time, an update can fail between its verdict and this report.
       if skipsMonitor, $0.hasFailedUpdate { return failed.append($0.service.spec.name) }
-      if isText { Terminal.line($0.line(isOver: true)) } else if notesRollouts { Terminal.note($0.line(isOver: true)) }
+      let line = skipsMonitor ? $0.lineWithoutMonitor : $0.line(isOver: true)
+      if isText { Terminal.line(line) } else if notesRollouts { Terminal.note(line) }
     }
     if let name = failed.first {
       throw WarrenError(

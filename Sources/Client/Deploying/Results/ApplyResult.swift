@@ -35,6 +35,13 @@ package struct ApplyResult: Sendable {
     return "\(spec.name) changes:\n" + (try plan.text(tasks: tasks)).split(separator: "\n").map { "  \($0)\n" }.joined()
   }
 
+  /// The line for a command that has waited for the new containers, but not for their monitor time.
+  var lineWithoutMonitor: String {
+    guard !isUnchanged, isRolling, service.rollout.state == .running else { return line(isOver: true) }
+    let name = service.spec.name
+    return "Update of \(name) has started its containers; see whether they stay up with 'warren service ps \(name)'"
+  }
+
   /// - Parameter isOver: whether the command has waited for the service's rollout to end.
   package func line(isOver: Bool) -> String {
     let name = service.spec.name
@@ -44,9 +51,6 @@ package struct ApplyResult: Sendable {
       return isOver ? "✓ Service rolled back: \(name)" : "Rollback of \(name) has begun"
     }
     if isRolling, !isOver { return "Update of \(name) has begun" }
-    if isRolling, service.rollout.state == .running {
-      return "Update of \(name) has started its containers; see whether they stay up with 'warren service ps \(name)'"
-    }
     return service.rollout.state == .staged
       ? "✓ Update staged: \(name)\n\(service.whatNext.dropLast())" : "✓ Service updated: \(name)"
   }
