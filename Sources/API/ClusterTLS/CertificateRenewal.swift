@@ -85,7 +85,7 @@ package struct CertificateRenewal: Service {
             if try await renewNow() {
               (failures, spread) = (0, random())
               // A normal renewal presents the old certificate to a manager, and changes the key. An unchanged key means
-              // that this manager signed its new certificate itself, and presented the old one to nobody.
+              // that this manager signed its new certificate itself, so no other manager has seen the old one.
               let wasShown = credentials.value?.key.publicKey.rawRepresentation != own.key.publicKey.rawRepresentation
               if wasShown, own.trust.hasSigned(own.certificate) { shown = own.trust.pins.first }
               if credentials.value.map({ mustShow($0, shown) }) ?? false { continue }

@@ -144,7 +144,7 @@ package struct TakeoverUndo {
     _ = try await site.client.removeImages(removable, site.options.callOptions)
   }
 
-  /// Deletes Warren's copies of the volumes, so that nobody later mistakes them for current data.
+  /// Deletes Warren's copies of the volumes, which a user could later mistake for current data.
   /// - Returns: a clause to append to the result's message.
   private func deleteCopies() async throws -> String {
     let client = site.client

@@ -13,7 +13,8 @@ struct ServiceRollback: AsyncParsableCommand {
     discussion: example(
       "warren service rollback web", "warren service rollback web --to 3",
       note:
-        "The task template is rolled back; replicas, labels and the update policy stay. 'warren service history' lists the revisions."
+        "The task template is rolled back; replicas, labels and the update policy stay. "
+        + "'warren service history' lists the revisions."
     ))
 
   @Argument(help: "Name or id of the service.", completion: .serviceNames) var name: String

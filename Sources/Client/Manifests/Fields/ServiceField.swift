@@ -54,7 +54,7 @@ package struct ServiceField: Sendable {
   var key: String
   /// Parses the YAML list form of a field that is a single value on the command line.
   var parseList: (@Sendable ([String]) throws -> Change)?
-  /// What error messages call one `KEY=VALUE` element. If set, a file may also write the elements as a mapping.
+  /// The name of one `KEY=VALUE` element in error messages. If set, a file may also write the elements as a mapping.
   var pairName: String?
 
   init(_ name: String, _ valueName: String, _ help: String, _ shape: Shape) {

@@ -49,7 +49,7 @@ package struct DataSurvey: Sendable {
     return record
   }
 
-  /// What the volume's node reported about the volume's directory or host path. The directory may be in the trash.
+  /// The node's report about the volume's directory or host path. The directory may be in the trash.
   func copy(of volume: ClusterVolume) -> VolumeCopy? {
     volume.nodeID.flatMap { nodes[$0] }?.copies.first { $0.dataID == volume.dataID }
   }

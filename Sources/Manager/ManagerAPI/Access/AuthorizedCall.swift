@@ -4,7 +4,7 @@ package import ClusterSecurity
 package import GRPCCore
 package import GRPCSupport
 
-/// Who made the current RPC, and what they may access. `AccessInterceptor` sets it for later interceptors and handlers.
+/// The current RPC's caller and its permissions. `AccessInterceptor` sets it for later interceptors and handlers.
 package struct AuthorizedCall: Sendable {
   /// The RPC that the current Swift task serves. It is set from the access check until the response ends.
   @TaskLocal package static var current: AuthorizedCall?
