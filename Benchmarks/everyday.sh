@@ -176,8 +176,16 @@ table() {
     END { if (rows > 1) printf "| geometric mean | | | | | | %.2f |\n", exp(logs / rows) }'
 }
 
+# Docker's default address pools have room for only 31 networks.
+prepare_docker() {
+  local settings
+  unpack_docker
+  settings=$(jq '."default-address-pools" = [{base: "172.16.0.0/12", size: 24}]' "$MACHINE/docker.json")
+  echo "$settings" >"$MACHINE/docker.json"
+}
+
 for side in ${SIDES:-docker warren}; do
-  [ "$side" = warren ] || unpack_docker
+  [ "$side" = warren ] || prepare_docker
   machine_boot
   start_surroundings
   counted "${side}_start"
