@@ -26,12 +26,15 @@ package enum PortRelay {
     }
     let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
     var channels: [Listener: any Channel] = [:]
+    var ports: [RelayedPort] = []
     var served: (text: String, own: [SocketAddress])?
     while case let text = list(), RelayNetwork(file: text) == network {
       defer { usleep(500_000) }
-      let own = ((try? System.enumerateDevices()) ?? []).compactMap(\.address).filter { $0.protocol == .inet6 }
+      if text != served?.text { ports = text.split(separator: "\n").compactMap { RelayedPort(line: $0) } }
+      // List the addresses only if a port needs them, because the kernel describes every container's link as well.
+      let devices = ports.contains(where: needsOwnAddresses) ? try? System.enumerateDevices() : nil
+      let own = (devices ?? []).compactMap(\.address).filter { $0.protocol == .inet6 }
       if let served, served == (text, own) { continue }
-      let ports = text.split(separator: "\n").compactMap { RelayedPort(line: $0) }
       let wanted = Set(ports.flatMap { listeners(for: $0, own: own) })
       for listener in Set(channels.keys).subtracting(wanted) {
         try? channels.removeValue(forKey: listener)?.close().wait()
@@ -46,10 +49,12 @@ package enum PortRelay {
     return 0
   }
 
-  /// The listeners of a port. UDP needs one per address, since a reply must come from the address that the client used.
+  /// UDP needs one listener per address, since a reply must come from the address that the client used.
+  private static func needsOwnAddresses(_ port: RelayedPort) -> Bool { port.isUDP && port.address == "::" }
+
   private static func listeners(for port: RelayedPort, own: [SocketAddress]) -> [Listener] {
     var addresses = [try? SocketAddress(ipAddress: port.address, port: 0)]
-    if port.isUDP, port.address == "::" { addresses = own }
+    if needsOwnAddresses(port) { addresses = own }
     return addresses.compactMap { address in
       guard var address, case .v6 = address else { return nil }
       address.port = Int(port.port)
