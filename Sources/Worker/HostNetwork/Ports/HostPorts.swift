@@ -44,14 +44,15 @@ package enum HostPorts {
   /// result of false does not prove that the port is in use. UDP is not tried, because a bound UDP socket would look
   /// like a listener to a concurrent check.
   private static func isFree(_ port: PublishedPort) -> Bool {
-    if port.servesIPv6 { return false }
-    guard port.transport == .tcp, let ip = port.hostIP.isEmpty ? 0 : IPv4Address(port.hostIP)?.rawValue else {
-      return false
-    }
-    guard let socket = try? Socket(AF_INET, .stream) else { return false }
+    guard port.transport == .tcp, port.hostIP.isEmpty || !port.servesIPv6 else { return false }
+    let wildcard = port.servesIPv6 ? "::" : "0.0.0.0"
+    let endpoint = HostPort(host: port.hostIP.isEmpty ? wildcard : port.hostIP, port: Int(port.hostPort))
+    guard let address = RawAddress(endpoint), let socket = try? Socket(address.family, .stream) else { return false }
+    // One socket tests both IP versions, whatever the machine's default is.
+    if address.family == AF_INET6 { socket.set(IPV6_V6ONLY, level: Int32(IPPROTO_IPV6), to: Int32(0)) }
     // With SO_REUSEADDR, closed connections and outgoing connections from this port do not make the bind fail.
     socket.set(SO_REUSEADDR, to: Int32(1))
-    return (try? socket.bind(to: RawAddress(IPv4Address(rawValue: ip), port: port.hostPort))) != nil
+    return (try? socket.bind(to: address)) != nil
   }
 
   /// Whether this process has reserved the TCP port for a task, and nothing else listens on it.
