@@ -507,7 +507,7 @@ let package = Package(
     tests(
       "Worker/HealthProbesTests",
       ["HealthProbes", "CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix]),
-    tests("Worker/HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "TestKit"]),
+    tests("Worker/HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "Sockets", "TestKit"]),
     tests(
       "Client/DashboardTests",
       [

@@ -1,5 +1,6 @@
 import ClusterModel
 import Glibc
+import Sockets
 import Testing
 
 @testable import HostNetwork
@@ -81,6 +82,15 @@ import Testing
     #expect(ports.subtracting(HostPorts.listening().map(\.port)).isEmpty)
   }
 
+  @Test(arguments: [false, true]) func aListenerOnIPv4KeepsAPortFromBeingPublished(servesIPv6: Bool) throws {
+    let listener = try Socket(AF_INET, .stream)
+    try listener.bind(to: RawAddress(try #require(IPv4Address("127.0.0.1"))))
+    try listener.listen()
+    var port = PublishedPort(hostPort: UInt16(try #require(listener.localAddress?.endpoint?.port)), containerPort: 80)
+    port.servesIPv6 = servesIPv6
+    withExtendedLifetime(listener) { _ = #expect(throws: WarrenError.self) { try HostPorts.check([port]) } }
+  }
+
   private let table = """
       sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
        0: 0100007F:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 4711 1 0 100 0 0 10 0
@@ -105,6 +115,29 @@ import Testing
     #expect(!sockets[0].blocks(PublishedPort(hostIP: "10.0.0.1", hostPort: 8080, containerPort: 1)))
     #expect(sockets[1].blocks(PublishedPort(hostIP: "10.0.0.1", hostPort: 80, containerPort: 1)))
     #expect(!sockets[1].blocks(PublishedPort(hostPort: 80, containerPort: 1, transport: .udp)))
+  }
+}
+
+@Suite struct InboundConnectionTests {
+  private func exist(established: Int?, _ rows: [(local: String, state: String)]) -> Bool {
+    let table = (rows + [("00000000:0050", "0A")]).map { "0: \($0.local) 0100007F:9999 \($0.state) 0:0 0:0 0 0 0 47\n" }
+    let snmp = established.map { "Tcp: ActiveOpens CurrEstab\nTcp: 7 \($0)\nUdp: InDatagrams\nUdp: 1\n" }
+    let files = ["snmp": snmp ?? "", "tcp": "sl local_address\n", "tcp6": "sl local_address\n" + table.joined()]
+    return InboundConnections.exist { files[$0] ?? "" }
+  }
+
+  @Test(arguments: ["01", "03", "08"]) func anOpenConnectionToAListeningPortIsAClient(state: String) {
+    #expect(exist(established: 1, [("0000000000000000FFFF00000100007F:0050", state)]))
+  }
+
+  @Test func outgoingAndClosedConnectionsAreNotClients() {
+    #expect(!exist(established: 1, [("0100007F:C350", "01"), ("0100007F:0050", "06")]))
+    #expect(!exist(established: 0, []))
+  }
+
+  @Test func aProcessThatCannotBeInspectedIsAssumedToHaveClients() {
+    #expect(exist(established: nil, []))
+    #expect(InboundConnections.exist(inNamespaceOf: 0))
   }
 }
 

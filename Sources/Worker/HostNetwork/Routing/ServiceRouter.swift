@@ -107,6 +107,9 @@ package struct ServiceRouter: Sendable {
 
   package func knows(_ task: TaskID) -> Bool { byNode[node]?[task] != nil }
 
+  /// Whether the last update gave the service a task that gets new connections.
+  package func hasBackends(_ service: ServiceID) -> Bool { backends[service] != nil }
+
   /// - Parameter isComplete: whether to remove every record that `changes` does not update.
   /// - Returns: the ids of the records that changed.
   @discardableResult

@@ -191,6 +191,8 @@ package actor ClusterRouting {
     return address != nil
   }
 
+  func hasBackends(_ service: ServiceID) -> Bool { router.hasBackends(service) }
+
   /// Retries the mesh ports that were not published because another program was listening on them.
   package func retryMeshPorts() {
     router.invalidateMeshPorts()

@@ -216,7 +216,12 @@ package struct NetworkReconciler: NodeReconciler {
     // Wait long for peers to stop routing here only if the managers requested the stop. Otherwise the wait may be
     // futile: peers keep routing to a service's last backend for as long as the managers want that task to run.
     let wasServing = try await cluster?.drain(container.id, isPatient: !container.task.isMeantToRun) == true
-    if hadPorts || wasServing { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
+    guard hadPorts || wasServing else { return }
+    if container.task.lingers { return try await Task.sleep(for: Self.lingerTime) }
+    // With no other backend to move to and no client to answer, waiting would only make the service's outage longer.
+    let wasLast = await cluster?.hasBackends(container.task.serviceID) == false && wasServing
+    if wasLast, !InboundConnections.exist(inNamespaceOf: container.task.status.pid) { return }
+    try await Task.sleep(for: Self.drainTime)
   }
 
   private func upkeep() async {
