@@ -1,5 +1,6 @@
 import ClusterModel
 package import HashTreeCollections
+import Synchronization
 
 /// The objects of one kind, indexed by ID and by their unique keys.
 ///
@@ -16,18 +17,44 @@ package struct StoreTable<Object: StoreObject>: Sendable {
     init(_ object: Object) { self.object = object }
   }
 
+  /// Holds the result of `derived`. Copies of a table share it until they change.
+  private final class Cache: Sendable {
+    let value = Mutex<(any Sendable)?>(nil)
+  }
+
   /// The rows by object ID. The values are type-erased, but each is a `Row`.
   package typealias Rows = TreeDictionary<String, any AnyObject & Sendable>
 
   private var rows: Rows = [:]
   /// The ID for each unique key.
   private var names: TreeDictionary<String, String> = [:]
+  private var cache = Cache()
 
   private static func object(in row: Rows.Value) -> Object { unsafeDowncast(row, to: Row.self).object }
 
   package subscript(id: Object.ID) -> Object? { rows[id.rawValue].map(Self.object) }
 
   package func named(_ name: String) -> Object? { names[name.lowercased()].flatMap { self[Identifier($0)] } }
+
+  /// Returns an index that `make` computes from the table alone, and reuses it until the table changes. The result's
+  /// type identifies the index, and a table keeps only one.
+  package func derived<Value: Sendable>(_ make: (Self) -> Value) -> Value {
+    if let value = cache.value.withLock({ $0 }) as? Value { return value }
+    let value = make(self)
+    cache.value.withLock { $0 = value }
+    return value
+  }
+
+  /// Unlike the `filter` of `Sequence`, this copies only the objects that match. A copy of a service or a task retains
+  /// each of its many fields, which costs far more than most tests.
+  package func filter<Failure>(_ isIncluded: (Object) throws(Failure) -> Bool) throws(Failure) -> [Object] {
+    var found: [Object] = []
+    for (_, value) in rows {
+      let row = unsafeDowncast(value, to: Row.self)
+      if try isIncluded(row.object) { found.append(row.object) }
+    }
+    return found
+  }
 
   /// Returns the ID of the object that holds a unique key, unless that is `object` itself.
   func owner(of key: String, other object: Object) -> Object.ID? {
@@ -40,6 +67,7 @@ package struct StoreTable<Object: StoreObject>: Sendable {
   }
 
   mutating func set(_ object: Object) {
+    cache = Cache()
     let old = rows.updateValue(Row(object), forKey: object.id.rawValue).map(Self.object)?.uniqueKeys ?? []
     let new = object.uniqueKeys
     if old == new { return }
@@ -48,6 +76,7 @@ package struct StoreTable<Object: StoreObject>: Sendable {
   }
 
   mutating func remove(_ id: Object.ID) {
+    cache = Cache()
     release(rows.removeValue(forKey: id.rawValue).map(Self.object)?.uniqueKeys ?? [], of: id)
   }
 }

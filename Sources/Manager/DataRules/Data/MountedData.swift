@@ -100,7 +100,11 @@ package struct MountResolver {
 }
 
 extension DataBindings {
-  package init(_ view: StoreView) { self.init(view.volumes, nodes: view.nodes) }
+  package init(_ view: StoreView) {
+    // A deploy resolves mounts a dozen times, and indexing every project's records is most of that work.
+    self = view.volumes.derived { DataBindings($0, nodes: []) }
+    nodes = NodeDirectory(view.nodes)
+  }
 }
 
 extension DataGraph {

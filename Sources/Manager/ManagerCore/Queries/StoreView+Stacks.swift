@@ -48,15 +48,21 @@ extension StoreView {
   }
 
   /// Maps each stack's name to the objects that carry its label. The label alone decides, not who created the object.
-  package func labelledMembers() -> [String: [ObjectName]] {
+  /// - Parameter only: the one stack that is wanted; nil for all.
+  package func labelledMembers(of only: String? = nil) -> [String: [ObjectName]] {
     var members: [String: [ObjectName]] = [:]
+    func isWanted(_ labels: [String: String]) -> Bool { only == nil || labels[ServiceSpec.stackLabel] == only }
     func add(_ object: ObjectName, _ labels: [String: String]) {
       if let stack = labels[ServiceSpec.stackLabel], !stack.isEmpty { members[stack, default: []].append(object) }
     }
-    for service in services { add(ObjectName(.service, service.spec.name), service.spec.labels) }
-    for network in networks { add(ObjectName(.network, network.name), network.labels) }
-    for secret in secrets where secret.kind != .registry { add(ObjectName(secret.kind, secret.name), secret.labels) }
-    for volume in volumes {
+    for service in services.filter({ isWanted($0.spec.labels) }) {
+      add(ObjectName(.service, service.spec.name), service.spec.labels)
+    }
+    for network in networks where isWanted(network.labels) { add(ObjectName(.network, network.name), network.labels) }
+    for secret in secrets where secret.kind != .registry && isWanted(secret.labels) {
+      add(ObjectName(secret.kind, secret.name), secret.labels)
+    }
+    for volume in volumes.filter({ isWanted($0.labels) }) {
       // A global service's per-node volume NAME@NODE belongs to a stack only if the volume NAME does. NAME may be
       // external to the stack.
       let original = self.volume(named: String(volume.name.prefix { $0 != "@" })) ?? volume

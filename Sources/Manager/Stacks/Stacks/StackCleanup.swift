@@ -44,7 +44,7 @@ struct StackCleanup {
     if operation.kind == .deleteStack { try StackRecords.syncStack(operation.subject, in: &transaction) }
     // List the stack's resources again. A deploy may have declared a resource external since this operation began, and
     // external resources must be kept.
-    let members = transaction.view.labelledMembers()[operation.subject] ?? []
+    let members = transaction.view.labelledMembers(of: operation.subject)[operation.subject] ?? []
     let ordered = members.filter { $0.kind == .network } + members.filter { $0.secretKind != nil }
     let resources = ordered.filter { operation.deletes($0) }
     guard try delete(resources, of: &operation, in: &transaction) else {

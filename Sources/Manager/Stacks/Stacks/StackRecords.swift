@@ -86,7 +86,7 @@ package enum StackRecords {
   static func updateMembers(
     of stack: inout ClusterStack, to members: [ObjectName]? = nil, in view: StoreView
   ) -> [ClusterService] {
-    stack.members = members ?? view.labelledMembers()[stack.name] ?? []
+    stack.members = members ?? view.labelledMembers(of: stack.name)[stack.name] ?? []
     // Drop deleted objects from `disowned`. Otherwise the stack could reclaim an unrelated object with the same name.
     stack.disowned.removeAll { !view.contains($0) }
     let names = stack.members.filter { $0.kind == .service }.map(\.name)

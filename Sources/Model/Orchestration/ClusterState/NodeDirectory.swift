@@ -1,7 +1,7 @@
 package import ClusterModel
 
 /// The cluster's nodes by id, for the planners.
-package struct NodeDirectory {
+package struct NodeDirectory: Sendable {
   let nodes: [NodeID: ClusterNode]
 
   package init(_ nodes: some Sequence<ClusterNode>) {

@@ -4,7 +4,7 @@ package import ClusterModel
 ///
 /// Each mapping is stored inside the `ClusterVolume` record of its directory, so that mappings and records cannot
 /// disagree. This type is only an index over those records. See docs/design/data.md.
-package struct DataBindings {
+package struct DataBindings: Sendable {
   package struct Entry {
     package let key: DataKey
     package let record: ClusterVolume
@@ -20,7 +20,7 @@ package struct DataBindings {
   private var names: [String: VolumeID] = [:]
   /// The anonymous volumes by the lower-case name of their service, and by slot.
   private var owned: [String: [Int: Set<VolumeID>]] = [:]
-  let nodes: NodeDirectory
+  package var nodes: NodeDirectory
 
   package init(_ stored: some Sequence<ClusterVolume>, nodes: some Sequence<ClusterNode>) {
     self.nodes = NodeDirectory(nodes)

@@ -1,7 +1,7 @@
 package import ClusterModel
 
 /// An index of the records of host paths.
-package struct PathRecords {
+package struct PathRecords: Sendable {
   private var byPath: [String: [ClusterVolume]] = [:]
 
   package init(_ volumes: some Sequence<ClusterVolume>) {
@@ -23,8 +23,9 @@ package struct PathRecords {
   /// The innermost relative Compose path that contains the host path `path`, on the node that `task` is constrained to.
   package func relativeRoot(of path: String, in task: TaskSpec) -> ClusterVolume? {
     guard task.placement.constraints.contains(where: { $0.hasPrefix(Placement.nodeConstraint) }) else { return nil }
-    let roots = byPath.filter { path.isWithin($0.key) }.flatMap(\.value).filter {
-      $0.ownKey != nil && task.placement.names($0.nodeID)
+    let parents = path.utf8.indices.filter { path.utf8[$0] == UInt8(ascii: "/") }.map { String(path[..<$0]) }
+    let roots = Set(["/", path] + parents).flatMap { byPath[$0] ?? [] }.filter {
+      path.isWithin($0.path) && $0.ownKey != nil && task.placement.names($0.nodeID)
     }
     return roots.max { ($0.path.count, $1.name) < ($1.path.count, $0.name) }
   }
