@@ -85,7 +85,7 @@ package struct PathGuard: Sendable {
       data.usage[path] = found.usage
     }
     // Read the mount table after the paths were opened, since opening them triggers an automounter.
-    guard let mounted = try? MountTable.current().mountPoints else { return data }
+    guard data.paths.values.contains(.empty), let mounted = try? MountTable.current().mountPoints else { return data }
     for (path, state) in data.paths where state == .empty {
       if let point = lastMountPoints[path.normalisedPath], !mounted.contains(point) { data.paths[path] = .missing }
     }

@@ -17,6 +17,7 @@ extension Containers {
         return await exitStatus(
           of: id, code: Int32(truncatingIfNeeded: response.exitStatus), at: Timestamp(response.exitedAt))
       } catch let error as WarrenError where error.code != .notFound {
+        try Task.checkCancellation()
         // The connection to containerd or the shim broke. Keep waiting for as long as the task exists.
         if let shim = Shim(of: id, namespace: client.namespace),
           let exit = try await wait(id, askingUntilContainerdIsBack: shim)

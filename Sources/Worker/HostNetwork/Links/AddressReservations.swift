@@ -1,20 +1,33 @@
 import ClusterModel
 import Foundation
 import Sockets
+import Synchronization
 
 /// Records which container of this node has which address. Each address has a file whose first line is the container's
 /// id. This is the format of CNI's host-local plugin, which assigned the addresses in Warren 0.1.0.
-struct AddressReservations: Sendable {
-  let directory: String
+final class AddressReservations: Sendable {
+  private let directory: String
+  /// The ids that were read from the files, by file name. A file does not change until its address is released.
+  private let ids = Mutex<[String: String]>([:])
+
+  init(directory: String) { self.directory = directory }
 
   /// Every reserved address, with its container's id. The id is empty while the address's file is being written. It
   /// stays empty if a power cut left the file empty or filled with NUL bytes.
   var all: [(address: IPv4Address, id: String)] {
-    directoryNames(in: directory).compactMap { name in
-      guard let address = IPv4Address(name), let data = FileManager.default.contents(atPath: "\(directory)/\(name)")
-      else { return nil }
-      return (address, String(decoding: data.prefix { $0 != 0 && $0 != 0x0d && $0 != 0x0a }, as: UTF8.self))
+    ids.withLock { ids in
+      let known = exchange(&ids, with: [:])
+      return directoryNames(in: directory).compactMap { name in
+        guard let address = IPv4Address(name), let id = known[name] ?? readID(name) else { return nil }
+        if !id.isEmpty { ids[name] = id }
+        return (address, id)
+      }
     }
+  }
+
+  private func readID(_ name: String) -> String? {
+    guard let data = FileManager.default.contents(atPath: "\(directory)/\(name)") else { return nil }
+    return String(decoding: data.prefix { $0 != 0 && $0 != 0x0d && $0 != 0x0a }, as: UTF8.self)
   }
 
   /// Reserves an address; returns false when another container has it.
@@ -44,5 +57,10 @@ struct AddressReservations: Sendable {
     throw WarrenError(.resourceExhausted, "all addresses of \(subnet) are taken; give this node a larger --cni-subnet")
   }
 
-  func release(_ address: IPv4Address) { unlink("\(directory)/\(address)") }
+  func release(_ address: IPv4Address) {
+    ids.withLock { ids in
+      ids["\(address)"] = nil
+      unlink("\(directory)/\(address)")
+    }
+  }
 }
