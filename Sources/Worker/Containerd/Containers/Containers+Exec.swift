@@ -62,7 +62,7 @@ extension Containers {
   /// The spec of the container's first process, overridden by the command's settings.
   private func execProcess(_ id: String, _ command: ExecCommand) async throws -> RuntimeSpec.Process {
     let container = try await record(id)
-    var process = try JSONDecoder().decode(RuntimeSpec.self, from: container.spec.value).process
+    var process = try JSONDecoder().decode(ProcessOfSpec.self, from: container.spec.value).process
     process.args = command.arguments
     process.terminal = command.tty
     process.consoleSize = command.size.map { .init(height: $0.rows, width: $0.columns) }
@@ -77,4 +77,9 @@ extension Containers {
     process.env = process.env.merged(with: (command.tty ? ["TERM=xterm"] : []) + command.env)
     return process
   }
+}
+
+/// The only part of a `RuntimeSpec` that a command needs. Decoding the rest would slow every health check.
+private struct ProcessOfSpec: Decodable {
+  let process: RuntimeSpec.Process
 }

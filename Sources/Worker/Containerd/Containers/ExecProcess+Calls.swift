@@ -65,13 +65,9 @@ extension ExecProcess {
   }
 
   /// Kills the command if it is still running, and cleans up. Runs to completion even if the task is cancelled.
-  func remove() async {
+  func remove(hasExited: Bool = false) async {
     await Task {
-      _ = try? await call("kill the command", timeout: .seconds(5), client.tasks.kill) {
-        $0.containerID = containerID
-        $0.execID = execID
-        $0.signal = UInt32(Signal.kill.number)
-      }
+      if !hasExited { try? await kill() }
       for attempt in 1...10 {
         do {
           try await deleteProcess()
@@ -85,6 +81,14 @@ extension ExecProcess {
       }
       fifos.remove()
     }.value
+  }
+
+  private func kill() async throws {
+    try await call("kill the command", timeout: .seconds(5), client.tasks.kill) {
+      $0.containerID = containerID
+      $0.execID = execID
+      $0.signal = UInt32(Signal.kill.number)
+    }
   }
 
   private func deleteProcess() async throws {

@@ -88,7 +88,7 @@ struct ExecProcess: Sendable {
         } onCancel: {
           streams.stdin.close(promise: nil)
         }
-        await remove()
+        await remove(hasExited: true)
         await outputs.send(.exit(code))
         outputs.finish()
       } catch {

@@ -204,7 +204,7 @@ extension LeaseReconciler {
   }
 
   private func renewAtLeader(_ round: LeaseRound) async {
-    let running = Set(containers.values.map(\.value.task.id))
+    let running = Set(candidates.values.map(\.value.task.id))
     let requests = round.plans.values.map(\.leaseRequest) + table.releaseRequests(running: running)
     // Send one request at a time, because a session limits concurrent requests. A hung request ends with the session.
     if requests.isEmpty || isAskingLeader { return }
@@ -227,9 +227,12 @@ extension LeaseReconciler {
     }
   }
 
+  /// The containers that a lease may apply to.
+  private var candidates: [String: Container] { table.isEmpty ? [:] : containers }
+
   private var goals: [String: FenceGoal] {
     var goals: [String: FenceGoal] = [:]
-    for container in containers.values {
+    for container in candidates.values {
       let goal = table.verdict(on: container.value.task, now: stopwatch.elapsed).fence
       for namespace in container.namespaces where goal < goals[namespace] ?? .absent { goals[namespace] = goal }
     }
@@ -238,7 +241,7 @@ extension LeaseReconciler {
 
   private func enforce() async {
     await fences.follow(goals, others: isRestored ? .absent : .unchanged)
-    for (id, container) in containers {
+    for (id, container) in candidates {
       let task = container.value.task
       let goal = table.verdict(on: task, now: stopwatch.elapsed).fence
       if goal == .closed {

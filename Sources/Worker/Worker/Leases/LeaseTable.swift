@@ -30,6 +30,9 @@ struct LeaseTable {
   /// The assigned tasks that have not ended.
   private var tasks: [TaskID: ClusterTask] = [:]
 
+  /// Whether no task needs a lease, as on a node without standbys.
+  var isEmpty: Bool { leases.isEmpty && leased.isEmpty }
+
   init(node: NodeID, leased: Set<LeasedData>) {
     self.node = node
     self.leased = leased
@@ -51,6 +54,7 @@ struct LeaseTable {
     for task in state.tasks.updated where !task.dataBindings.isEmpty {
       tasks[task.id] = task.status.state.isTerminal ? nil : task
     }
+    if leases.isEmpty { return }
     for task in tasks.values { note(task) }
   }
 
