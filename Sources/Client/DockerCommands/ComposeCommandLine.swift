@@ -22,14 +22,15 @@ enum ComposeCommandLine {
   static func normalized(_ arguments: [String]) throws -> [String] {
     guard arguments.first == "compose" else { return arguments }
     var words = arguments.dropFirst()
-    var leading = try FlagTable(LeadingOptions.self, path: "warren compose").take(from: &words)[...]
+    let leadingTable = try FlagTable(LeadingOptions.self, path: "warren compose", for: words.prefix(1))
+    var leading = try leadingTable.take(from: &words)[...]
     guard let verb = words.popFirst() else { return ["compose"] + leading.filter { $0 == "--version" } }
     if verb == "help" { return ["help", "compose"] + words }
     if let other = alternatives[verb] {
       throw WarrenError(.invalidArgument, "'compose \(verb)' is not supported; the nearest is 'warren \(other)'")
     }
     guard let command = ComposeGroup.subcommand(named: verb) else { return ["compose", verb] }
-    let table = try FlagTable(command, path: "warren compose \(verb)")
+    let table = try FlagTable(command, path: "warren compose \(verb)", for: leading + words)
     let options = try table.take(from: &leading)
     return try ["compose", verb] + options + table.normalized(words, endsAtArgument: verb == "exec" || verb == "run")
   }

@@ -51,7 +51,7 @@ package enum DockerCommandLine {
       command = child
       path.append(word)
     }
-    var table = try FlagTable(command, path: "warren \(path.joined(separator: " "))")
+    var table = try FlagTable(command, path: "warren \(path.joined(separator: " "))", for: words)
     for (spelling, name) in runSpellings where path.last == "run" { table.add(spelling, for: name) }
     return try path + table.normalized(words, endsAtArgument: path.last == "exec" || path.last == "run")
   }

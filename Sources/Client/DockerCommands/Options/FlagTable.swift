@@ -28,9 +28,12 @@ struct FlagTable {
   /// The options by their spelling, such as `-f` or `--file`.
   private var entries = ["--version": Entry(name: "--version", takesValue: false)]
 
-  /// - Parameter path: the command's full name, for error messages.
-  init(_ command: any ParsableArguments.Type, path: String) throws {
+  /// - Parameters:
+  ///   - path: the command's full name, for error messages.
+  ///   - words: the words that will be parsed. Describing a command is slow, so it is skipped if none is an option.
+  init(_ command: any ParsableArguments.Type, path: String, for words: some Sequence<String>) throws {
     self.path = path
+    guard words.contains(where: { $0.hasPrefix("-") }) else { return }
     for argument in try JSONDecoder().decode(ToolInfo.self, from: Data(command._dumpHelp().utf8)).command.arguments {
       let spellings = (argument.names ?? []).map { ($0.kind == "long" ? "--" : "-") + $0.name }
       guard let name = spellings.first(where: { $0.hasPrefix("--") }) else { continue }
