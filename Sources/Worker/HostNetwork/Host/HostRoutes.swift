@@ -80,14 +80,20 @@ package enum HostRoutes {
   }
 
   static func defaultInterface(_ table: String) -> String? {
-    parse(table).filter { $0.subnet.prefixLength == 0 }.min { $0.metric < $1.metric }?.interface
+    let routes = parse(table) { $0.drop { $0 > UInt8(ascii: " ") }.dropFirst().starts(with: "00000000".utf8) }
+    return routes.filter { $0.subnet.prefixLength == 0 }.min { $0.metric < $1.metric }?.interface
+  }
+
+  static func subnets(on interface: String) -> [IPv4Subnet] {
+    parse(table()) { $0.starts(with: "\(interface)\t".utf8) }.map(\.subnet)
   }
 
   static func table() -> String { KernelFile.text("/proc/net/route") }
 
-  static func parse(_ table: String) -> [Route] {
+  /// - Parameter isWanted: selects lines before they are parsed. A line starts with the interface and the destination.
+  static func parse(_ table: String, where isWanted: (Substring.UTF8View) -> Bool = { _ in true }) -> [Route] {
     // Parse bytes, for speed: every container start reads this table, which has a line for each container.
-    table.utf8.split(separator: UInt8(ascii: "\n")).dropFirst().compactMap { line in
+    table.utf8.split(separator: UInt8(ascii: "\n")).dropFirst().filter(isWanted).compactMap { line in
       let fields = line.split { $0 <= UInt8(ascii: " ") }.map { String(decoding: $0, as: UTF8.self) }
       guard fields.count > 7, let destination = UInt32(fields[1], radix: 16), let mask = UInt32(fields[7], radix: 16),
         let flags = UInt32(fields[3], radix: 16), flags & unreachable == 0

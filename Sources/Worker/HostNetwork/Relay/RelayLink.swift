@@ -17,7 +17,7 @@ struct RelayLink: Sendable {
   ///   can have that route.
   func ensure(servesProxy: Bool) async throws {
     let routed = [network.clients] + (servesProxy ? [IPv4Subnet(address: ownAddress, prefixLength: 32)] : [])
-    let present = HostRoutes.parse(HostRoutes.table()).filter { $0.interface == name }.map(\.subnet)
+    let present = HostRoutes.subnets(on: name)
     if routed.allSatisfy(present.contains) { return }
     if !hasNamespace { try await NetworkNamespace.make(network.namespace) }
     // Delete the local route that release 0.4.0 added for this address. The kernel drops incoming packets whose source
