@@ -119,26 +119,34 @@ import Testing
 }
 
 @Suite struct InboundConnectionTests {
-  private func exist(established: Int?, _ rows: [(local: String, state: String)]) -> Bool {
-    let table = (rows + [("00000000:0050", "0A")]).map { "0: \($0.local) 0100007F:9999 \($0.state) 0:0 0:0 0 0 0 47\n" }
-    let snmp = established.map { "Tcp: ActiveOpens CurrEstab\nTcp: 7 \($0)\nUdp: InDatagrams\nUdp: 1\n" }
-    let files = ["snmp": snmp ?? "", "tcp": "sl local_address\n", "tcp6": "sl local_address\n" + table.joined()]
-    return InboundConnections.exist { files[$0] ?? "" }
+  /// The container listens on TCP port 80, and has these sockets in `file`.
+  private func mayExist(in file: String, _ rows: [(local: String, state: String)]) -> Bool {
+    func table(_ rows: [(local: String, state: String)]) -> String {
+      "sl local_address\n" + rows.map { "0: \($0.local) 0100007F:9999 \($0.state) 0:0 0:0 0 0 0 47\n" }.joined()
+    }
+    return InboundConnections.mayExist {
+      table(($0 == "tcp" ? [("00000000:0050", "0A")] : []) + ($0 == file ? rows : []))
+    }
   }
 
-  @Test(arguments: ["01", "03", "08"]) func anOpenConnectionToAListeningPortIsAClient(state: String) {
-    #expect(exist(established: 1, [("0000000000000000FFFF00000100007F:0050", state)]))
+  /// In FIN_WAIT1 (04) and LAST_ACK (09) the server has closed the socket, but its answer may not be sent yet.
+  @Test(arguments: ["01", "03", "04", "05", "08", "09", "0B"]) func anAcceptedConnectionIsAClient(state: String) {
+    #expect(mayExist(in: "tcp", [("0100570A:0050", state)]))
+    #expect(mayExist(in: "tcp6", [("0000000000000000FFFF00000100570A:0050", state)]))
   }
 
-  @Test func outgoingAndClosedConnectionsAreNotClients() {
-    #expect(!exist(established: 1, [("0100007F:C350", "01"), ("0100007F:0050", "06")]))
-    #expect(!exist(established: 0, []))
+  @Test func outgoingAndEndedConnectionsAreNotClients() {
+    #expect(!mayExist(in: "tcp", [("0100570A:C350", "01"), ("0100570A:0050", "06")]))
+    #expect(!mayExist(in: "udp", [("0100570A:C350", "01")]))
   }
 
-  @Test func aProcessThatCannotBeInspectedIsAssumedToHaveClients() {
-    #expect(exist(established: nil, []))
-    #expect(InboundConnections.exist(inNamespaceOf: 0))
+  @Test func aUDPServerMayHaveClientsUnlessItIsOnLoopback() {
+    #expect(mayExist(in: "udp", [("00000000:0035", "07")]))
+    #expect(mayExist(in: "udp6", [("00000000000000000000000000000000:0035", "07")]))
+    #expect(!mayExist(in: "udp", [("0B00007F:A035", "07")]))
   }
+
+  @Test func aProcessThatCannotBeInspectedMayHaveClients() { #expect(InboundConnections.mayExist(inNamespaceOf: 0)) }
 }
 
 @Suite struct ResolverConfigurationTests {

@@ -1,32 +1,28 @@
-/// Tells whether clients are connected to a container. Formats: proc_net(5), and proc_net_tcp in the kernel's
-/// documentation.
+/// Tells whether a container may be serving a client. Format: proc_net_tcp in the kernel's documentation.
+///
+/// It recognises the sockets that cannot have a client. Any other socket counts as having one.
 package enum InboundConnections {
-  /// The states TCP_ESTABLISHED, TCP_SYN_RECV and TCP_CLOSE_WAIT, in which a client may still wait for an answer.
-  private static let openStates: Set<Substring> = ["01", "03", "08"]
+  /// The states TCP_TIME_WAIT and TCP_LISTEN.
+  private static let idleStates: Set<Substring> = ["06", "0A"]
 
-  /// Whether a listening TCP port in the network namespace of `pid` has an open connection. True if that is unknown.
-  package static func exist(inNamespaceOf pid: Int) -> Bool {
-    exist { KernelFile.text("/proc/\(pid)/net/\($0)") }
+  /// Whether a request may be in flight in the network namespace of `pid`. True if that is unknown.
+  package static func mayExist(inNamespaceOf pid: Int) -> Bool {
+    mayExist { KernelFile.text("/proc/\(pid)/net/\($0)") }
   }
 
   /// - Parameter read: returns the text of a file in `/proc/PID/net`.
-  static func exist(reading read: (String) -> String) -> Bool {
-    guard let count = establishedCount(in: read("snmp")) else { return true }
-    // Ask the counter first, because the kernel scans the sockets of all namespaces to list those of one.
-    if count == 0 { return false }
-    let tables = read("tcp") + read("tcp6")
-    let listened = Set(ListeningSocket.parse(tables, transport: .tcp).map(\.port))
-    return tables.split(separator: "\n").contains { line in
+  static func mayExist(reading read: (String) -> String) -> Bool {
+    // A UDP server's socket does not show its clients. Those on loopback, such as the DNS resolver's, have none outside.
+    let servers = ListeningSocket.parse(read("udp") + read("udp6"), transport: .udp)
+    if servers.contains(where: { !$0.address.hasPrefix("127.") }) { return true }
+    let table = read("tcp") + read("tcp6")
+    let listened = Set(ListeningSocket.parse(table, transport: .tcp).map(\.port))
+    // A connection whose local port has no listener is one that the container opened.
+    let isAnyAccepted = table.split(separator: "\n").contains { line in
       let fields = line.split(separator: " ")
-      guard fields.count > 3, openStates.contains(fields[3]) else { return false }
+      guard fields.count > 3, !idleStates.contains(fields[3]) else { return false }
       return UInt16(fields[1].suffix(4), radix: 16).map(listened.contains) == true
     }
-  }
-
-  /// The counter `CurrEstab`, which covers IPv4 and IPv6. A row of names precedes the row of values.
-  private static func establishedCount(in snmp: String) -> Int? {
-    let rows = snmp.split(separator: "\n").filter { $0.hasPrefix("Tcp:") }.map { $0.split(separator: " ") }
-    guard rows.count == 2 else { return nil }
-    return zip(rows[0], rows[1]).first { $0.0 == "CurrEstab" }.flatMap { Int($0.1) }
+    return isAnyAccepted || table.isEmpty
   }
 }

@@ -220,7 +220,7 @@ package struct NetworkReconciler: NodeReconciler {
     if container.task.lingers { return try await Task.sleep(for: Self.lingerTime) }
     // With no other backend to move to and no client to answer, waiting would only make the service's outage longer.
     let wasLast = await cluster?.hasBackends(container.task.serviceID) == false && wasServing
-    if wasLast, !InboundConnections.exist(inNamespaceOf: container.task.status.pid) { return }
+    if wasLast, !InboundConnections.mayExist(inNamespaceOf: container.task.status.pid) { return }
     try await Task.sleep(for: Self.drainTime)
   }
 
