@@ -17,6 +17,8 @@ package actor NodeFirewall {
   private var unready: [ServiceID: [PublishedTask]] = [:]
   /// The containers that publish ports or use the host's network, whether or not they are serving.
   private var portUsers: [String: ClusterTask] = [:]
+  /// The containers of `portUsers` that are being stopped, and so must not become a service's last resort.
+  private var stopping: Set<String> = []
   private var reservations = PortReservations()
   private var cluster: ClusterRules
   /// Whether the nftables table for published ports needs to be rewritten.
@@ -49,6 +51,7 @@ package actor NodeFirewall {
   /// - Parameter task: nil releases the container's reservation.
   package func reservePorts(of task: ClusterTask?, for id: String) async {
     let new = task.flatMap { $0.spec.ports.isEmpty && $0.spec.network != .host ? nil : $0 }
+    stopping.remove(id)
     if exchange(&portUsers[id], with: new) != nil || new != nil { updateReservations() }
     // Wait for the IPv6 relay to close the previous task's ports, which a host-network task may need to bind.
     if new?.spec.network == .host { await lastRelayUpdate?.value }
@@ -130,7 +133,8 @@ package actor NodeFirewall {
 
   /// Removes the task from its published ports, and leaves its connections open. Returns false if it had no ports.
   @discardableResult
-  package func withdraw(_ id: String) async throws -> Bool {
+  package func withdraw(_ id: String, isStopping: Bool = false) async throws -> Bool {
+    if isStopping, portUsers[id] != nil { stopping.insert(id) }
     guard let task = published.removeValue(forKey: id) else { return false }
     do { try await write(ports: true) } catch {
       // The rules still route to the task, so keep its entry for a retry.
@@ -189,7 +193,7 @@ package actor NodeFirewall {
   /// because it has no routes until it is ready.
   private func unreadyTargets(of route: ServiceRoute, node: NodeID) -> [PublishedTask]? {
     let tasks = route.fallback.filter { $0.node == node }.compactMap { endpoint -> PublishedTask? in
-      let task = portUsers.values.first { $0.id == endpoint.id }
+      let task = portUsers.first { $0.value.id == endpoint.id && !stopping.contains($0.key) }?.value
       guard let task, task.spec.network != .host, !task.isIngressProxy else { return nil }
       return PublishedTask(address: endpoint.address.description, ports: task.spec.ports)
     }

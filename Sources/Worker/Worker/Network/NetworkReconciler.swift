@@ -212,7 +212,7 @@ package struct NetworkReconciler: NodeReconciler {
   }
 
   private func drain(_ container: TaskContainer) async throws {
-    let hadPorts = try await network.firewall.withdraw(container.id)
+    let hadPorts = try await network.firewall.withdraw(container.id, isStopping: true)
     // Wait long for peers to stop routing here only if the managers requested the stop. Otherwise the wait may be
     // futile: peers keep routing to a service's last backend for as long as the managers want that task to run.
     let wasServing = try await cluster?.drain(container.id, isPatient: !container.task.isMeantToRun) == true
