@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Compose commands on one of two projects, and the wait of an update with and without --no-monitor.
+# Compose commands on one of several projects, and the wait of an update with and without --no-monitor.
 
 # project NAME PORT: its page and its log show $VERSION.
 project() {
@@ -42,6 +42,32 @@ check "--no-monitor does not report the update as done" \
 check "the new version serves" eventually 20 serves 8101 three
 check "the managers end the update" eventually 30 rollout_is COMPLETED
 check "--no-monitor is refused with --rehearse" refuses 1 'leave --no-monitor out' compose shop three up -d --no-monitor --rehearse
+
+echo "  -- without a path, the new container starts first"
+mkdir "$MACHINE/blog"
+cat >"$MACHINE/blog/compose.yaml" <<'END'
+services:
+  web:
+    image: web:demo
+    environment: [VERSION]
+    ports: ["8103:80"]
+    stop_grace_period: 0s
+    pre_stop: [{command: [sh, -c, 'echo >/www/stopping; while [ -e /www/hold ]; do sleep 0.1; done']}]
+    deploy: {update_config: {monitor: 1h}}
+END
+port_refuses() { not in_machine curl -fsS -m 2 --noproxy '*' "127.0.0.1:$1"; }
+check "a project is deployed" compose blog one up -d
+check "its container is told to stop slowly" compose blog one exec -T web sh -c 'echo >/www/hold'
+compose blog one restart >/dev/null 2>&1 &
+restart=$!
+check "a restart runs its hook" eventually 30 compose blog one exec -T web cat /www/stopping
+check "meanwhile its port takes no request that the stop would cut" port_refuses 8103
+compose blog one exec -T web busybox rm /www/hold || true
+check "the restart ends" wait "$restart"
+check "--no-monitor returns while the old container still runs" \
+  says 'old ones may serve' compose blog two up -d --no-monitor
+check "both run" equal "$(in_machine pgrep -cf 'httpd -f -v')" 4
+check "it is taken down" compose blog two down
 
 check "the project is taken down" compose shop three down
 check "the other still serves" serves 8102 other

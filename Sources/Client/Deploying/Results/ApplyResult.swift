@@ -39,7 +39,8 @@ package struct ApplyResult: Sendable {
   var lineWithoutMonitor: String {
     guard !isUnchanged, isRolling, service.rollout.state == .running else { return line(isOver: true) }
     let name = service.spec.name
-    return "Update of \(name) has started its containers; see whether they stay up with 'warren service ps \(name)'"
+    return "Update of \(name) has started its containers; old ones may serve until the new ones have stayed up; "
+      + "see 'warren service ps \(name)'"
   }
 
   /// - Parameter isOver: whether the command has waited for the service's rollout to end.

@@ -35,8 +35,8 @@ extension DeployVerdict.Watch {
 }
 
 extension ClusterService {
-  /// Whether an update has nothing left but to watch its new tasks: each slot has one, none has failed, and the old
-  /// tasks have stopped.
+  /// Whether an update has nothing left but to watch its new tasks: each slot has one, and none has failed. With
+  /// start-first order, the old tasks run until that watch ends.
   func isOnlyMonitored(in view: StoreView) -> Bool {
     guard let rollout, rollout.kind == .update, rollout.failures == 0 else { return false }
     let tasks = view.tasks(ofService: id)
@@ -45,8 +45,9 @@ extension ClusterService {
     if new.contains(where: { $0.status.lastExit?.isCrash == true }) { return false }
     let renewed = Set(new.map(\.displayName))
     let old = tasks.filter { $0.revision != revision }
+    let running = old.filter { $0.isMeantToRun || !$0.status.state.isTerminal }
     return renewed.count >= spec.mode.replicas ?? 1
-      && old.allSatisfy { !$0.isMeantToRun && $0.status.state.isTerminal }
+      && running.allSatisfy { !rollout.isBlueGreen && renewed.contains($0.displayName) }
       && renewed.isSuperset(of: old.filter { $0.supersededBy == revision }.map(\.displayName))
   }
 }

@@ -286,6 +286,20 @@ import WarrenProto
     #expect(declaredVerdict.failures.count == 1)
   }
 
+  @Test mutating func `The last monitor time can be skipped while the old task still runs`() throws {
+    try create(replicas: 1) { $0.update.order = .startFirst }
+    try run(slots: 1)
+    try beginUpdate()
+    awaitRollout()
+    watch.isLenient = false
+    watch.skipsMonitor = true
+    #expect(!declaredVerdict.waiting.isEmpty, "the new task has not started")
+    try report(slot: 1, revision: 2) { $0.state = .running }
+    try cluster.advance(.milliseconds(30))
+    #expect(declaredVerdict.waiting.isEmpty && declaredVerdict.failures.isEmpty)
+    #expect(cluster.view.tasks(ofService: "web").count(where: \.isMeantToRun) == 2)
+  }
+
   @Test mutating func anUpdateThatToleratesFailuresReportsTheirCount() throws {
     try create(replicas: 1) { $0.update.failureAction = .proceed }
     try run(slots: 1)
