@@ -35,7 +35,7 @@ struct BackupCoverage {
   init(_ view: StoreView, on node: NodeID? = nil) {
     let volumes = view.volumes.filter { $0.hasData && $0.disposal == nil && (node == nil || $0.nodeID == node) }
     let uses = Self.uses(by: Set(volumes.compactMap(\.nodeID)).flatMap(view.tasks(onNode:)), in: view)
-    entries = volumes.sorted(on: \.backupName).map { Self.entry(of: $0, uses[$0.id] ?? []) }
+    entries = volumes.sorted(on: \.backupName).map { Self.entry(of: $0, uses[$0.id] ?? [], in: view) }
     for index in entries.indices where Self.mayBeOutdated(entries[index].item.volume, in: view) {
       entries[index].exclusion =
         entries[index].exclusion ?? "a node that has not answered since the restore may have newer data"
@@ -87,7 +87,7 @@ struct BackupCoverage {
     return (asking.isEmpty ? uses : asking).min { rank($0) < rank($1) }
   }
 
-  private static func entry(of volume: ClusterVolume, _ uses: [Use]) -> Entry {
+  private static func entry(of volume: ClusterVolume, _ uses: [Use], in view: StoreView) -> Entry {
     let use = deciding(uses, of: volume)
     let inherited = use == nil ? volume.inheritedBackup : use?.policy
     let policy = volume.backup ?? inherited
@@ -97,15 +97,18 @@ struct BackupCoverage {
     item.stack = stacks.first ?? ""
     item.group = volume.id.rawValue
     if volume.backup == nil, policy?.method == .command { item.service = use?.service ?? "" }
-    return Entry(item: item, stacks: Set(stacks), inherited: inherited, exclusion: exclusion(of: volume, policy))
+    let exclusion = exclusion(of: volume, policy, in: view)
+    return Entry(item: item, stacks: Set(stacks), inherited: inherited, exclusion: exclusion)
   }
 
-  private static func exclusion(of volume: ClusterVolume, _ policy: BackupPolicy?) -> String? {
+  private static func exclusion(of volume: ClusterVolume, _ policy: BackupPolicy?, in view: StoreView) -> String? {
     if policy?.method == .off { return "it has opted out" }
     if volume.kind == .superseded, policy == nil { return "it was superseded by a failover" }
     if let obstacle = volume.obstacleToBackups { return obstacle }
     if volume.hold == .lost || volume.nodeID == nil { return "its data is on no node" }
     guard volume.kind == .absolutePath, policy == nil else { return nil }
+    let outer = view.outermost(volume)
+    if outer.id != volume.id { return "it is a part of \(outer.backupName), and has no backup of its own" }
     return "it is an absolute path; cover it with 'warren volume update \(volume.backupName) --backup'"
   }
 
