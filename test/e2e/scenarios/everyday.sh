@@ -43,31 +43,34 @@ check "the new version serves" eventually 20 serves 8101 three
 check "the managers end the update" eventually 30 rollout_is COMPLETED
 check "--no-monitor is refused with --rehearse" refuses 1 'leave --no-monitor out' compose shop three up -d --no-monitor --rehearse
 
-echo "  -- without a path, the new container starts first"
-mkdir "$MACHINE/blog"
+echo "  -- a start-first update, and a slow stop"
+mkdir -p "$MACHINE/blog/flags"
 cat >"$MACHINE/blog/compose.yaml" <<'END'
 services:
   web:
     image: web:demo
     environment: [VERSION]
-    ports: ["8103:80"]
+    command: [sleep, "4242"]
     stop_grace_period: 0s
-    pre_stop: [{command: [sh, -c, 'echo >/www/stopping; while [ -e /www/hold ]; do sleep 0.1; done']}]
     deploy: {update_config: {monitor: 1h}}
+  slow:
+    image: web:demo
+    ports: ["8103:80"]
+    volumes: [./flags:/flags]
+    stop_grace_period: 0s
+    pre_stop: [{command: [sh, -c, 'echo >/flags/stopping; until [ -e /flags/go ]; do sleep 0.1; done']}]
 END
-port_refuses() { not in_machine curl -fsS -m 2 --noproxy '*' "127.0.0.1:$1"; }
 check "a project is deployed" compose blog one up -d
-check "its container is told to stop slowly" compose blog one exec -T web sh -c 'echo >/www/hold'
-compose blog one restart >/dev/null 2>&1 &
+check "--no-monitor does not wait for the old container" says 'old ones may serve' compose blog two up -d --no-monitor
+check "which runs beside the new one" equal "$(in_machine pgrep -cxf 'sleep 4242')" 2
+compose blog two restart slow >/dev/null 2>&1 &
 restart=$!
-check "a restart runs its hook" eventually 30 compose blog one exec -T web cat /www/stopping
-check "meanwhile its port takes no request that the stop would cut" port_refuses 8103
-compose blog one exec -T web busybox rm /www/hold || true
-check "the restart ends" wait "$restart"
-check "--no-monitor returns while the old container still runs" \
-  says 'old ones may serve' compose blog two up -d --no-monitor
-check "both run" equal "$(in_machine pgrep -cf 'httpd -f -v')" 4
-check "it is taken down" compose blog two down
+check "a restart runs the hook" eventually 30 test -e "$MACHINE/blog/flags/stopping"
+check "meanwhile the port takes no request that the stop would cut" \
+  refuses 7 'Failed to connect' in_machine curl -sS -m 2 --noproxy '*' 127.0.0.1:8103
+touch "$MACHINE/blog/flags/go"
+wait "$restart"
+check "afterwards it serves again" eventually 20 serves 8103 '<h1>Hello from Warren</h1>'
 
 check "the project is taken down" compose shop three down
 check "the other still serves" serves 8102 other
