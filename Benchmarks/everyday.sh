@@ -108,12 +108,16 @@ idle_rate() {
   echo $((($(cpu_ms) - cpu) * 60 / $1))
 }
 
-# Counts the processes named warren… or docker…. containerd and its shims are alike on both sides, and are left out.
-measure_memory() {
+# memory_of PGREP_ARGUMENT...: in MiB.
+memory_of() {
   local files
-  mapfile -t files < <(in_machine pgrep "^$side" | sed 's|.*|/proc/&/smaps_rollup|')
-  record "MiB (PSS)" "all processes" \
-    "$(in_machine cat "${files[@]}" | awk '$1 == "Pss:" { kib += $2 } END { print int(kib / 1024) }')"
+  mapfile -t files < <(in_machine pgrep "$@" | sed 's|.*|/proc/&/smaps_rollup|')
+  in_machine cat "${files[@]}" | awk '$1 == "Pss:" { kib += $2 } END { print int(kib / 1024) }'
+}
+# containerd and its shims are alike on both sides, and are left out.
+measure_memory() {
+  record "MiB (PSS)" "all processes" "$(memory_of -x "${side}d?|docker-proxy")"
+  record "MiB (PSS)" "the daemon alone" "$(memory_of --oldest -x "${side}d?")"
 }
 
 # measure_commands NUMBER: of a new project, beside the others.
@@ -173,7 +177,7 @@ table() {
     }
     { printf "| %s | %s | %s | %s | %s | %s | %s |\n", $1, $2, $3, $4, $5, ratio($3, $2), ratio($3, $5) }
     ratio($3, $5) != "" { logs += log($3 / $5); rows++ }
-    END { if (rows > 1) printf "| geometric mean | | | | | | %.2f |\n", exp(logs / rows) }'
+    END { if (unit ~ /^ms/ && rows > 1) printf "| geometric mean | | | | | | %.2f |\n", exp(logs / rows) }'
 }
 
 # Docker's default address pools have room for only 31 networks.
