@@ -22,6 +22,19 @@ package final class TaskSupervisor: Sendable {
     var networkOwner: @Sendable (ClusterTask) async -> TaskContainer?
   }
 
+  /// The background work that a later action has to wait for, or to cancel.
+  private struct Jobs {
+    var creation: Task<Void, Never>?
+    /// The latest container removal. `TaskMachine` may ask to remove and then create, so a creation waits for this.
+    var removal: Task<Void, Never>?
+    /// The latest change to the published ports. The next change, a stop or a removal first cancels it and waits for
+    /// it. So the last change wins, and no change takes effect after the container has ended.
+    var publication: Task<Void, Never>?
+    /// The retry of a journal write that failed.
+    var backlog: Task<Void, Never>?
+    var download: Task<Void, Never>?
+  }
+
   package let id: TaskID
   var serviceName: String { record.task.serviceName }
   let stopped: StoppedTaskAccess
@@ -74,92 +87,88 @@ package final class TaskSupervisor: Sendable {
     around.lifecycle.warnings.setReceiver(of: id) { self.send($0) }
     defer { around.lifecycle.warnings.setReceiver(of: id, nil) }
     await withDiscardingTaskGroup { group in
-      var creation: Task<Void, Never>?
-      // The latest container removal. `TaskMachine` may ask to remove and then create, so a creation waits for this.
-      var removal: Task<Void, Never>?
-      // The latest change to the published ports. The next change, a stop or a removal first cancels it and waits for
-      // it. So the last change wins, and no change takes effect after the container has ended.
-      var publication: Task<Void, Never>?
-      // The background retry of a journal write that failed.
-      var backlog: Task<Void, Never>?
-      var download: Task<Void, Never>?
-      defer {
-        creation?.cancel()
-        backlog?.cancel()
-        download?.cancel()
-      }
+      var jobs = Jobs()
+      defer { for job in [jobs.creation, jobs.backlog, jobs.download] { job?.cancel() } }
       events: for await event in events {
         // Leave the loop if cancelled: events from cancelled work say nothing about the container's real state.
         guard (try? await stopped.suspend()) != nil else { break }
-        defer { stopped.resume(with: machine, after: removal) }
+        defer { stopped.resume(with: machine, after: jobs.removal) }
         let actions = machine.handle(event, now: around.now())
         current.withLockedValue { $0 = machine.phase == .ended ? nil : machine.container.id }
         for action in actions {
-          let container = machine.container
           switch action {
           case .save:
-            await end(backlog)
+            await end(jobs.backlog)
             let record = machine.record
             // Before a container is created, started or scheduled, retry the journal write until it succeeds. In other
             // cases retry in the background: if the disk is full, a stop or a removal may be what frees space.
             let canWait =
               !actions.contains(where: \.runsSomething) || actions.contains(.stop) || actions.contains(.remove)
-            if await !save(record, tries: canWait ? 1 : .max) { backlog = Task { await self.save(record) } }
-          case .report(let status): around.report(TaskStatusUpdate(taskID: id, status: status))
-          case .create:
-            let before = removal
-            let work = Task.releasingMemory {
-              await before?.value
-              await self.create(container)
-            }
-            creation = work
-            group.addTask { await work.waitForwardingCancellation() }
-          case .cancelCreate: creation?.cancel()
-          case .start(let isPublished): group.addTask { await self.start(container, isPublished: isPublished) }
-          case .watch: group.addTask { await self.watch(container) }
-          case .runPostStart: group.addTask { await self.runPostStart(container) }
-          case .probe(let role, let check, let delay):
-            group.addTask { await self.probe(container, role, check, after: delay) }
-          case .publish(let isPublished):
-            let before = publication
-            let work = Task.releasingMemory {
-              await self.end(before)
-              await self.publish(container, isPublished)
-            }
-            publication = work
-            group.addTask { await work.waitForwardingCancellation() }
-          case .stop:
-            let before = publication
-            group.addTask {
-              await self.end(before)
-              await self.stop(container)
-            }
-          case .remove:
-            let before = publication
-            let work = Task.releasingMemory {
-              await self.end(before)
-              await self.remove(container)
-            }
-            removal = work
-            group.addTask { await work.waitForwardingCancellation() }
-          case .fetch(let request):
-            download?.cancel()
-            download = request.map { request in Task.releasingMemory { await self.fetch(request) } }
-          case .wait(let delay):
-            group.addTask {
-              guard (try? await self.around.clock.sleep(for: delay)) != nil else { return }
-              self.send(.timer)
-            }
+            if await !save(record, tries: canWait ? 1 : .max) { jobs.backlog = Task { await self.save(record) } }
           case .removeFiles:
             await persistently("task.remove-files-failed") { try await self.around.runtime.removeFiles(of: self.id) }
           case .forget:
-            await end(backlog)
+            await end(jobs.backlog)
             await forget()
             break events
+          default: begin(action, of: machine, &jobs, in: &group)
           }
         }
       }
       group.cancelAll()
+    }
+  }
+
+  /// Begins an action that `run` does not wait for. It must not be inlined: each copy of the container would then take
+  /// room in `run`'s async frame, which lives as long as the task.
+  @inline(never)
+  private func begin(
+    _ action: TaskMachine.Action, of machine: TaskMachine, _ jobs: inout Jobs, in group: inout DiscardingTaskGroup
+  ) {
+    let container = machine.container
+    switch action {
+    case .save, .removeFiles, .forget: break
+    case .report(let status): around.report(TaskStatusUpdate(taskID: id, status: status))
+    case .create:
+      let work = Task.releasingMemory { [before = jobs.removal] in
+        await before?.value
+        await self.create(container)
+      }
+      jobs.creation = work
+      group.addTask { await work.waitForwardingCancellation() }
+    case .cancelCreate: jobs.creation?.cancel()
+    case .start(let isPublished): group.addTask { await self.start(container, isPublished: isPublished) }
+    case .watch: group.addTask { await self.watch(container) }
+    case .runPostStart: group.addTask { await self.runPostStart(container) }
+    case .probe(let role, let check, let delay):
+      group.addTask { await self.probe(container, role, check, after: delay) }
+    case .publish(let isPublished):
+      let work = Task.releasingMemory { [before = jobs.publication] in
+        await self.end(before)
+        await self.publish(container, isPublished)
+      }
+      jobs.publication = work
+      group.addTask { await work.waitForwardingCancellation() }
+    case .stop:
+      group.addTask { [before = jobs.publication] in
+        await self.end(before)
+        await self.stop(container)
+      }
+    case .remove:
+      let work = Task.releasingMemory { [before = jobs.publication] in
+        await self.end(before)
+        await self.remove(container)
+      }
+      jobs.removal = work
+      group.addTask { await work.waitForwardingCancellation() }
+    case .fetch(let request):
+      jobs.download?.cancel()
+      jobs.download = request.map { request in Task.releasingMemory { await self.fetch(request) } }
+    case .wait(let delay):
+      group.addTask {
+        guard (try? await self.around.clock.sleep(for: delay)) != nil else { return }
+        self.send(.timer)
+      }
     }
   }
 
