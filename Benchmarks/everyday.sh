@@ -199,7 +199,8 @@ for side in ${SIDES:-docker warren}; do
     echo "$side, $projects projects" >&2
     # One health check costs as much CPU as a short command, so the other projects have none during the trials.
     deploy_all unchecked
-    idle_cpu=$(idle_rate 10)
+    # The shims collect their garbage every 30 s, so a shorter sample would misjudge the rate.
+    idle_cpu=$(idle_rate 30)
     for _ in $(seq "$TRIALS"); do measure_commands $((++trial_project)); done
     deploy_all
     record "ms of CPU" "an idle minute" "$(idle_rate "$idle_seconds")"
