@@ -118,7 +118,8 @@ import Testing
       func run(_ script: String, tty: Bool = false) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
         var command = ExecCommand(arguments: ["/bin/sh", "-c", script])
         command.tty = tty
-        return try await box.containers.exec(in: "web", command, input: nothing)
+        // containerd hangs up a terminal whose input has ended, and the shell could then exit before the client leaves.
+        return try await box.containers.exec(in: "web", command, input: tty ? AsyncStream { _ in } : nothing)
       }
       // This command ends by itself, so its background process must stay.
       #expect(try await collect(try await run("sleep 778 >/dev/null 2>&1 & echo up")).code == 0)
