@@ -12,7 +12,7 @@ package enum InboundConnections {
 
   /// - Parameter read: returns the text of a file in `/proc/PID/net`.
   static func mayExist(reading read: (String) -> String) -> Bool {
-    // A UDP server's socket does not show its clients. Those on loopback, such as the DNS resolver's, have none outside.
+    // A UDP server's socket does not show its clients. One on loopback, such as the DNS resolver's, has none outside.
     let servers = ListeningSocket.parse(read("udp") + read("udp6"), transport: .udp)
     if servers.contains(where: { !$0.address.hasPrefix("127.") }) { return true }
     let table = read("tcp") + read("tcp6")
