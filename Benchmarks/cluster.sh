@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # cluster.sh WARREN BENCH [DOCKERD]: three managers and two workers, each on a machine of its own (test/e2e/fleet.sh) with real containerd.
-# With DOCKERD, Docker Swarm does the same on the same machines, after Warren. Needs root, docker-registry, skopeo and python3-grpcio;
-# for Swarm the docker command.
+# With DOCKERD, Docker Swarm does the same on the same machines, after Warren.
+# Needs root and "dependencies.sh bench"; for Swarm the docker command.
 # TRIALS (10) of each, of which medians are printed (and the 99th percentile, that is of so few the longest); PARTS chooses.
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
@@ -81,7 +81,9 @@ warren_fetch_image() {
 
 # Docker Swarm. It starts a containerd of its own; managers are drained, as Warren's run no containers here.
 swarm_daemon() {
-  on "$1" setsid "$DOCKERD" --data-root /var/lib/warren/docker --exec-root /run/docker --pidfile /run/docker.pid -H unix:///run/docker.sock \
+  # It needs the docker-proxy that is beside it.
+  on "$1" env PATH="${DOCKERD%/*}:$PATH" setsid "$DOCKERD" --data-root /var/lib/warren/docker --exec-root /run/docker \
+    --pidfile /run/docker.pid -H unix:///run/docker.sock \
     --insecure-registry 10.250.0.1:5000 </dev/null >>"$FLEET/$1.docker.log" 2>&1 &
   disown
   eventually 60 on "$1" docker info || { tail -5 "$FLEET/$1.docker.log"; exit 1; }

@@ -128,6 +128,9 @@ for purpose in "$@"; do
       need dnsperf dnsperf
       need dnsmasq dnsmasq-base
       need h2load nghttp2-client
+      need docker-registry docker-registry
+      need skopeo skopeo
+      need_file /usr/lib/python3/dist-packages/grpc/__init__.py python3-grpcio
       need iperf3 iperf3
       need wg wireguard-tools
       need valgrind valgrind
