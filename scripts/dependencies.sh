@@ -25,6 +25,7 @@ for purpose in "$@"; do
       need nft nftables
       need conntrack conntrack
       need python3 python3
+      need pigz pigz
       need zstd zstd
       need tini tini
       need_file '/usr/lib/*/libsqlite3.so.0' libsqlite3-0
