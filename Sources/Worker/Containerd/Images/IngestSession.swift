@@ -50,15 +50,24 @@ actor IngestSession {
 
   /// Completes the blob and returns its digest. containerd verifies it against `Ingest.total` and `Ingest.expected`.
   func commit(labels: [String: String]) async throws -> Digest {
-    try await flush()
-    let reply = try await exchange(.commit) { $0.labels = labels }
+    // A commit may carry the last bytes, which saves a round trip.
+    let rest = take(pending.readableBytes)
+    let reply = try await exchange(.commit) {
+      $0.data = rest
+      $0.labels = labels
+    }
     return try Digest(reply.digest)
   }
 
   private func send(_ count: Int) async throws {
+    let bytes = take(count)
+    offset = try await exchange(.write) { $0.data = bytes }.offset
+  }
+
+  private func take(_ count: Int) -> Data {
     let bytes = pending.readBytes(length: count) ?? []
     pending.discardReadBytes()
-    offset = try await exchange(.write) { $0.data = Data(bytes) }.offset
+    return Data(bytes)
   }
 
   private func exchange(

@@ -81,7 +81,7 @@ struct Unpacker: Sendable {
     }
     if try await keepExisting(top, lease) { return top }
     for (number, layer) in manifest.layers.enumerated() {
-      if try await keepExisting(chain[number], lease) { continue }
+      if chain[number] != top, try await keepExisting(chain[number], lease) { continue }
       progress(number)
       try await apply(
         layer, diffID: config.diffIDs[number], name: chain[number], parent: number == 0 ? nil : chain[number - 1],
