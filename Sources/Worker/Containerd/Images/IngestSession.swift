@@ -12,7 +12,9 @@ actor IngestSession {
   private let ingest: Ingest
   private let writer: RPCWriter<Ingest.Request>
   private let replies: AsyncThrowingStream<Ingest.Response, any Error>
-  private var pending = ByteBuffer()
+  /// The bytes of the next message.
+  private var pending = Data()
+  private var room: Int { Self.messageSize - pending.count }
   private var bytesToSkip: Int64 = 0
   /// The number of bytes that containerd has confirmed.
   private(set) var offset: Int64 = 0
@@ -40,38 +42,25 @@ actor IngestSession {
 
   /// Writes from a source that starts at `offset`.
   func write(_ chunk: ByteBuffer) async throws {
-    pending.writeImmutableBuffer(chunk)
-    while pending.readableBytes >= Self.messageSize { try await send(Self.messageSize) }
+    var rest = chunk
+    while rest.readableBytes > 0, let part = rest.readSlice(length: min(rest.readableBytes, room)) {
+      part.withUnsafeReadableBytes { pending.append(contentsOf: $0) }
+      if room == 0 { try await flush() }
+    }
   }
 
   func flush() async throws {
-    while pending.readableBytes > 0 { try await send(min(pending.readableBytes, Self.messageSize)) }
+    if !pending.isEmpty { offset = try await exchange(.write).offset }
   }
 
   /// Completes the blob and returns its digest. containerd verifies it against `Ingest.total` and `Ingest.expected`.
   func commit(labels: [String: String]) async throws -> Digest {
-    // A commit may carry the last bytes, which saves a round trip.
-    let rest = take(pending.readableBytes)
-    let reply = try await exchange(.commit) {
-      $0.data = rest
-      $0.labels = labels
-    }
-    return try Digest(reply.digest)
+    try Digest(await exchange(.commit, labels: labels).digest)
   }
 
-  private func send(_ count: Int) async throws {
-    let bytes = take(count)
-    offset = try await exchange(.write) { $0.data = bytes }.offset
-  }
-
-  private func take(_ count: Int) -> Data {
-    let bytes = pending.readBytes(length: count) ?? []
-    pending.discardReadBytes()
-    return Data(bytes)
-  }
-
+  /// Sends one message with the pending bytes. A commit may carry bytes too, which saves a round trip.
   private func exchange(
-    _ action: Containerd_Services_Content_V1_WriteAction, _ fill: (inout Ingest.Request) -> Void = { _ in }
+    _ action: Containerd_Services_Content_V1_WriteAction, labels: [String: String] = [:]
   ) async throws -> Ingest.Response {
     var request = Ingest.Request()
     request.action = action
@@ -79,7 +68,8 @@ actor IngestSession {
     request.total = ingest.total
     request.expected = ingest.expected?.description ?? ""
     request.offset = offset
-    fill(&request)
+    request.labels = labels
+    swap(&request.data, &pending)
     do { try await writer.write(request) } catch {
       // Prefer the reply stream's error, which says why the write failed.
       for try await _ in replies {}
