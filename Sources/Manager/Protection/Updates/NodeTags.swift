@@ -37,15 +37,15 @@ package struct NodeTags: Sendable {
   /// update may have left a tag on an image that this stack rejected or replaced. Tags that the user pulled are kept.
   package func restore(beforeDeleting stack: String) async {
     let view = context.store.view
-    for service in view.services(ofStack: stack) where service.pulledDigest.isEmpty {
-      guard let digest = service.imageDigest, let name = try? ImageReference(service.spec.task.container.image),
-        let others = ImageChecks.last(of: service, in: view)?.triedDigests.filter({ $0 != digest }), !others.isEmpty
-      else { continue }
-      for node in workers {
-        // A node that is down must not hold up the deletion.
-        try? await call(node) { operations in
-          let tagged = try await operations.listImages().first { $0.reference == name.description }
-          if others.contains(tagged?.digest ?? "") { try await move("\(name)", to: digest, on: node, operations) }
+    let tags = view.services(ofStack: stack).compactMap { RunningTag(of: $0, in: view) }
+    if tags.isEmpty { return }
+    for node in workers {
+      // A node that is down must not hold up the deletion.
+      try? await call(node) { operations in
+        for image in try await operations.listImages() {
+          guard let tag = tags.first(where: { $0.name == image.reference && $0.formerDigests.contains(image.digest) })
+          else { continue }
+          try await move(tag.name, to: tag.digest, on: node, operations)
         }
       }
     }
@@ -66,5 +66,30 @@ package struct NodeTags: Sendable {
       while context.isReconnecting(node) { try await context.pause() }
       try await body(try context.operations(on: node, needing: .resilience))
     }
+  }
+}
+
+/// The tag of a service that has rejected or replaced other images of that tag.
+private struct RunningTag {
+  let name: String
+  let digest: String
+  let formerDigests: Set<String>
+
+  init?(of service: ClusterService, in view: StoreView) {
+    let image = service.spec.task.container.image
+    guard service.pulledDigest.isEmpty, let digest = service.imageDigest, let name = try? ImageReference(image) else {
+      return nil
+    }
+    let tried = ImageChecks.last(of: service, in: view)?.triedDigests ?? []
+    // An image that came by `pull` and `up` is known only from the revisions. It keeps the tag if it was loaded, or if
+    // another service runs it, whose own `down` and `up` would otherwise go back to an older image.
+    let deployed = Set(service.imageDigests.values).filter { former in
+      former != digest && view.imageRecord(of: image, pinnedTo: former) == nil
+        && !view.services.contains { $0.imageDigest == former }
+    }
+    self.name = name.description
+    self.digest = digest
+    formerDigests = deployed.union(tried).subtracting([digest])
+    if formerDigests.isEmpty { return nil }
   }
 }
