@@ -54,6 +54,8 @@ use_current_restic() {
   restic=$("$E2E/../../scripts/debian-package.sh" restic sid) &&
     on "$1" mount --bind "$restic/usr/bin/restic" /usr/bin/restic
 }
+# Lazily, because the daemon may be running restic just then.
+use_packaged_restic() { on "$1" umount --lazy /usr/bin/restic; }
 
 # use_current_ssh HOST: the same for the OpenSSH client. It finds its libraries by its own path, so a script calls it.
 use_current_ssh() {

@@ -105,7 +105,7 @@ flip_at "$file" 40
 check "a damaged snapshot file is named" refuses 1 "snapshots/${file##*/} (" api backup repair cloud --yes
 rm "$file" && s3_restart
 check "and without it the repair ends" says 'is whole' api backup repair cloud --yes
-on h1 umount /usr/bin/restic
+use_packaged_restic h1
 api backup delete cloud >/dev/null
 
 quick_repository "$FLEET/rest"

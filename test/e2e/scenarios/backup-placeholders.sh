@@ -86,5 +86,5 @@ for name in both-current both-packaged; do
   check "a partial restore names both" tell refuses 1 "\"$table\" is missing" rescue $name
   check "and brings back the rest" equal "$(cat "$(rescued $name)/kept")" kept
   check "the directory among them" told '"directory" is missing'
-  [ $name = both-packaged ] || on h1 umount /usr/bin/restic
+  [ $name = both-packaged ] || use_packaged_restic h1
 done
