@@ -118,7 +118,7 @@ package struct Restic: Sendable {
 
   private func attempt(
     _ arguments: [String], in directory: String, input: ArchiveSource? = nil, timeout: Duration,
-    wrapper: ([String]) -> [String], output: @escaping ArchiveWriter
+    repeats: Int = 2, wrapper: ([String]) -> [String], output: @escaping ArchiveWriter
   ) async throws -> Exit {
     try access.validate()
     guard let program = SearchPath().find("restic") else {
@@ -153,7 +153,14 @@ package struct Restic: Sendable {
       }
       return Exit(status: exit.status, messages: messages())
     } catch is DeadlineExceeded {
-      throw messages().timeout(after: timeout, of: self)
+      let printed = messages()
+      // This happens when several nodes start restic together. The short commands are safe to repeat.
+      guard printed.isRereadingLock, timeout <= Self.shortTimeout, repeats > 0 else {
+        throw printed.timeout(after: timeout, of: self)
+      }
+      return try await attempt(
+        arguments, in: directory, input: input, timeout: timeout, repeats: repeats - 1, wrapper: wrapper,
+        output: output)
     }
   }
 

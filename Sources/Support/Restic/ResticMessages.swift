@@ -75,6 +75,10 @@ struct ResticMessages {
 
   var isLocked: Bool { line(with: "repository is already locked") != nil }
 
+  /// Whether restic is retrying to read a lock. If the lock's owner removed it after restic had listed it, 0.14 does so
+  /// for 43 s: https://github.com/restic/restic/issues/1523
+  var isRereadingLock: Bool { lines.contains { $0.text.hasPrefix("load(<lock/") && $0.text.contains("retrying") } }
+
   func error(status: Int32?, of restic: Restic) -> WarrenError {
     if let known = knownError(of: restic) { return known }
     guard let status else {

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # An operator removes the lock of a running backup, and prunes its data. That backup fails, and the next one is whole.
+# The lock of another node vanishes while restic reads it.
 machine_power_off
 for library in data backup-servers; do
   # shellcheck source=/dev/null
@@ -35,4 +36,14 @@ check "the next backup succeeds" api backup run rows
 run db 'busybox rm /d/table'
 check "and is restored" api backup restore rows --yes
 check "whole" eventually 30 prints db 'busybox md5sum /d/table' "$digest"
+
+# A link to nowhere is listed but cannot be read, like the lock of another node that has just finished.
+use_packaged_restic h1
+vanished=$volumes/locks/$(printf '%064d' 0)
+ln -s nowhere "$vanished"
+api backup run rows >"$log/vanished" 2>&1 &
+check "the next backup starts restic" eventually 60 on h1 pgrep -f '^/usr/bin/restic .* key list'
+sleep 10
+rm "$vanished"
+check "and outlasts its retries of a lock that has vanished" wait $!
 fleet_down
