@@ -55,7 +55,7 @@ services:
   broken: {<<: *h2, command: /nothing}
 END
 check "the first is reached by its name" eventually 30 reaches h1 shop_left sick
-for host in h1 h2; do check "but not by its port on $host" cannot_connect on h3 curl -fsS -m 2 http://$host:8088/; done
+for host in h1 h2; do check "and by its port on $host" eventually 10 on h3 curl -fsS -m 2 http://$host:8088/; done
 check "the second refuses connections" eventually 10 refuses 7 connect reaches h1 shop_left broken 1
 api service delete shop_broken shop_db >/dev/null
 

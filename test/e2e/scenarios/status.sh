@@ -8,6 +8,7 @@ check "a receiver listens" start_receiver h1
 check "a cluster begins" starts h1 cluster init --node-id m1 --cni-subnet 10.99.0.0/24
 join=(manager join --leader h1:8080 --token "$(w h1 cluster join-token manager -q)")
 check "a manager joins" starts h2 "${join[@]}" --node-id m2 --cni-subnet 10.99.0.0/24
+on h3 mount -t tmpfs -o size=400m,mode=0700 tmpfs /var/lib/warren
 check "and one without containers" starts h3 "${join[@]}" --node-id m3 --manager-only
 for host in h1 h2; do c $host images import "$MACHINE/web.tar" >/dev/null; done
 create() { w h1 service create "$1" --image web:demo --stop-timeout 1s "${@:2}"; }
@@ -39,15 +40,17 @@ w h1 service delete sick greedy job >/dev/null
 check "until they are deleted" eventually 20 has_metric '^warren_conditions{severity="warning"} 0'
 
 echo "  -- what only the nodes see"
-for host in h1 h3; do
-  on $host sh -c 'cd /var/lib/warren && mkdir -p volumes && mount -t tmpfs -o size=1m tmpfs volumes &&
-    fallocate -l 950k volumes/filler'
-done
+on h1 sh -c 'cd /var/lib/warren && mkdir -p volumes && mount -t tmpfs -o size=1m tmpfs volumes &&
+  fallocate -l 950k volumes/filler'
+# A manager without containers has only its data directory.
+# shellcheck disable=SC2016
+on h3 sh -c 'cd /var/lib/warren && fallocate -l $(($(df -m --output=avail . | tail -1) - 40))m filler'
 on h2 nft 'add table ip cut; add chain ip cut in { type filter hook input priority 0; };
   add rule ip cut in udp dport 51820 drop'
 check "full disks, and both paths to a blocked mesh port" \
   eventually 120 shows h1 "disk-low disk-low mesh-broken mesh-broken"
-for host in h1 h3; do on $host umount /var/lib/warren/volumes; done
+on h1 umount /var/lib/warren/volumes
+on h3 rm /var/lib/warren/filler
 on h2 nft delete table ip cut
 check "end when they are repaired" eventually 120 shows h1 ""
 

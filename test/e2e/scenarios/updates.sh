@@ -37,7 +37,10 @@ first=$(containers)
 
 echo "  -- good updates"
 plan() { w h2 service update web --env-add V=2 --plan; }
-plans() { plan >"$log/plan" && grep -q '^4 tasks would be replaced, 1 at a time, start-first:$' "$log/plan" && grep -q 'V=1 → .*V=2' "$log/plan"; }
+plans() {
+  plan >"$log/plan" && grep -qx '4 tasks would be replaced, 1 at a time, start-first:' "$log/plan" &&
+    grep -qx 'environment.V: 1 → 2' "$log/plan"
+}
 check "the plan says what would happen" plans
 check "and does nothing" equal "$(containers)" "$first"
 # Each moment that is looked at, all four run: the old ones go only after the new ones have come.
