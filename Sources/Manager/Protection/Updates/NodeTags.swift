@@ -84,8 +84,7 @@ private struct RunningTag {
     // An image that came by `pull` and `up` is known only from the revisions. It keeps the tag if it was loaded, or if
     // another service runs it, whose own `down` and `up` would otherwise go back to an older image.
     let deployed = Set(service.imageDigests.values).filter { former in
-      former != digest && view.imageRecord(of: image, pinnedTo: former) == nil
-        && !view.services.contains { $0.imageDigest == former }
+      view.imageRecord(of: image, pinnedTo: former) == nil && !view.services.contains { $0.imageDigest == former }
     }
     self.name = name.description
     self.digest = digest
