@@ -2,7 +2,8 @@
 import Foundation
 import PackageDescription
 
-/// CI sets WARREN_STRICT=1: every warning of our own targets is an error there (see CONTRIBUTING.md).
+/// CI sets WARREN_STRICT=1: every warning of our own targets is an error there (see CONTRIBUTING.md). Release builds
+/// ignore it, because another flag would make `make test-all` recompile what `make build` has built.
 let strict = ProcessInfo.processInfo.environment["WARREN_STRICT"] == "1"
 let settings: [SwiftSetting] =
   [
@@ -10,7 +11,7 @@ let settings: [SwiftSetting] =
     .enableUpcomingFeature("InternalImportsByDefault"),
     // In Swift 6.3.1 this pass releases a value twice: docs/adr/0002-binary-size.md.
     .unsafeFlags(["-Xllvm", "-sil-disable-pass=loop-invariant-code-motion"], .when(configuration: .release)),
-  ] + (strict ? [.treatAllWarnings(as: .error)] : [])
+  ] + (strict ? [.treatAllWarnings(as: .error, .when(configuration: .debug))] : [])
 
 // docs/adr/0002-binary-size.md
 let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
