@@ -90,6 +90,24 @@ import WarrenAPI
     #expect(silent?.message.contains("no manager answers on \(path)") == true)
   }
 
+  @Test(arguments: [(nil, "the manager at ssh://first does not answer"), ("the login failed", "the login failed")])
+  func aCallThroughABrokenTunnelDescribesTheTunnelAndNotItsSocket(failure: String?, expected: String) async throws {
+    struct Tunnel: ManagerTunnel {
+      let managerName = "ssh://first"
+      let failure: String?
+    }
+    let directory = try APIFixture.temporaryDirectory()
+    defer { try? FileManager.default.removeItem(atPath: directory) }
+    var client = try WarrenClient.lasting(
+      to: "\(directory)/socket", of: Tunnel(failure: failure), backoff: .seconds(60)...(.seconds(60)))
+    client.patience = .zero
+    let error = await #expect(throws: WarrenError.self) {
+      _ = try await client.call { try await $0.getClusterInfo(.init()) }
+    }
+    #expect(error?.code == .unavailable)
+    #expect(error?.message.hasPrefix(expected) == true)
+  }
+
   @Test func aCallWaitsForADaemonThatIsStarting() async throws {
     let directory = try APIFixture.temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }

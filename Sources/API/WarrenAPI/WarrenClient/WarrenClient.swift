@@ -13,6 +13,8 @@ package struct WarrenClient: Sendable {
   private enum Way: Sendable {
     /// The unix socket of the manager on this machine.
     case socket(String, EventLoopExecutor)
+    /// A local unix socket that forwards to a remote manager.
+    case tunnel(any ManagerTunnel, EventLoopExecutor)
     /// TLS to whichever manager answers.
     case network(ManagerReach)
   }
@@ -37,13 +39,15 @@ package struct WarrenClient: Sendable {
     }
   }
 
-  /// Returns a client for a manager's unix socket that stays connected for the life of the process.
+  /// Returns a client for a tunnel's unix socket that stays connected for the life of the process.
   /// - Parameter backoff: the pauses between attempts to reconnect.
-  package static func lasting(to socketPath: String, backoff: ClosedRange<Duration>) throws -> WarrenClient {
+  package static func lasting(
+    to socketPath: String, of tunnel: any ManagerTunnel, backoff: ClosedRange<Duration>
+  ) throws -> WarrenClient {
     let executor = EventLoopExecutor(MultiThreadedEventLoopGroup.singleton.next())
     let client = client(by: try transport(to: socketPath, on: executor, backoff: backoff), mayBeStale: false)
     Task(executorPreference: executor) { _ = try? await client.runConnections() }
-    return WarrenClient(stub: Stub(wrapping: client), way: .socket(socketPath, executor), patience: .seconds(2))
+    return WarrenClient(stub: Stub(wrapping: client), way: .tunnel(tunnel, executor), patience: .seconds(2))
   }
 
   private static func transport(
@@ -135,6 +139,7 @@ package struct WarrenClient: Sendable {
     return switch error.code {
     case .unavailable: silence(error)
     case .cancelled: WarrenError(.cancelled, "the call was cancelled; try again", cause: error.cause)
+    case .deadlineExceeded where tunnelFailure != nil: silence(error)
     case .deadlineExceeded:
       WarrenError(.deadlineExceeded, "the manager on \(name) did not answer in time; check its log, then try again")
     default: WarrenError(error)
@@ -144,6 +149,9 @@ package struct WarrenClient: Sendable {
   private func silence(_ cause: RPCError) -> WarrenError {
     switch way {
     case .socket(let path, _): SocketDiagnosis(of: path).error(on: path, cause: cause)
+    case .tunnel:
+      WarrenError(
+        .unavailable, tunnelFailure ?? "the manager at \(name) does not answer, or the connection was lost; try again")
     case .network(let managers):
       WarrenError(
         managers.isRefused ? .unauthenticated : .unavailable,
@@ -151,15 +159,23 @@ package struct WarrenClient: Sendable {
     }
   }
 
+  private var tunnelFailure: String? {
+    guard case .tunnel(let tunnel, _) = way else { return nil }
+    return tunnel.failure
+  }
+
   /// The executor on which unary calls run: the socket's event loop, or nil over the network.
   private var executor: (any TaskExecutor)? {
-    guard case .socket(_, let executor) = way else { return nil }
-    return executor
+    switch way {
+    case .socket(_, let executor), .tunnel(_, let executor): executor
+    case .network: nil
+    }
   }
 
   private var name: String {
     switch way {
     case .socket(let path, _): path
+    case .tunnel(let tunnel, _): tunnel.managerName
     case .network(let managers): managers.addresses.map(\.description).joined(separator: ",")
     }
   }
@@ -173,6 +189,7 @@ package struct WarrenClient: Sendable {
   private var mayBecomeAvailable: Bool {
     switch way {
     case .socket(let path, _): SocketDiagnosis(of: path) != .forbidden
+    case .tunnel: true
     case .network(let managers): !managers.isRefused
     }
   }

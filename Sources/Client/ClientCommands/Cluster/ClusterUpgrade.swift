@@ -32,72 +32,61 @@ struct ClusterUpgrade: AsyncParsableCommand {
       socket: options.settings.socket, manager: options.settings.manager, context: options.settings.context)
     var context: SSHContext?
     if case .ssh(let known, _) = target { context = known }
-    var underWay: (node: ClusterNode, backup: String)?
-    do {
-      try await target.withClient(patience: .seconds(10), loginTimeout: options.settings.timeout) { client in
-        try await upgradeAll(with: packages, on: given, context: context, underWay: &underWay, client)
+    try await target.withClient(patience: .seconds(10), loginTimeout: options.settings.timeout) { [context] client in
+      let whole = try await look(client)
+      let cluster = ClusterID(whole.info.clusterID)
+      let absent = Set(whole.absentWorkers.map(\.id))
+      let reached = try await ClusterMachines.find(
+        whole.absentWorkers, of: cluster, given: absent.isEmpty ? [] : given, context: context, optional: absent)
+      let skipped = absent.subtracting(reached.keys)
+      let left = whole.nodes.filter {
+        skipped.contains($0.id)
+          && (reinstall || $0.description.warrenVersion != packages.version || $0.hasUnfinishedUpgrade)
       }
-    } catch let error as WarrenError {
-      // The advice is added only here, because a lost SSH connection replaces the error of the closure.
-      guard let (node, backup) = underWay else { throw error }
-      throw WarrenError(error.code, "the upgrade stopped at \(node.id); \(error.message); \(ways(node, backup))")
-    }
-  }
-
-  private func upgradeAll(
-    with packages: [WarrenPackage], on given: [SSHDestination], context: SSHContext?,
-    underWay: inout (node: ClusterNode, backup: String)?, _ client: WarrenClient
-  ) async throws {
-    let whole = try await look(client)
-    let cluster = ClusterID(whole.info.clusterID)
-    let absent = Set(whole.absentWorkers.map(\.id))
-    let reached = try await ClusterMachines.find(
-      whole.absentWorkers, of: cluster, given: absent.isEmpty ? [] : given, context: context, optional: absent)
-    let skipped = absent.subtracting(reached.keys)
-    let left = whole.nodes.filter {
-      skipped.contains($0.id)
-        && (reinstall || $0.description.warrenVersion != packages.version || $0.hasUnfinishedUpgrade)
-    }
-    let start = whole.without(skipped)
-    let outdated = start.nodes.filter {
-      reinstall || $0.description.warrenVersion != packages.version || $0.state != .ready || $0.hasUnfinishedUpgrade
-    }
-    if let newer = outdated.first(where: { packages[0].isOlder(than: $0.description.warrenVersion) }) {
-      throw SetupPlan.refusal("node \(newer.id) runs a newer version than \(packages.version)", "check --package")
-    }
-    if let obstacle = start.obstacle, start.onlyCasualty == nil {
-      throw SetupPlan.refusal(obstacle, "fix that first; see: warren status")
-    }
-    if outdated.isEmpty {
+      let start = whole.without(skipped)
+      let outdated = start.nodes.filter {
+        reinstall || $0.description.warrenVersion != packages.version || $0.state != .ready || $0.hasUnfinishedUpgrade
+      }
+      if let newer = outdated.first(where: { packages[0].isOlder(than: $0.description.warrenVersion) }) {
+        throw SetupPlan.refusal("node \(newer.id) runs a newer version than \(packages.version)", "check --package")
+      }
+      if let obstacle = start.obstacle, start.onlyCasualty == nil {
+        throw SetupPlan.refusal(obstacle, "fix that first; see: warren status")
+      }
+      if outdated.isEmpty {
+        try Self.requireNone(left, version: packages.version)
+        return Terminal.line("✓ Every node runs Warren \(packages.version); --reinstall installs it again")
+      }
+      if start.info.servers.count == 2 {
+        Terminal.warn("with two managers nothing can be changed while one is off, also if it does not start again")
+      }
+      let found = try await ClusterMachines.find(outdated, of: cluster, given: given, context: context)
+      var pending: [NodeID: (machine: SSHDestination, package: WarrenPackage)] = [:]
+      for node in start.order(of: Set(outdated.map(\.id))) {
+        guard let machine = found[node.id] else { continue }
+        try machine.requireSupported()
+        pending[node.id] = (machine.destination, try packages.fitting(machine))
+        Terminal.safeLine(
+          "\(node.id) (\(machine.destination)): \(node.description.warrenVersion) → \(packages.version)")
+      }
+      for node in left { Terminal.safeLine("\(node.id) is down and SSH does not reach it, so it is skipped") }
+      for node in left where node.hasUnfinishedUpgrade {
+        Terminal.warn("\(node.id) went down during its upgrade; unless it is off, the package may be the cause")
+      }
+      try confirmation.require("Upgrade \(counted(pending.count, "node"))?")
+      let backup = try await backUp(cluster, before: packages.version, client)
+      var current = start
+      while let node = current.order(of: Set(pending.keys)).first, let step = pending.removeValue(forKey: node.id) {
+        do {
+          current = try await upgrade(
+            node, on: step.machine, with: step.package, from: current, skipping: skipped, client)
+        } catch let error as WarrenError {
+          throw WarrenError(error.code, "the upgrade stopped at \(node.id); \(error.message); \(ways(node, backup))")
+        }
+      }
       try Self.requireNone(left, version: packages.version)
-      return Terminal.line("✓ Every node runs Warren \(packages.version); --reinstall installs it again")
+      Terminal.line("✓ Every node runs Warren \(packages.version)")
     }
-    if start.info.servers.count == 2 {
-      Terminal.warn("with two managers nothing can be changed while one is off, also if it does not start again")
-    }
-    let found = try await ClusterMachines.find(outdated, of: cluster, given: given, context: context)
-    var pending: [NodeID: (machine: SSHDestination, package: WarrenPackage)] = [:]
-    for node in start.order(of: Set(outdated.map(\.id))) {
-      guard let machine = found[node.id] else { continue }
-      try machine.requireSupported()
-      pending[node.id] = (machine.destination, try packages.fitting(machine))
-      Terminal.safeLine(
-        "\(node.id) (\(machine.destination)): \(node.description.warrenVersion) → \(packages.version)")
-    }
-    for node in left { Terminal.safeLine("\(node.id) is down and SSH does not reach it, so it is skipped") }
-    for node in left where node.hasUnfinishedUpgrade {
-      Terminal.warn("\(node.id) went down during its upgrade; unless it is off, the package may be the cause")
-    }
-    try confirmation.require("Upgrade \(counted(pending.count, "node"))?")
-    let backup = try await backUp(cluster, before: packages.version, client)
-    var current = start
-    while let node = current.order(of: Set(pending.keys)).first, let step = pending.removeValue(forKey: node.id) {
-      underWay = (node, backup)
-      current = try await upgrade(node, on: step.machine, with: step.package, from: current, skipping: skipped, client)
-      underWay = nil
-    }
-    try Self.requireNone(left, version: packages.version)
-    Terminal.line("✓ Every node runs Warren \(packages.version)")
   }
 
   private static func requireNone(_ left: [ClusterNode], version: String) throws {

@@ -1,4 +1,3 @@
-import ClusterModel
 import Synchronization
 import WarrenAPI
 
@@ -8,7 +7,6 @@ struct SSHConnection: Sendable {
   private static let opened = Mutex<[Set<SSHDestination>: SSHConnection]>([:])
 
   let tunnel: SSHTunnel
-  private let path: String
   private let client: WarrenClient
 
   /// Returns the process's connection to the context's managers, and logs in if there is none yet.
@@ -18,8 +16,8 @@ struct SSHConnection: Sendable {
     let tunnel = SSHTunnel(context, timeout: loginTimeout)
     let path = try await tunnel.open()
     // Every reconnect is a new SSH login, so back off enough to stay below the rate limit of the ufw firewall.
-    let client = try WarrenClient.lasting(to: path, backoff: .seconds(1)...(.seconds(8)))
-    let connection = SSHConnection(tunnel: tunnel, path: path, client: client)
+    let client = try WarrenClient.lasting(to: path, of: tunnel, backoff: .seconds(1)...(.seconds(8)))
+    let connection = SSHConnection(tunnel: tunnel, client: client)
     opened.withLock { $0[managers] = connection }
     return connection
   }
@@ -30,11 +28,6 @@ struct SSHConnection: Sendable {
     var client = client
     // Retry calls for at least 10 s, because reconnecting requires a new SSH login.
     client.patience = max(patience, .seconds(10))
-    do {
-      return try await mayBeStale ? StaleReads.allowed { try await body(client) } : body(client)
-    } catch let error as WarrenError where error.message.contains(path) {
-      let message = "the manager at \(tunnel.manager.url) does not answer, or the connection was lost; try again"
-      throw tunnel.failure ?? WarrenError(error.code, message)
-    }
+    return try await mayBeStale ? StaleReads.allowed { try await body(client) } : body(client)
   }
 }

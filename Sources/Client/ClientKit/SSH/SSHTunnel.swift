@@ -5,10 +5,11 @@ import ProgramSupport
 import Subprocess
 import Synchronization
 import SystemPackage
+package import WarrenAPI
 
 /// A local unix socket that forwards to a remote manager's socket. Each connection is relayed through the standard
 /// input and output of an `ssh` process, so no port forwarding is needed.
-package final class SSHTunnel: Sendable {
+package final class SSHTunnel: ManagerTunnel {
   /// The remote command prints one of these lines once it has connected to the manager. Earlier output, as from a login
   /// script, is discarded. `awaitGreeting` requires the two lines to have the same length.
   package static let greeting = "warren: connected\n"
@@ -68,7 +69,7 @@ package final class SSHTunnel: Sendable {
   private struct State {
     /// The managers, starting with the one that answered most recently.
     var destinations: [SSHDestination]
-    var failure: WarrenError?
+    var failure: String?
   }
 
   private let state: Mutex<State>
@@ -84,8 +85,8 @@ package final class SSHTunnel: Sendable {
 
   /// The manager that answered last.
   var manager: SSHDestination { state.withLock { $0.destinations[0] } }
-  /// The reason why the last attempt reached no manager.
-  var failure: WarrenError? { state.withLock { $0.failure } }
+  package var managerName: String { manager.url }
+  package var failure: String? { state.withLock { $0.failure } }
 
   /// Logs in, and serves the local socket until the process ends.
   /// - Returns: the socket's path.
@@ -151,9 +152,9 @@ package final class SSHTunnel: Sendable {
       tried.contains("sudo")
       ? "the user must be root, in the group warren, or have sudo, which needs a terminal if it asks for a password"
       : "check them with ssh, or name others with 'warren context add'"
-    let failure = WarrenError(code, "no manager answers; tried \(tried); \(remedy)")
+    let failure = "no manager answers; tried \(tried); \(remedy)"
     state.withLock { $0.failure = failure }
-    throw failure
+    throw WarrenError(code, failure)
   }
 
   private func use(_ session: Session, at destination: SSHDestination) -> Session {
