@@ -5,7 +5,7 @@ import ProgramSupport
 import Subprocess
 import Synchronization
 import SystemPackage
-package import WarrenAPI
+import WarrenAPI
 
 /// A local unix socket that forwards to a remote manager's socket. Each connection is relayed through the standard
 /// input and output of an `ssh` process, so no port forwarding is needed.
