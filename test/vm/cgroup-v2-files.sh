@@ -17,5 +17,5 @@ redis=$(debian_image redis)
 cp "$redis" "$files/checkout/.build/images"
 
 # They stay off the base disk, where the other steps show that a node does not need them.
-for program in busybox make wireguard-go; do cp "$(command -v $program)" "$files/bin"; done
+for program in busybox make pigz wireguard-go; do cp "$(command -v $program)" "$files/bin"; done
 ldd "$binary" "$tests" | awk '$3 ~ "/swift/linux/" { print $3 }' | sort -u | xargs -r cp -t "$files/lib"
