@@ -3,27 +3,15 @@
 enum Credentials {
   private static let mask = "***"
 
-  /// - Parameter key: the setting's name, such as `environment.DB_PASSWORD`.
-  static func masking(_ value: String, named key: String) -> String {
-    let group = key.prefix { $0 != "." }
-    let isText =
-      ["environment", "labels", "command", "entrypoint", "healthcheck", "liveness", "post_start", "pre_stop"]
-      .contains(where: key.hasPrefix) || key.hasPrefix("deploy.labels") || key.hasPrefix("x-warren.backup")
-    guard isText, !value.isEmpty else { return value }
-    if isSecret(name: key.dropFirst(group.count)) { return mask }
-    let text = value.replacing(/:\/\/\S*@/, with: "://\(mask)@").replacing(/[\w+=-]{20,}/) {
-      isRandom($0.0) ? mask : String($0.0)
-    }
-    // If the text has a marker such as `password=`, mask everything after it. The text's syntax is unknown, so the end
-    // of the credential cannot be found.
-    guard let end = text.firstMatch(of: start)?.range.upperBound, end < text.endIndex else {
-      return text.replacing(/(^|\s)[\w.-]+:[^\s\/]\S*@/) { "\($0.1)\(mask)@" }
-    }
-    return text[..<end] + mask
-  }
-
+  // Stored, because a literal is compiled each time it is evaluated, which takes about a millisecond. Sharing them is
+  // safe: Regex is not Sendable only because it may hold closures, and these hold none.
+  private nonisolated(unsafe) static let urlLogin = /:\/\/\S*@/
+  private nonisolated(unsafe) static let bareLogin = /(^|\s)[\w.-]+:[^\s\/]\S*@/
+  private nonisolated(unsafe) static let longWord = /[\w+=-]{20,}/
+  private nonisolated(unsafe) static let secretName =
+    /pass|pwd|_pw$|secret|token|key$|key_|credential|salt|webhook|dsn|jwt|auth$|auth\.users|authorization/
   /// Matches the name or option that precedes a credential in a value.
-  private static var start: Regex<Substring> {
+  private nonisolated(unsafe) static let start =
     #/
     (?i)
     # As in password=, "token": and --requirepass.
@@ -33,14 +21,30 @@ enum Credentials {
     | redis-cli .*? \s-a\s
     | curl .*? \s(?:-u|--user)\s
     /#
+
+  /// - Parameter key: the setting's name, such as `environment.DB_PASSWORD`.
+  static func masking(_ value: String, named key: String) -> String {
+    let group = key.prefix { $0 != "." }
+    let isText =
+      ["environment", "labels", "command", "entrypoint", "healthcheck", "liveness", "post_start", "pre_stop"]
+      .contains(where: key.hasPrefix) || key.hasPrefix("deploy.labels") || key.hasPrefix("x-warren.backup")
+    guard isText, !value.isEmpty else { return value }
+    if isSecret(name: key.dropFirst(group.count)) { return mask }
+    let text = value.replacing(urlLogin, with: "://\(mask)@").replacing(longWord) {
+      isRandom($0.0) ? mask : String($0.0)
+    }
+    // If the text has a marker such as `password=`, mask everything after it. The text's syntax is unknown, so the end
+    // of the credential cannot be found.
+    guard let end = text.firstMatch(of: start)?.range.upperBound, end < text.endIndex else {
+      return text.replacing(bareLogin) { "\($0.1)\(mask)@" }
+    }
+    return text[..<end] + mask
   }
 
   /// Whether a setting with this name probably holds a credential. Names that end in `FILE` or `PATH` only hold paths.
   private static func isSecret(name: Substring) -> Bool {
     let name = name.lowercased()
-    return name.contains(
-      /pass|pwd|_pw$|secret|token|key$|key_|credential|salt|webhook|dsn|jwt|auth$|auth\.users|authorization/)
-      && !name.contains(/(file|path)$/)
+    return name.contains(secretName) && !name.hasSuffix("file") && !name.hasSuffix("path")
   }
 
   private static func isRandom(_ text: Substring) -> Bool {

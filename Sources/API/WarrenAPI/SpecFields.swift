@@ -34,6 +34,9 @@ package enum SpecFields {
     "ignore_image_health": "healthcheck.disable",
   ]
 
+  // Stored so that it is compiled once. It holds no closure, so sharing it is safe.
+  private nonisolated(unsafe) static let enumValue = /^[A-Z]+(_[A-Z]+){2,}$/
+
   package static func differences(_ old: ServiceSpec, _ new: ServiceSpec) throws -> [Difference] {
     let before = try fields(old)
     let after = try fields(new)
@@ -91,7 +94,7 @@ package enum SpecFields {
       let items = list.map { "\($0)" }.map { $0.isEmpty || $0.contains(" ") ? "'\($0)'" : $0 }
       found[key == "healthcheck.exec.command" ? "healthcheck.test" : key] = items.joined(separator: " ")
     case let number as NSNumber where String(cString: number.objCType) == "c": found[key] = "\(number.boolValue)"
-    case let text as String where text.contains(/^[A-Z]+(_[A-Z]+){2,}$/) && !key.hasSuffix("command"):
+    case let text as String where text.contains(enumValue) && !key.hasSuffix("command"):
       // Drop protobuf's enum prefix: `UPDATE_ORDER_STOP_FIRST` becomes `stop-first`. The prefix usually ends with the
       // last word of the key, here `order`.
       let words = text.lowercased().split(separator: "_")
