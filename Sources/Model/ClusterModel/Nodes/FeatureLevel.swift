@@ -26,8 +26,10 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let resilience = FeatureLevel(rawValue: 12)
   /// The features of Warren 0.6.0.
   package static let operability = FeatureLevel(rawValue: 13)
+  /// The features of Warren 0.7.0.
+  package static let independence = FeatureLevel(rawValue: 14)
   /// The level of this version.
-  package static let current = operability
+  package static let current = independence
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -47,6 +49,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .verification: "the features of Warren 0.4.0"
     case .resilience: "the features of Warren 0.5.0"
     case .operability: "the features of Warren 0.6.0"
+    case .independence: "the features of Warren 0.7.0"
     default: "the features of level \(rawValue)"
     }
   }
