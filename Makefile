@@ -50,7 +50,7 @@ build: deps ## the binary, at bin/warren: a release build that needs no Swift on
 fmt: ## format the sources in place
 	@scripts/swift-files.sh | xargs -0 $(SWIFT) format format --in-place --parallel
 
-lint: ## swift-format, file sizes, shellcheck, ruff, mypy, the Lima template and the manual's links
+lint: ## swift-format, file sizes, C warnings, Biome, shellcheck, ruff, mypy, the Lima template and the manual's links
 	@scripts/lint.sh
 
 check: lint ## lint and a strict build (warnings are errors)

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# dependencies.sh PURPOSE...: installs what is missing for build, node, run, images, test, lint, site, buildah,
-# browser, package, crun, lima, cross, vm, vm-arm64 or bench.
+# dependencies.sh PURPOSE...: installs what is missing for build, node, run, images, test, lint, biome, site,
+# buildah, browser, package, crun, lima, cross, vm, vm-arm64 or bench.
 # The purpose conda only checks for micromamba, which Debian does not package.
-# Packages come from apt; the linters and Zensical go into virtual environments under .build. Prints nothing when nothing is missing.
+# Packages come from apt; the linters and Zensical go into environments under .build. Prints nothing when nothing is missing.
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -10,6 +10,19 @@ missing=() environments=()
 # need COMMAND PACKAGE: the package is wanted only when nothing on PATH answers to the command.
 need() { PATH="$PATH:/usr/sbin:/sbin" command -v "$1" >/dev/null 2>&1 || missing+=("$2"); }
 need_file() { compgen -G "$1" >/dev/null || missing+=("$2"); }
+
+install_biome() {
+  local version=2.4.10
+  [ "$("$root/.build/biome/bin/biome" --version 2>/dev/null)" != "Version: $version" ] || return 0
+  if ! command -v micromamba >/dev/null; then
+    echo "error: micromamba is not on PATH, and the JavaScript linter Biome comes from conda-forge; install micromamba:" \
+      "https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html" >&2
+    exit 1
+  fi
+  echo "Installing Biome $version"
+  rm -rf "$root/.build/biome"
+  micromamba create -q -y -p "$root/.build/biome" -c conda-forge "biome=$version" >/dev/null
+}
 
 for purpose in "$@"; do
   case $purpose in
@@ -66,11 +79,13 @@ for purpose in "$@"; do
       ;;
     lint)
       need shellcheck shellcheck
+      need readelf binutils
       need_file '/usr/lib/python3*/ensurepip/__init__.py' python3-venv
       need_file /usr/lib/python3/dist-packages/yaml/__init__.py python3-yaml
       need_file /usr/lib/python3/dist-packages/jsonschema/__init__.py python3-jsonschema
       environments+=(lint)
       ;;
+    biome) install_biome ;;
     site)
       need_file '/usr/lib/python3*/ensurepip/__init__.py' python3-venv
       environments+=(site)

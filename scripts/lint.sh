@@ -13,6 +13,8 @@ files() {
   done
 }
 
+without_exempt() { grep -vxFf scripts/lint-exempt.txt || true; }
+
 # Prints the Python files, recognised by extension or shebang, that are not exempt.
 python_files() {
   local file start
@@ -20,7 +22,7 @@ python_files() {
     start=''
     IFS= read -rn 100 start <"$file" || true
     if [[ $file == *.py || $file == *.pyi || $start == '#!'*python* ]]; then echo "$file"; fi
-  done | grep -vxFf scripts/lint-exempt.txt || true
+  done | without_exempt
 }
 
 lint_swift() {
@@ -46,6 +48,23 @@ lint_python() {
     # One file at a time, because scripts in different directories may have the same module name.
     "$tools/mypy" --strict --follow-imports silent --cache-dir .build/mypy-cache --no-error-summary "$file" || status=1
   done
+}
+
+lint_c() {
+  local directory includes=()
+  for directory in Sources/*/*/include; do includes+=(-I "$directory"); done
+  files '*.c' | without_exempt | xargs -r -d '\n' clang -fsyntax-only -Wall -Wextra -Werror "${includes[@]}" || status=1
+  scripts/check-log-driver.sh || status=1
+}
+
+lint_javascript() {
+  local sources
+  mapfile -t sources < <(files '*.js' '*.mjs' | without_exempt)
+  [ ${#sources[@]} -gt 0 ] || return 0
+  scripts/dependencies.sh biome
+  .build/biome/bin/biome check --error-on-warnings "${sources[@]}" && return
+  echo "error: Biome found problems; '.build/biome/bin/biome check --write FILE' formats a file" >&2
+  status=1
 }
 
 lint_scenarios() {
@@ -87,13 +106,15 @@ lint_docs() {
   } END { exit failed }' >&2 || status=1
 }
 
-all=(swift shell python template workflows mutations scenarios docs)
+all=(swift c javascript shell python template workflows mutations scenarios docs)
 scripts/dependencies.sh lint
 [ $# -gt 0 ] || set -- "${all[@]}"
 for linter in "$@"; do
   echo "lint: $linter"
   case $linter in
     swift) lint_swift ;;
+    c) lint_c ;;
+    javascript) lint_javascript ;;
     shell) files '*.sh' .ci/run | xargs -d '\n' shellcheck || status=1 ;;
     python) lint_python ;;
     template) test/lima/check-template || status=1 ;;
