@@ -18,17 +18,20 @@ jobs:
       options: --privileged --volume /tmp
     timeout-minutes: 90
     steps:
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@v7
       with:
         fetch-depth: 0
     - run: apt-get update && apt-get install -y --no-install-recommends make bzip2
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
+    - uses: ./.github/actions/cache-build
+      with:
+        directory: .build
     - run: .ci/run
     - if: ${{ failure() }}
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v7
       with:
         name: test-logs
         path: .build/logs
@@ -48,15 +51,18 @@ jobs:
       options: --privileged --volume /tmp
     timeout-minutes: 150
     steps:
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@v7
     - run: apt-get update && apt-get install -y --no-install-recommends make bzip2
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
+    - uses: ./.github/actions/cache-build
+      with:
+        directory: .build/coverage/build
     - run: make coverage
     - run: tail -1 .build/coverage/summary.txt >>"$GITHUB_STEP_SUMMARY"
-    - uses: actions/upload-artifact@v4
+    - uses: actions/upload-artifact@v7
       with:
         name: coverage
         path: |

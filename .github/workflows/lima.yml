@@ -21,10 +21,13 @@ jobs:
     container: swift:6.3-bookworm
     timeout-minutes: 120
     steps:
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@v7
     - run: apt-get update && apt-get install -y --no-install-recommends make && git config --global --add safe.directory "$GITHUB_WORKSPACE"
+    - uses: ./.github/actions/cache-build
+      with:
+        directory: .build-optimized
     - run: make build
-    - uses: actions/upload-artifact@v4
+    - uses: actions/upload-artifact@v7
       with:
         name: warren
         path: bin/warren
@@ -34,8 +37,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-    - uses: actions/checkout@v4
-    - uses: actions/download-artifact@v4
+    - uses: actions/checkout@v7
+    - uses: actions/download-artifact@v8
       with:
         name: warren
         path: bin
@@ -53,7 +56,7 @@ jobs:
         sudo apt-get update
         sudo apt-get install -y --no-install-recommends qemu-system-x86 qemu-utils ovmf python3-jsonschema python3-yaml
     - uses: lima-vm/lima-actions/setup@v1
-    - uses: actions/cache@v4
+    - uses: actions/cache@v6
       with:
         path: ~/.cache/lima
         key: lima-${{ hashFiles('test/lima/warren.yaml') }}
@@ -64,7 +67,7 @@ jobs:
     - name: the scenarios
       run: test/lima/test-e2e.sh --skip-setup --report report --only '${{ inputs.scenarios }}' --duration '${{ inputs.duration }}' --seed '${{ github.run_number }}'
     - if: ${{ !cancelled() }}
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v7
       with:
         name: lima-report
         path: |

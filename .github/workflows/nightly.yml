@@ -28,17 +28,25 @@ jobs:
       options: --privileged --volume /tmp --volume /var/lib
     timeout-minutes: 180
     steps:
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@v7
       with:
         fetch-depth: 0
     - run: apt-get update && apt-get install -y --no-install-recommends make bzip2
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
+    - uses: ./.github/actions/cache-build
+      with:
+        directory: .build
+        save: 'false'
+    - uses: ./.github/actions/cache-build
+      with:
+        directory: .build-optimized
+        save: 'false'
     - run: make ${{ matrix.target }} PARTS='${{ matrix.parts }}'
     - if: ${{ failure() }}
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v7
       with:
         name: test-all-logs-${{ strategy.job-index }}
         path: .build/logs

@@ -9,6 +9,7 @@ permissions:
 jobs:
   package:
     strategy:
+      fail-fast: false
       matrix:
         # A release build takes up to 45 minutes on two cores. arm64 also needs its toolchain and an emulated VM.
         include:
@@ -22,9 +23,10 @@ jobs:
       options: --privileged --volume /tmp
     timeout-minutes: ${{ matrix.minutes }}
     steps:
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@v7
     - run: apt-get update && apt-get install -y --no-install-recommends make python3 lintian
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+    # No cache: a release is compiled from its sources alone.
     - run: make package ARCH=${{ matrix.arch }}
     - name: The tag is the version
       run: test "$(dpkg-deb --field dist/*.deb Version)" = "${GITHUB_REF_NAME#v}"
@@ -37,22 +39,31 @@ jobs:
     - name: The package installs in a VM, and deploys a stack
       if: ${{ matrix.arch == 'arm64' }}
       run: WARREN_PACKAGE=$(realpath dist/*.deb) test/vm/run.sh --system debian-13-arm64 bin install
-    - uses: actions/upload-artifact@v4
+    - uses: actions/upload-artifact@v7
       with:
         name: dist-${{ matrix.arch }}
         path: dist
 
   publish:
     needs: package
+    # A failed architecture fails the run, and the draft gets the package of the other one.
+    if: ${{ !cancelled() }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
       contents: write
     steps:
-    - uses: actions/download-artifact@v4
+    - uses: actions/download-artifact@v8
       with:
         path: dist
         merge-multiple: true
-    - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes 'See CHANGELOG.md.' dist/*
+    # When a failed job is run again, the draft exists already.
+    - run: |
+        ls dist/*.deb
+        if gh release view "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" >/dev/null 2>&1; then
+          gh release upload "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --clobber dist/*
+        else
+          gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes 'See CHANGELOG.md.' dist/*
+        fi
       env:
         GH_TOKEN: ${{ github.token }}
