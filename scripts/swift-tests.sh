@@ -50,8 +50,19 @@ case ${1:-} in
     ;;
 esac
 
+[ "$(id -u)" != 0 ] || tests=(scripts/isolate.sh "${tests[@]}")
+
 status=0
 "${tests[@]}" || status=$?
+# All tests share one process, so a crash leaves the others without a result.
+if [ $status -gt 128 ] && [[ $(kill -l $status) =~ ^(ILL|TRAP|ABRT|BUS|SEGV)$ ]]; then
+  echo "error: a test crashed; running each target in its own process, to get the results of the others" >&2
+  for target in $("${tests[@]}" --list-tests | cut -d. -f1 | sort -u); do
+    target_status=0
+    "${tests[@]}" --skip "^(?!$target\\.)" || target_status=$?
+    [ $target_status -lt 128 ] || echo "error: a test of $target crashed" >&2
+  done
+fi
 # Swift Testing's status when it has found no test.
 [ $status != 69 ] || echo "error: no test of the set '$1' matches; check the name, and the sets in $0" >&2
 exit $status

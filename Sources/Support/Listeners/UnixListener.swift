@@ -84,7 +84,10 @@ package struct UnixListener: Sendable {
     do throws(WarrenError) {
       if address.withSockAddr({ bind(socket, $0, socklen_t($1)) }) != 0 { throw failure("bind", path) }
       if chmod(path, 0o660) != 0 { throw failure("set the mode of", path) }
-      if let id = groupID(of: group), chown(path, uid_t.max, id) != 0 { throw failure("give to group \(group)", path) }
+      // An unprivileged process can give a file only to its own groups. Its socket is then not meant for that group.
+      if let id = groupID(of: group), chown(path, uid_t.max, id) != 0, errno != EPERM || geteuid() == 0 {
+        throw failure("give to group \(group)", path)
+      }
       // Listen last, so that no client can connect before the permissions are set.
       if Glibc.listen(socket, 256) != 0 { throw failure("listen on", path) }
       return socket
