@@ -16,7 +16,7 @@ package struct WarrenClient: Sendable {
     /// A local unix socket that forwards to a remote manager.
     case tunnel(any ManagerTunnel, EventLoopExecutor)
     /// TLS to whichever manager answers.
-    case network(ManagerReach)
+    case network(ManagerReach, handshakeTimeout: Duration)
   }
 
   /// The generated gRPC client. Use it only inside `call` and `stream`.
@@ -77,7 +77,8 @@ package struct WarrenClient: Sendable {
   ) async throws -> Result {
     let client = client(by: try managers.transport(tls, serviceConfig: .warren), mayBeStale: mayBeStale)
     return try await client.whileConnected {
-      try await body(WarrenClient(stub: Stub(wrapping: client), way: .network(managers), patience: patience))
+      let way = Way.network(managers, handshakeTimeout: tls.patience)
+      return try await body(WarrenClient(stub: Stub(wrapping: client), way: way, patience: patience))
     }
   }
 
@@ -123,12 +124,13 @@ package struct WarrenClient: Sendable {
   /// Returns the certificate error behind a lost connection, or nil if there is none. A manager that refuses a
   /// certificate closes the connection without saying why, so this makes another call to get the reason.
   private func refusal(behind error: RPCError) async -> WarrenError? {
-    guard case .network = way, error.code == .unavailable, error.detail == nil else { return nil }
+    guard case .network(_, let timeout) = way, error.code == .unavailable, error.detail == nil else { return nil }
     var brief = self
     brief.patience = .seconds(1)
     do {
+      // The call needs a new connection, so it gets as long as a handshake may take.
       _ = try await StaleReads.allowed {
-        try await brief.call { try await $0.getClusterInfo(.init(), options: .limited(to: .seconds(2))) }
+        try await brief.call { try await $0.getClusterInfo(.init(), options: .limited(to: timeout)) }
       }
       return nil
     } catch { return (error as? WarrenError).flatMap { $0.code == .unauthenticated ? $0 : nil } }
@@ -152,7 +154,7 @@ package struct WarrenClient: Sendable {
     case .tunnel:
       WarrenError(
         .unavailable, tunnelFailure ?? "the manager at \(name) does not answer, or the connection was lost; try again")
-    case .network(let managers):
+    case .network(let managers, _):
       WarrenError(
         managers.isRefused ? .unauthenticated : .unavailable,
         "no manager answers; tried \(managers.report.joined(separator: " | "))")
@@ -176,7 +178,7 @@ package struct WarrenClient: Sendable {
     switch way {
     case .socket(let path, _): path
     case .tunnel(let tunnel, _): tunnel.managerName
-    case .network(let managers): managers.addresses.map(\.description).joined(separator: ",")
+    case .network(let managers, _): managers.addresses.map(\.description).joined(separator: ",")
     }
   }
 
@@ -190,7 +192,7 @@ package struct WarrenClient: Sendable {
     switch way {
     case .socket(let path, _): SocketDiagnosis(of: path) != .forbidden
     case .tunnel: true
-    case .network(let managers): !managers.isRefused
+    case .network(let managers, _): !managers.isRefused
     }
   }
 }
