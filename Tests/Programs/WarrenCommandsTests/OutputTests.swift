@@ -28,7 +28,7 @@ import WarrenProto
   @Test func `A table has a header and one row for each object`() throws {
     let text = try Output.render([service], rows: [row()], format: .table)
     let lines = text.split(separator: "\n")
-    #expect(lines.count == 2)
+    try #require(lines.count == 2)
     #expect(lines[0].hasPrefix("NAME   REPLICAS   IMAGE   ID    PORTS          AGE"))
     #expect(lines[1].hasPrefix("web    0/2        nginx   abc   8080->80/tcp   "))
   }
@@ -194,11 +194,11 @@ import WarrenProto
         == "{\n  \"a\": \"\u{301}b, c\",\n  \"d\": \"e\\\"\u{301} f\"\n}")
   }
 
-  @Test func `A table never truncates, aligns wide characters and replaces control characters`() {
+  @Test func `A table never truncates, aligns wide characters and replaces control characters`() throws {
     let text = TextTable.render(
       header: ["NAME", "X"], rows: [["日本", "1"], [String(repeating: "n", count: 80), "a\nb\u{1B}[31m"]])
     let lines = text.split(separator: "\n")
-    #expect(lines.count == 3)
+    try #require(lines.count == 3)
     #expect(lines[1] == "日本" + String(repeating: " ", count: 79) + "1")
     #expect(lines[2] == String(repeating: "n", count: 80) + "   a b [31m")
   }

@@ -40,6 +40,12 @@ struct WarrenProcess {
 
 /// A manager without containers on a data directory and socket of its own.
 final class ManagerProcess {
+  /// The daemon exited before it served.
+  struct StartFailure: Error {
+    let code: Int32
+    let log: String
+  }
+
   let directory: String
   var socket: String { directory + "/s" }
   let apiAddress = "127.0.0.1:\(unusedPort())"
@@ -69,6 +75,11 @@ final class ManagerProcess {
         text += String(decoding: bytes, as: UTF8.self)
       }
       return text
+    }
+    // The tests that follow would index the empty output of commands that reach no daemon.
+    if greeting.isEmpty {
+      let log = try await onOwnThread { process.errors.readToEnd() }
+      throw StartFailure(code: process.wait().status, log: log)
     }
     return (process, greeting)
   }

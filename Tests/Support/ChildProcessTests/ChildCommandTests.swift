@@ -16,6 +16,7 @@ import Testing
   @Test func aBackgroundProgramsChildrenInheritItsPriority() async throws {
     var command = shell("cat /proc/self/oom_score_adj; cut -d' ' -f19 /proc/self/stat; ionice")
     let inherited = try await run(command).output.split(separator: "\n")
+    try #require(inherited.count == 3)
     #expect(try String(contentsOfFile: "/proc/self/oom_score_adj", encoding: .utf8) == "\(inherited[0])\n")
     let nice = try #require(Int(inherited[1]))
     command.priority = .background

@@ -22,7 +22,7 @@ struct TreeSizesTests {
 
   @Test func aDirectorySizeCountsAllocatedBlocksOnceAndFollowsNoSymlinks() async throws {
     let items = await measure(["a", "b", "missing"], within: .seconds(60))
-    #expect(items.map(\.files) == [4, 2, 0])
+    try #require(items.map(\.files) == [4, 2, 0])
     #expect((1 << 20..<2 << 20).contains(items[0].bytes) && items[1].bytes < 1 << 16)
     #expect(items.map(\.isPartial) == [false, false, false])
   }

@@ -35,7 +35,7 @@ import Testing
     var scanner = TarScanner()
     let events = try scanner.events(in: await rewritten(archive, chunk: chunk) { $0 == digest })
     let members = events.compactMap { if case .member(let member) = $0 { member } else { nil } }
-    #expect(members.map(\.size) == [0, 700, 102])
+    try #require(members.map(\.size) == [0, 700, 102])
     let omitted = OmittedLayer(link: String(decoding: members[0].link, as: UTF8.self))
     #expect(omitted?.digest == digest && omitted?.size == 5000)
   }

@@ -162,7 +162,7 @@ import Testing
     let networks = try ["a", "vpn", IngressProxy.service].map {
       Set(projection.reach.networks(of: try fixture.service($0).id))
     }
-    #expect(networks.map(\.count) == [1, 1, 2])
+    try #require(networks.map(\.count) == [1, 1, 2])
     #expect(networks[0].union(networks[1]) == networks[2])
     #expect(projection.records(of: "n1", in: fixture.view).count == 2)
     #expect(projection.records(of: "n2", in: fixture.view).isEmpty)

@@ -34,7 +34,7 @@ import WarrenProto
       let before = fixture.log.count
       let made = try await Self.apply(
         fixture.client, [(APIFixture.spec("web", replicas: 2), 0), (APIFixture.spec("db"), 0)])
-      #expect(made.map(\.spec.name) == ["web", "db"] && fixture.log.count == before + 1)
+      try #require(made.map(\.spec.name) == ["web", "db"] && fixture.log.count == before + 1)
       #expect(Set(made.map(\.meta.version)).count == 1)
 
       var web = made[0].spec
@@ -42,7 +42,7 @@ import WarrenProto
       let changed = try await Self.apply(
         fixture.client,
         [(web, made[0].meta.version), (made[1].spec, made[1].meta.version), (APIFixture.spec("cache"), 0)])
-      #expect(changed.map(\.revision) == [2, 1, 1] && changed[0].rollout?.state == .running)
+      try #require(changed.map(\.revision) == [2, 1, 1] && changed[0].rollout?.state == .running)
       #expect(changed[1].meta.version == made[1].meta.version, "what is so already is not written")
       #expect(fixture.log.count == before + 2)
       let same = try await Self.apply(fixture.client, changed.map { ($0.spec, $0.meta.version) })

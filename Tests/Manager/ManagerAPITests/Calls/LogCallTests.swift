@@ -33,7 +33,7 @@ import WarrenProto
       fixture.node.setLog(of: "t1", [Self.line(1, "a"), Self.line(4, "d"), Self.line(6, "f")])
       fixture.node.setLog(of: "t2", [Self.line(2, "b", .stderr), Self.line(3, "c"), Self.line(5, "e")])
       let all = try await Self.read(client, .with { $0.service = "web" })
-      #expect(all.map(Self.text) == ["a", "b", "c", "d", "e", "f"])
+      try #require(all.map(Self.text) == ["a", "b", "c", "d", "e", "f"])
       #expect(all[1].taskID == "t2")
       #expect((all[1].stream, all[1].slot, all[1].serviceName, all[1].nodeID) == (.stderr, 2, "web", "edge-1"))
       let tail = try await Self.read(
@@ -94,7 +94,7 @@ import WarrenProto
       fixture.node.append(to: "near", Self.line(2, "b"))
       try await fixture.until { entries.withLockedValue { $0.count } == 3 }
       let all = entries.withLockedValue { $0 }
-      #expect(all.map(\.taskID) == ["near", "", "near"])
+      try #require(all.map(\.taskID) == ["near", "", "near"])
       #expect(Self.text(all[1]).hasPrefix("node edge-2 cannot be reached") && Self.text(all[2]) == "b")
       let session = fixture.workers.connect("edge-2", session: 1)
       #expect(await end?.message.hasPrefix("node edge-2 can be reached again") == true)

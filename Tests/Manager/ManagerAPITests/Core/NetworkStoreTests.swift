@@ -80,7 +80,7 @@ import Testing
     try addService("alone") { $0.network = .none }
     let blocks = try #require(view.node("m1")?.blocks)
     let addresses = Set(view.tasks(ofService: "web").compactMap(\.address))
-    #expect(blocks.count == 2 && addresses.count == 300)
+    try #require(blocks.count == 2 && addresses.count == 300)
     #expect(
       addresses.allSatisfy { address in
         blocks.contains { $0.contains(address) } && (2...254).contains(address.rawValue & 255)

@@ -46,7 +46,7 @@ import Testing
       service.update(to: template, at: now)
     }
     try fixture.finish()
-    #expect(fixture.wanted.map(\.imageDigest) == [first, first])
+    try #require(fixture.wanted.map(\.imageDigest) == [first, first])
     try fixture.update(image: "web:1", force: true)
     try fixture.finish()
     #expect(fixture.wanted.allSatisfy { $0.imageDigest.isEmpty && $0.rollbackImage == "web:1@\(first)" })

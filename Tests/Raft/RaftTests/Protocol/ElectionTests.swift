@@ -191,7 +191,7 @@ import Testing
     var asking = try LoneNode(terms: [1]) { $0.preVote = true }
     asking.node.campaign()
     let requests = asking.answers()
-    #expect(requests.map(\.kind) == [.preVote, .preVote] && requests.allSatisfy { $0.term == 2 })
+    try #require(requests.map(\.kind) == [.preVote, .preVote] && requests.allSatisfy { $0.term == 2 })
     #expect(asking.node.hardState == HardState(term: 1))
 
     var asked = try LoneNode(id: 2, terms: [1]) { $0.preVote = true }

@@ -29,7 +29,7 @@ import Testing
     #expect(
       endpoints.map(\.authority) == ["mirror-b.local:5000", "mirror-a.local", "odd.local", "registry.example.com"])
     #expect(endpoints.map(\.scheme) == [.https, .http, .https, .https])
-    #expect(endpoints.map(\.path) == ["/v2", "/cache/v2", "/weird/path", "/v2"])
+    try #require(endpoints.map(\.path) == ["/v2", "/cache/v2", "/weird/path", "/v2"])
     #expect(endpoints.map(\.mirrorOf) == ["registry.example.com", "registry.example.com", "registry.example.com", nil])
     #expect(endpoints[1].capabilities == [.pull])
     #expect(endpoints[0].tls.authorities == ["/etc/a.pem", "/certs/x/b.pem"] && endpoints[0].tls.skipsVerification)
@@ -48,7 +48,7 @@ import Testing
       "https://a.local".skip_verify = true
       """
     let endpoints = try HostsFile.endpoints(text, path: "/c/hosts.toml", registry: "r")
-    #expect(endpoints.map { $0.authority + $0.path } == ["z.local/v2", "a.local/v2", "a.local/main/v2"])
+    try #require(endpoints.map { $0.authority + $0.path } == ["z.local/v2", "a.local/v2", "a.local/main/v2"])
     #expect(endpoints[0].capabilities == [.pull, .referrers] && endpoints[0].headers.map(\.value) == ["1"])
     #expect(endpoints[1].tls.skipsVerification)
   }

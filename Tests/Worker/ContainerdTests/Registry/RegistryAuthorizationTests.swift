@@ -165,7 +165,7 @@ import Testing
             _ = try await client.resolve(reference)
           }
         }
-        #expect(mirror.requests.map(\.uri) == ["/v2/team/app/manifests/1?ns=\(server.address)"])
+        try #require(mirror.requests.map(\.uri) == ["/v2/team/app/manifests/1?ns=\(server.address)"])
         #expect(mirror.requests[0].headers.first(name: "x-key") == "k")
         #expect(server.requests.map(\.uri) == ["/v2/team/app/manifests/1"])
       }

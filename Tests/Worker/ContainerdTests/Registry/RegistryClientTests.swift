@@ -70,7 +70,7 @@ import Testing
           == Descriptor(
             mediaType: MediaType.ociManifest, digest: Digest(of: Self.manifest), size: Int64(Self.manifest.count)))
       #expect(fetched.bytes == Self.manifest)
-      #expect(server.requests.map(\.uri) == ["/v2/team/app/manifests/1"])
+      try #require(server.requests.map(\.uri) == ["/v2/team/app/manifests/1"])
       #expect(server.requests[0].headers.first(name: "Accept")?.contains(MediaType.dockerIndex) == true)
     }
   }
@@ -103,7 +103,7 @@ import Testing
         _ = try await client.resolve(reference)
         return pauses.withLockedValue { $0 }
       }
-      #expect(pauses.count == 2 && pauses[0] == .seconds(7))
+      try #require(pauses.count == 2 && pauses[0] == .seconds(7))
       #expect((.milliseconds(500)...(.seconds(1))).contains(pauses[1]))
     }
   }

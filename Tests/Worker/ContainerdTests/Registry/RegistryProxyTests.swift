@@ -30,7 +30,7 @@ import Testing
         #expect(
           proxy.requests[0].lowercased().contains(
             "proxy-authorization: basic " + Data("bob:se:cret".utf8).base64EncodedString().lowercased()))
-        #expect(server.requests.count == 1)
+        try #require(server.requests.count == 1)
         #expect(server.requests[0].headers.first(name: "Proxy-Authorization") == nil, "that is for the proxy alone")
       }
     }

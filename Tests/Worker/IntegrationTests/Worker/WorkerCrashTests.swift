@@ -19,6 +19,7 @@ import Worker
             "container \(container)", "logs task", "network \(container)", "tasks \(container)",
           ], "after \(step)")
         let surroundings = try await node.surroundings()
+        try #require(surroundings.count > 2, "\(step): \(surroundings)")
         #expect(
           surroundings.prefix(2) == ["links 1", "leases 0"] && surroundings[2].contains("\(status.address):80"),
           "\(step): \(surroundings)")
