@@ -34,7 +34,7 @@ test: ## the gate that CI runs: lint, strict build, unit, simulator, integration
 
 test-unit: ## the Swift tests that need neither root nor containers; FILTER=SchedulerTests runs only those
 	@scripts/dependencies.sh build
-	@WARREN_STRICT=1 scripts/build-tests.sh
+	@scripts/build-tests.sh
 	@scripts/swift-tests.sh unit $(if $(FILTER),--filter '$(FILTER)')
 
 test-all: ## the gate and the slow tests; PARTS="upgrade mutants" runs only those (docs/testing/gate.md)
@@ -55,7 +55,7 @@ lint: ## swift-format, file sizes, C warnings, Biome, shellcheck, ruff, mypy, th
 
 check: lint ## lint and a strict build (warnings are errors)
 	@scripts/dependencies.sh build test
-	WARREN_STRICT=1 scripts/build-tests.sh
+	scripts/build-tests.sh
 
 proto: ## regenerate the committed protobuf code
 	@scripts/dependencies.sh build test

@@ -2,8 +2,7 @@
 import Foundation
 import PackageDescription
 
-/// CI sets WARREN_STRICT=1: every warning of our own targets is an error there (see CONTRIBUTING.md). Release builds
-/// ignore it, because another flag would make `make test-all` recompile what `make build` has built.
+/// scripts/swift.sh sets WARREN_STRICT=1, which makes each warning of our own targets an error in debug builds.
 let strict = ProcessInfo.processInfo.environment["WARREN_STRICT"] == "1"
 let settings: [SwiftSetting] =
   [

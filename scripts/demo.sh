@@ -34,8 +34,6 @@ build() {
   scripts/dependencies.sh build
   if [ -x "$warren" ] && [ -z "$(find Sources Package.swift -newer "$warren" -print -quit)" ]; then return; fi
   say "Building a debug binary (the first time takes about 15 minutes on two cores)"
-  # "make test" reuses only a strict build. A later compiler may have new warnings, which must not stop the demo.
-  if [[ $(swift --version 2>&1) == *'Swift version 6.3'* ]]; then export WARREN_STRICT=1; fi
   scripts/debug-build.sh --product warren
   install -D .build/debug/warren "$warren"
 }

@@ -9,8 +9,7 @@
 #   await NAME                     waits for a background step, if it was started and not yet awaited
 #   conclude                       marks the run as complete; the summary is printed at exit
 
-# SwiftPM compiles all manifests again for each new environment, so every step gets the same one.
-export WARREN_STRICT=1 LIMACTL=$PWD/test/lima/standin/limactl
+export LIMACTL=$PWD/test/lima/standin/limactl
 # Swift's crash reporter can hang on a closed pipe.
 export SWIFT_BACKTRACE="${SWIFT_BACKTRACE:-enable=no}"
 unset PARTS
