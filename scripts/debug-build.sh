@@ -13,6 +13,8 @@ swift_flags=(
   -whole-module-optimization -disable-batch-mode -no-emit-module-separately-wmo -num-threads 2
   # These two check the compiler, not the code.
   -Xfrontend -disable-llvm-verify -Xfrontend -sil-verify-none
+  # As in the release build. Each lookup of a type by name scans all conformances, in each of thousands of commands.
+  -Xfrontend -disable-concrete-type-metadata-mangled-name-accessors
   -use-ld=lld
   # The driver would look for the runtime beside this frontend.
   -driver-use-frontend-path "$PWD/scripts/debug-build-frontend.sh" -resource-dir "$resources"
