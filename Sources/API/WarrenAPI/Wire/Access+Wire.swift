@@ -51,6 +51,7 @@ extension AuditRecord {
     stacks = wire.stacks
     command = wire.command
     result = try Result(wire: wire.result, field: "AuditRecord.result")
+    isAccepted = wire.accepted
     reason = wire.reason
     unknown = UnknownFields(of: wire)
   }
@@ -66,6 +67,7 @@ extension AuditRecord {
       $0.stacks = stacks
       $0.command = command
       $0.result = .init(result)
+      $0.accepted = isAccepted
       $0.reason = reason
       $0.restore(unknown)
     }

@@ -89,6 +89,8 @@ extension BackupRecord {
     frozenFor = Duration(wire: wire.frozenFor)
     sharesDisk = wire.sharesDisk
     warning = wire.warning
+    title = wire.title
+    stack = wire.stack
     if wire.hasLastDataAt { lastDataAt = Timestamp(wire: wire.lastDataAt) }
     if wire.hasProgress { progress = CheckProgress(wire: wire.progress) }
     if wire.hasDamage { damage = BackupDamage(wire.damage.text, foundAt: Timestamp(wire: wire.damage.foundAt)) }
@@ -111,6 +113,8 @@ extension BackupRecord {
       $0.frozenFor = frozenFor.wire
       $0.sharesDisk = sharesDisk
       $0.warning = warning
+      $0.title = title
+      $0.stack = stack
       if let lastDataAt { $0.lastDataAt = lastDataAt.wire }
       if let progress { $0.progress = progress.wire }
       if let damage {
@@ -129,6 +133,9 @@ extension CheckProgress {
     partsRead = Int(wire.partsRead)
     if wire.hasPartReadAt { partReadAt = Timestamp(wire: wire.partReadAt) }
     if wire.hasAllReadAt { allReadAt = Timestamp(wire: wire.allReadAt) }
+    guard wire.hasFailedRead else { return }
+    failedRead = FailedRead(
+      part: Int(wire.failedRead.part), of: Int(wire.failedRead.parts), error: wire.failedRead.error)
   }
 
   fileprivate var wire: Warren_V1_CheckProgress {
@@ -137,6 +144,10 @@ extension CheckProgress {
       $0.partsRead = UInt32(clamping: partsRead)
       if let partReadAt { $0.partReadAt = partReadAt.wire }
       if let allReadAt { $0.allReadAt = allReadAt.wire }
+      guard let failedRead else { return }
+      $0.failedRead.part = UInt32(clamping: failedRead.part)
+      $0.failedRead.parts = UInt32(clamping: failedRead.parts)
+      $0.failedRead.error = failedRead.error
     }
   }
 }

@@ -22,6 +22,7 @@ extension ClusterNode {
     raftAddress = wire.raftAddress
     runtimeProblem = wire.runtimeProblem
     keys = wire.keys
+    downAt = wire.hasDownAt ? Timestamp(wire: wire.downAt) : nil
     keysSince = wire.hasKeysSince ? Timestamp(wire: wire.keysSince) : nil
     memberID = wire.memberID
     drainDeadline = wire.hasDrainDeadline ? Timestamp(wire: wire.drainDeadline) : nil
@@ -57,6 +58,7 @@ extension ClusterNode {
     node.raftAddress = raftAddress
     node.runtimeProblem = runtimeProblem
     node.keys = keys
+    if let downAt { node.downAt = downAt.wire }
     if let keysSince { node.keysSince = keysSince.wire }
     node.memberID = memberID
     if let drainDeadline { node.drainDeadline = drainDeadline.wire }

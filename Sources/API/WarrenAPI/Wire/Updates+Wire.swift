@@ -32,6 +32,7 @@ extension ImageCheck {
     announced = wire.announced
     triedDigests = wire.triedDigests
     if wire.hasNewSince { newSince = Timestamp(wire: wire.newSince) }
+    if wire.hasPostponedSince { postponedSince = Timestamp(wire: wire.postponedSince) }
     if wire.hasFailingSince { failingSince = Timestamp(wire: wire.failingSince) }
     if wire.hasAnnouncedAt { announcedAt = Timestamp(wire: wire.announcedAt) }
     if wire.hasScheduledAt { scheduledAt = Timestamp(wire: wire.scheduledAt) }
@@ -55,6 +56,7 @@ extension ImageCheck {
       $0.announced = announced
       $0.triedDigests = triedDigests
       if let newSince { $0.newSince = newSince.wire }
+      if let postponedSince { $0.postponedSince = postponedSince.wire }
       if let failingSince { $0.failingSince = failingSince.wire }
       if let announcedAt { $0.announcedAt = announcedAt.wire }
       if let scheduledAt { $0.scheduledAt = scheduledAt.wire }

@@ -244,6 +244,9 @@ package nonisolated struct Warren_V1_AuditRecord: Sendable {
   /// why it was denied, or the code of its error
   package var reason: String = String()
 
+  /// With AUDIT_RESULT_OK: the call began work, such as a rollout or an operation, and did not wait for its outcome.
+  package var accepted: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -551,7 +554,7 @@ nonisolated extension Warren_V1_IssuedContext: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_AuditRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AuditRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}caller\0\u{1}serial\0\u{1}action\0\u{1}object\0\u{1}stacks\0\u{1}command\0\u{1}result\0\u{1}reason\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}caller\0\u{1}serial\0\u{1}action\0\u{1}object\0\u{1}stacks\0\u{1}command\0\u{1}result\0\u{1}reason\0\u{1}accepted\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -569,6 +572,7 @@ nonisolated extension Warren_V1_AuditRecord: SwiftProtobuf.Message, SwiftProtobu
       case 8: try { try decoder.decodeSingularStringField(value: &self.command) }()
       case 9: try { try decoder.decodeSingularEnumField(value: &self.result) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.accepted) }()
       default: break
       }
     }
@@ -609,6 +613,9 @@ nonisolated extension Warren_V1_AuditRecord: SwiftProtobuf.Message, SwiftProtobu
     if !self.reason.isEmpty {
       try visitor.visitSingularStringField(value: self.reason, fieldNumber: 10)
     }
+    if self.accepted != false {
+      try visitor.visitSingularBoolField(value: self.accepted, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -623,6 +630,7 @@ nonisolated extension Warren_V1_AuditRecord: SwiftProtobuf.Message, SwiftProtobu
     if lhs.command != rhs.command {return false}
     if lhs.result != rhs.result {return false}
     if lhs.reason != rhs.reason {return false}
+    if lhs.accepted != rhs.accepted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -454,6 +454,9 @@ package nonisolated struct Warren_V1_GetStatusResponse: Sendable {
   /// of the last day, the latest first; they do not make the cluster unhealthy
   package var incidents: [Warren_V1_Incident] = []
 
+  /// The same for backups and operations that failed. They are apart, because older clients take each incident for a task's.
+  package var failedWork: [Warren_V1_Incident] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -469,7 +472,7 @@ package nonisolated struct Warren_V1_Incident: Sendable {
 
   package var service: String = String()
 
-  /// "crashed" or "memory-kill"
+  /// "crashed", "memory-kill" or "failed"
   package var action: String = String()
 
   package var count: UInt32 = 0
@@ -482,6 +485,9 @@ package nonisolated struct Warren_V1_Incident: Sendable {
   package var hasLastAt: Bool {self._lastAt != nil}
   /// Clears the value of `lastAt`. Subsequent reads from it will return its default value.
   package mutating func clearLastAt() {self._lastAt = nil}
+
+  /// in place of a service, such as "update of stack shop"
+  package var work: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1184,7 +1190,7 @@ nonisolated extension Warren_V1_GetStatusRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0\u{3}drained_nodes\0\u{3}rebooting_nodes\0\u{1}incidents\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0\u{3}drained_nodes\0\u{3}rebooting_nodes\0\u{1}incidents\0\u{3}failed_work\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1202,6 +1208,7 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.drainedNodes) }()
       case 9: try { try decoder.decodeRepeatedStringField(value: &self.rebootingNodes) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.incidents) }()
+      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.failedWork) }()
       default: break
       }
     }
@@ -1242,6 +1249,9 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
     if !self.incidents.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.incidents, fieldNumber: 10)
     }
+    if !self.failedWork.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.failedWork, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1256,6 +1266,7 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
     if lhs.drainedNodes != rhs.drainedNodes {return false}
     if lhs.rebootingNodes != rhs.rebootingNodes {return false}
     if lhs.incidents != rhs.incidents {return false}
+    if lhs.failedWork != rhs.failedWork {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1263,7 +1274,7 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_Incident: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Incident"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}action\0\u{1}count\0\u{3}last_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}action\0\u{1}count\0\u{3}last_at\0\u{1}work\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1275,6 +1286,7 @@ nonisolated extension Warren_V1_Incident: SwiftProtobuf.Message, SwiftProtobuf._
       case 2: try { try decoder.decodeSingularStringField(value: &self.action) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._lastAt) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.work) }()
       default: break
       }
     }
@@ -1297,6 +1309,9 @@ nonisolated extension Warren_V1_Incident: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._lastAt {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if !self.work.isEmpty {
+      try visitor.visitSingularStringField(value: self.work, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1305,6 +1320,7 @@ nonisolated extension Warren_V1_Incident: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.action != rhs.action {return false}
     if lhs.count != rhs.count {return false}
     if lhs._lastAt != rhs._lastAt {return false}
+    if lhs.work != rhs.work {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -295,6 +295,17 @@ package nonisolated struct Warren_V1_BackupRecord: @unchecked Sendable {
     set {_uniqueStorage()._warning = newValue}
   }
 
+  /// While there is an error, for its event: a name such as "backup of pgdata to nightly", and the data's stack.
+  package var title: String {
+    get {_storage._title}
+    set {_uniqueStorage()._title = newValue}
+  }
+
+  package var stack: String {
+    get {_storage._stack}
+    set {_uniqueStorage()._stack = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -330,12 +341,39 @@ package nonisolated struct Warren_V1_CheckProgress: Sendable {
   /// Clears the value of `allReadAt`. Subsequent reads from it will return its default value.
   package mutating func clearAllReadAt() {self._allReadAt = nil}
 
+  package var failedRead: Warren_V1_FailedRead {
+    get {_failedRead ?? Warren_V1_FailedRead()}
+    set {_failedRead = newValue}
+  }
+  /// Returns true if `failedRead` has been explicitly set.
+  package var hasFailedRead: Bool {self._failedRead != nil}
+  /// Clears the value of `failedRead`. Subsequent reads from it will return its default value.
+  package mutating func clearFailedRead() {self._failedRead = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _partReadAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _allReadAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _failedRead: Warren_V1_FailedRead? = nil
+}
+
+/// A check that was to read one part of the data, and failed. Only a check that reads as much ends it.
+package nonisolated struct Warren_V1_FailedRead: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var part: UInt32 = 0
+
+  package var parts: UInt32 = 0
+
+  package var error: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Warren_V1_BackupDamage: Sendable {
@@ -609,6 +647,9 @@ package nonisolated struct Warren_V1_BackupStatus: Sendable {
 
     package var stack: String = String()
 
+    /// it is excluded, though a service writes to it and it has not opted out
+    package var leftOut: Bool = false
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
@@ -751,6 +792,12 @@ package nonisolated struct Warren_V1_BackupProgress: @unchecked Sendable {
   package var change: String {
     get {_storage._change}
     set {_uniqueStorage()._change = newValue}
+  }
+
+  /// In one result of RunBackup: the data that the chosen stacks write to and that it does not save, each with the reason.
+  package var leftOut: [String] {
+    get {_storage._leftOut}
+    set {_uniqueStorage()._leftOut = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1052,7 +1099,7 @@ nonisolated extension Warren_V1_BackupCredentials: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}meta\0\u{3}destination_id\0\u{1}subject\0\u{3}attempted_at\0\u{1}running\0\u{1}error\0\u{1}incomplete\0\u{1}failures\0\u{3}succeeded_at\0\u{3}snapshot_id\0\u{3}size_bytes\0\u{3}frozen_for\0\u{3}shares_disk\0\u{1}progress\0\u{1}damage\0\u{3}last_data_at\0\u{1}warning\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}meta\0\u{3}destination_id\0\u{1}subject\0\u{3}attempted_at\0\u{1}running\0\u{1}error\0\u{1}incomplete\0\u{1}failures\0\u{3}succeeded_at\0\u{3}snapshot_id\0\u{3}size_bytes\0\u{3}frozen_for\0\u{3}shares_disk\0\u{1}progress\0\u{1}damage\0\u{3}last_data_at\0\u{1}warning\0\u{1}title\0\u{1}stack\0")
 
   fileprivate class _StorageClass {
     var _meta: Warren_V1_Meta? = nil
@@ -1072,6 +1119,8 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
     var _damage: Warren_V1_BackupDamage? = nil
     var _lastDataAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _warning: String = String()
+    var _title: String = String()
+    var _stack: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1099,6 +1148,8 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
       _damage = source._damage
       _lastDataAt = source._lastDataAt
       _warning = source._warning
+      _title = source._title
+      _stack = source._stack
     }
   }
 
@@ -1134,6 +1185,8 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._damage) }()
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._lastDataAt) }()
         case 17: try { try decoder.decodeSingularStringField(value: &_storage._warning) }()
+        case 18: try { try decoder.decodeSingularStringField(value: &_storage._title) }()
+        case 19: try { try decoder.decodeSingularStringField(value: &_storage._stack) }()
         default: break
         }
       }
@@ -1197,6 +1250,12 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
       if !_storage._warning.isEmpty {
         try visitor.visitSingularStringField(value: _storage._warning, fieldNumber: 17)
       }
+      if !_storage._title.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._title, fieldNumber: 18)
+      }
+      if !_storage._stack.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._stack, fieldNumber: 19)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1223,6 +1282,8 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
         if _storage._damage != rhs_storage._damage {return false}
         if _storage._lastDataAt != rhs_storage._lastDataAt {return false}
         if _storage._warning != rhs_storage._warning {return false}
+        if _storage._title != rhs_storage._title {return false}
+        if _storage._stack != rhs_storage._stack {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1234,7 +1295,7 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_CheckProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CheckProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{3}parts_read\0\u{3}part_read_at\0\u{3}all_read_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{3}parts_read\0\u{3}part_read_at\0\u{3}all_read_at\0\u{3}failed_read\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1246,6 +1307,7 @@ nonisolated extension Warren_V1_CheckProgress: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.partsRead) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._partReadAt) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._allReadAt) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._failedRead) }()
       default: break
       }
     }
@@ -1268,6 +1330,9 @@ nonisolated extension Warren_V1_CheckProgress: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._allReadAt {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    try { if let v = self._failedRead {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1276,6 +1341,47 @@ nonisolated extension Warren_V1_CheckProgress: SwiftProtobuf.Message, SwiftProto
     if lhs.partsRead != rhs.partsRead {return false}
     if lhs._partReadAt != rhs._partReadAt {return false}
     if lhs._allReadAt != rhs._allReadAt {return false}
+    if lhs._failedRead != rhs._failedRead {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_FailedRead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FailedRead"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}part\0\u{1}parts\0\u{1}error\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.part) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.parts) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.error) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.part != 0 {
+      try visitor.visitSingularUInt32Field(value: self.part, fieldNumber: 1)
+    }
+    if self.parts != 0 {
+      try visitor.visitSingularUInt32Field(value: self.parts, fieldNumber: 2)
+    }
+    if !self.error.isEmpty {
+      try visitor.visitSingularStringField(value: self.error, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_FailedRead, rhs: Warren_V1_FailedRead) -> Bool {
+    if lhs.part != rhs.part {return false}
+    if lhs.parts != rhs.parts {return false}
+    if lhs.error != rhs.error {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1670,7 +1776,7 @@ nonisolated extension Warren_V1_BackupStatus: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_BackupStatus.Entry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Warren_V1_BackupStatus.protoMessageName + ".Entry"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}node_id\0\u{1}method\0\u{1}state\0\u{1}reason\0\u{1}record\0\u{1}stack\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}node_id\0\u{1}method\0\u{1}state\0\u{1}reason\0\u{1}record\0\u{1}stack\0\u{3}left_out\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1685,6 +1791,7 @@ nonisolated extension Warren_V1_BackupStatus.Entry: SwiftProtobuf.Message, Swift
       case 5: try { try decoder.decodeSingularStringField(value: &self.reason) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._record) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.leftOut) }()
       default: break
       }
     }
@@ -1716,6 +1823,9 @@ nonisolated extension Warren_V1_BackupStatus.Entry: SwiftProtobuf.Message, Swift
     if !self.stack.isEmpty {
       try visitor.visitSingularStringField(value: self.stack, fieldNumber: 7)
     }
+    if self.leftOut != false {
+      try visitor.visitSingularBoolField(value: self.leftOut, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1727,6 +1837,7 @@ nonisolated extension Warren_V1_BackupStatus.Entry: SwiftProtobuf.Message, Swift
     if lhs.reason != rhs.reason {return false}
     if lhs._record != rhs._record {return false}
     if lhs.stack != rhs.stack {return false}
+    if lhs.leftOut != rhs.leftOut {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1863,7 +1974,7 @@ nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}name\0\u{1}step\0\u{3}done_bytes\0\u{3}total_bytes\0\u{1}result\0\u{1}lost\0\u{1}damaged\0\u{1}change\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}name\0\u{1}step\0\u{3}done_bytes\0\u{3}total_bytes\0\u{1}result\0\u{1}lost\0\u{1}damaged\0\u{1}change\0\u{3}left_out\0")
 
   fileprivate class _StorageClass {
     var _destination: String = String()
@@ -1875,6 +1986,7 @@ nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProt
     var _lost: Warren_V1_BackupSnapshot? = nil
     var _damaged: Warren_V1_BackupSnapshot? = nil
     var _change: String = String()
+    var _leftOut: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1894,6 +2006,7 @@ nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProt
       _lost = source._lost
       _damaged = source._damaged
       _change = source._change
+      _leftOut = source._leftOut
     }
   }
 
@@ -1921,6 +2034,7 @@ nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProt
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._lost) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._damaged) }()
         case 9: try { try decoder.decodeSingularStringField(value: &_storage._change) }()
+        case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._leftOut) }()
         default: break
         }
       }
@@ -1960,6 +2074,9 @@ nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProt
       if !_storage._change.isEmpty {
         try visitor.visitSingularStringField(value: _storage._change, fieldNumber: 9)
       }
+      if !_storage._leftOut.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._leftOut, fieldNumber: 10)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1978,6 +2095,7 @@ nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProt
         if _storage._lost != rhs_storage._lost {return false}
         if _storage._damaged != rhs_storage._damaged {return false}
         if _storage._change != rhs_storage._change {return false}
+        if _storage._leftOut != rhs_storage._leftOut {return false}
         return true
       }
       if !storagesAreEqual {return false}

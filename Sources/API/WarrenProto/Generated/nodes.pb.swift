@@ -478,6 +478,16 @@ package nonisolated struct Warren_V1_Node: @unchecked Sendable {
   /// Clears the value of `rebootDeadline`. Subsequent reads from it will return its default value.
   package mutating func clearRebootDeadline() {_uniqueStorage()._rebootDeadline = nil}
 
+  /// While the node is down: when it was marked so. Absent if a leader before 0.7.0 did that.
+  package var downAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._downAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._downAt = newValue}
+  }
+  /// Returns true if `downAt` has been explicitly set.
+  package var hasDownAt: Bool {_storage._downAt != nil}
+  /// Clears the value of `downAt`. Subsequent reads from it will return its default value.
+  package mutating func clearDownAt() {_uniqueStorage()._downAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1197,7 +1207,7 @@ nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Node"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{3}reboot_deadline\0\u{2}\u{9}faults\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{3}restart_deadline\0\u{3}restarts_for_role\0\u{3}image_support\0\u{3}reboot_deadline\0\u{3}down_at\0\u{2}\u{8}faults\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1229,6 +1239,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _restartsForRole: Bool = false
     var _imageSupport: Dictionary<String,Bool> = [:]
     var _rebootDeadline: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _downAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1268,6 +1279,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _restartsForRole = source._restartsForRole
       _imageSupport = source._imageSupport
       _rebootDeadline = source._rebootDeadline
+      _downAt = source._downAt
     }
   }
 
@@ -1314,6 +1326,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 29: try { try decoder.decodeSingularBoolField(value: &_storage._restartsForRole) }()
         case 30: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufBool>.self, value: &_storage._imageSupport) }()
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._rebootDeadline) }()
+        case 32: try { try decoder.decodeSingularMessageField(value: &_storage._downAt) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._faults) }()
         default: break
         }
@@ -1411,6 +1424,9 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._rebootDeadline {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
       } }()
+      try { if let v = _storage._downAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 32)
+      } }()
       try { if let v = _storage._faults {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -1452,6 +1468,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._restartsForRole != rhs_storage._restartsForRole {return false}
         if _storage._imageSupport != rhs_storage._imageSupport {return false}
         if _storage._rebootDeadline != rhs_storage._rebootDeadline {return false}
+        if _storage._downAt != rhs_storage._downAt {return false}
         return true
       }
       if !storagesAreEqual {return false}

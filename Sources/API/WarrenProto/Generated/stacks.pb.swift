@@ -597,6 +597,9 @@ package nonisolated struct Warren_V1_ServiceChange: Sendable {
   /// empty keeps the build that is deployed
   package var builtImage: String = String()
 
+  /// The service's networks, by falling gw_priority and then by name. Empty from a client before 0.7.0.
+  package var gatewayOrder: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1952,7 +1955,7 @@ nonisolated extension Warren_V1_ExternalObject: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0\u{3}from_compose\0\u{3}states_pull_policy\0\u{3}build_repository\0\u{3}built_image\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0\u{3}from_compose\0\u{3}states_pull_policy\0\u{3}build_repository\0\u{3}built_image\0\u{3}gateway_order\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1970,6 +1973,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
       case 8: try { try decoder.decodeSingularBoolField(value: &self.statesPullPolicy) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.buildRepository) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.builtImage) }()
+      case 11: try { try decoder.decodeRepeatedStringField(value: &self.gatewayOrder) }()
       default: break
       }
     }
@@ -2010,6 +2014,9 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if !self.builtImage.isEmpty {
       try visitor.visitSingularStringField(value: self.builtImage, fieldNumber: 10)
     }
+    if !self.gatewayOrder.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.gatewayOrder, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2024,6 +2031,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if lhs.statesPullPolicy != rhs.statesPullPolicy {return false}
     if lhs.buildRepository != rhs.buildRepository {return false}
     if lhs.builtImage != rhs.builtImage {return false}
+    if lhs.gatewayOrder != rhs.gatewayOrder {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -303,6 +303,16 @@ package nonisolated struct Warren_V1_ImageCheck: @unchecked Sendable {
     set {_uniqueStorage()._mayFollow = newValue}
   }
 
+  /// when the schedule first passed over a new image
+  package var postponedSince: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._postponedSince ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._postponedSince = newValue}
+  }
+  /// Returns true if `postponedSince` has been explicitly set.
+  package var hasPostponedSince: Bool {_storage._postponedSince != nil}
+  /// Clears the value of `postponedSince`. Subsequent reads from it will return its default value.
+  package mutating func clearPostponedSince() {_uniqueStorage()._postponedSince = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -462,7 +472,7 @@ nonisolated extension Warren_V1_UpdateStage: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ImageCheck"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}image\0\u{1}state\0\u{3}checked_at\0\u{3}running_digest\0\u{3}tag_digest\0\u{3}new_since\0\u{3}newer_tag\0\u{3}newer_major_tag\0\u{1}note\0\u{1}problem\0\u{3}tag_problem\0\u{3}failing_since\0\u{1}announced\0\u{3}announced_at\0\u{3}scheduled_at\0\u{3}tried_digests\0\u{1}failure\0\u{3}tags_compared\0\u{3}may_follow\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}image\0\u{1}state\0\u{3}checked_at\0\u{3}running_digest\0\u{3}tag_digest\0\u{3}new_since\0\u{3}newer_tag\0\u{3}newer_major_tag\0\u{1}note\0\u{1}problem\0\u{3}tag_problem\0\u{3}failing_since\0\u{1}announced\0\u{3}announced_at\0\u{3}scheduled_at\0\u{3}tried_digests\0\u{1}failure\0\u{3}tags_compared\0\u{3}may_follow\0\u{3}postponed_since\0")
 
   fileprivate class _StorageClass {
     var _service: String = String()
@@ -485,6 +495,7 @@ nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf
     var _failure: Warren_V1_UpdateFailure? = nil
     var _tagsCompared: Bool = false
     var _mayFollow: Bool = false
+    var _postponedSince: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -515,6 +526,7 @@ nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf
       _failure = source._failure
       _tagsCompared = source._tagsCompared
       _mayFollow = source._mayFollow
+      _postponedSince = source._postponedSince
     }
   }
 
@@ -553,6 +565,7 @@ nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf
         case 18: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
         case 19: try { try decoder.decodeSingularBoolField(value: &_storage._tagsCompared) }()
         case 20: try { try decoder.decodeSingularBoolField(value: &_storage._mayFollow) }()
+        case 21: try { try decoder.decodeSingularMessageField(value: &_storage._postponedSince) }()
         default: break
         }
       }
@@ -625,6 +638,9 @@ nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf
       if _storage._mayFollow != false {
         try visitor.visitSingularBoolField(value: _storage._mayFollow, fieldNumber: 20)
       }
+      try { if let v = _storage._postponedSince {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -654,6 +670,7 @@ nonisolated extension Warren_V1_ImageCheck: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._failure != rhs_storage._failure {return false}
         if _storage._tagsCompared != rhs_storage._tagsCompared {return false}
         if _storage._mayFollow != rhs_storage._mayFollow {return false}
+        if _storage._postponedSince != rhs_storage._postponedSince {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -36,19 +36,19 @@ enum FieldAccess {
       inactive_services local_node_id explicit_volume_names intent rehearsal_id unless_files_needed
     ApplyServicesResponse: services changes warnings volumes resolved_paths findings operation_id previous_deploy
       effects update_id needs_files
-    AuditRecord: id meta caller serial action object stacks ~command result reason
+    AuditRecord: id meta caller serial action object stacks ~command result reason accepted
     AwaitedJob: revision job job_revision
     BackupDamage: found_at text
     BackupDestination: id meta name repository schedule keep stack max_freeze -sealed_credentials verify_every
       drill_schedule bandwidth
     BackupPolicy: method ~command ~verify verify_only
-    BackupProgress: destination name step done_bytes total_bytes result lost damaged change
+    BackupProgress: destination name step done_bytes total_bytes result lost damaged change left_out
     BackupRecord: meta destination_id subject attempted_at running error incomplete failures succeeded_at snapshot_id
-      size_bytes frozen_for shares_disk progress damage last_data_at warning
+      size_bytes frozen_for shares_disk progress damage last_data_at warning title stack
     BackupSelection: destination volume stack
     BackupSnapshot: id destination name time kind cluster_id stack node_id incomplete rewritten superseded damaged
     BackupStatus: destination next_run_at entries check drills
-    BackupStatus.Entry: name node_id method state reason record stack
+    BackupStatus.Entry: name node_id method state reason record stack left_out
     CertificateStatus: id name names source dns state expires_at next_order_at issuer serial hosts problem next_step
       cause detail failures
     ChangeRolloutRequest: id pause resume roll_back_to promote request_id
@@ -57,7 +57,7 @@ enum FieldAccess {
     CheckDeployResponse: checked_at failures waiting notes progress keep_waiting
     CheckImagesRequest: stack
     CheckImagesResponse: checks
-    CheckProgress: parts parts_read part_read_at all_read_at
+    CheckProgress: parts parts_read part_read_at all_read_at failed_read
     CommandProbe: ~command
     Condition: id kind severity subject since summary next_step detail nodes services stacks silenced
     ConditionSubject: kind name
@@ -96,6 +96,7 @@ enum FieldAccess {
     ExecStart: task service command env working_directory user tty size detach
     ExitStatus: code reason at last_lines cause
     ExternalObject: kind name
+    FailedRead: part parts error
     Failover: group_id epoch data_time automatic empty_volumes
     FailoverRecord: at from_node_id to_node_id data_time
     FileSync: tree rules contents dry_run -data_id -exclusive -displaced
@@ -123,7 +124,8 @@ enum FieldAccess {
     GetStackRequest: name
     GetStackResponse: stack deploys
     GetStatusResponse: healthy conditions omitted silences nodes services gaps drained_nodes rebooting_nodes incidents
-    Incident: service action count last_at
+      failed_work
+    Incident: service action count last_at work
     GetTaskRequest: id
     GetTaskResponse: task
     GetVolumeByNameRequest: name
@@ -136,7 +138,7 @@ enum FieldAccess {
     ImageChange: service image old_digest new_digest revision ports
     ImageCheck: service image state checked_at running_digest tag_digest new_since newer_tag newer_major_tag note
       problem tag_problem failing_since announced announced_at scheduled_at tried_digests failure tags_compared
-      may_follow
+      may_follow postponed_since
     ImageFetch: request failure
     ImageRequest: requested_at revision reference digest pull_policy
     ImageUpdatePolicy: schedule min_age no_rehearsal
@@ -187,7 +189,7 @@ enum FieldAccess {
     Node: id meta roles labels availability description state message api_address raft_address runtime_problem keys
       member_id drain_deadline authority leaving forced keys_since drained_by_administrator disk_pressure faults
       clock_problem blocks relay_lane network_problem restart_deadline restarts_for_role -image_support
-      reboot_deadline
+      reboot_deadline down_at
     NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
       own_ports data_directory floating_address devices boot_id
     NodeDevices: paths cdi problems
@@ -231,7 +233,7 @@ enum FieldAccess {
     Service: id meta spec revision deleting tally revisions rollout waits_to_start waiting_for image_digests virtual_ip
       pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id image_check
     ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
-      build_repository built_image
+      build_repository built_image gateway_order
     ServiceControl: stopped generation grace kill
     ServiceLogsRequest: service task follow tail since
     ServiceRevision: number task made_at

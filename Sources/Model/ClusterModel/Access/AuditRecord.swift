@@ -24,6 +24,8 @@ package struct AuditRecord: Hashable, Sendable, Identifiable {
   /// The command line of an `exec` or a `run`. It may contain a password, so it is never written to the manager's log.
   package var command = ""
   package var result = Result.ok
+  /// Whether the call began work that outlasts it, such as a rollout. `ok` then says nothing about that work's outcome.
+  package var isAccepted = false
   /// Why the call was denied, or the code of its error.
   package var reason = ""
   package var unknown = UnknownFields()

@@ -18,6 +18,10 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
   package var error = ""
   /// Whether the latest attempt produced a snapshot in which some files are missing.
   package var isIncomplete = false
+  /// While there is an error: the work's name, such as `backup of pgdata to nightly`, and the data's stack. They are
+  /// stored because an event is derived from the change of this record alone.
+  package var title = ""
+  package var stack = ""
   /// The number of failed attempts since the last success.
   package var failures = 0
 

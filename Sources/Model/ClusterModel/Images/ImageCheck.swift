@@ -50,6 +50,9 @@ package struct ImageCheck: Hashable, Sendable {
   package var announcedAt: Timestamp?
   /// When the last scheduled update was due. Before the first such update, when the leader first saw the schedule.
   package var scheduledAt: Timestamp?
+  /// When the schedule first passed over a new image because it was too new, or the service could not be updated. Nil
+  /// once an update has started, or there is nothing to update to.
+  package var postponedSince: Timestamp?
   /// The digests that earlier updates tried or replaced. Scheduled updates skip these, so that they never undo a
   /// rollback or a later update.
   package var triedDigests: [String] = []

@@ -22,6 +22,8 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   package var drainedByAdministrator = false
   package var description: NodeDescription
   package var state = State.down
+  /// When the node was marked as down, if that is known. Use `stateSince`.
+  package var downAt: Timestamp?
   /// Why the node is in its state.
   package var message = ""
   package var orderedRestart: OrderedRestart?
@@ -66,6 +68,8 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
     self.description = description
   }
 
+  /// When a node that is down went down. For any other node, the last change of its record.
+  package var stateSince: Timestamp { (state == .down ? downAt : nil) ?? meta.updatedAt }
   package var isManager: Bool { roles.contains(.manager) }
   package var isWorker: Bool { roles.contains(.worker) }
 

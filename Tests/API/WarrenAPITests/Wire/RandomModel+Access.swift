@@ -43,6 +43,7 @@ extension RandomModel {
     value.stacks = texts()
     value.command = text()
     value.result = pick(AuditRecord.Result.allCases)
+    value.isAccepted = pick([false, true])
     value.reason = text()
     value.unknown = unknown()
     return value

@@ -56,6 +56,8 @@ extension RandomModel {
     value.frozenFor = duration()
     value.sharesDisk = bool()
     value.warning = text()
+    value.title = text()
+    value.stack = text()
     value.lastDataAt = optional { $0.time() }
     value.damage = optional { BackupDamage($0.text(), foundAt: $0.time()) }
     value.progress = optional { random in
@@ -64,6 +66,9 @@ extension RandomModel {
       progress.partsRead = random.count()
       progress.partReadAt = random.optional { $0.time() }
       progress.allReadAt = random.optional { $0.time() }
+      progress.failedRead = random.optional {
+        FailedRead(part: $0.pick([1, 7]), of: $0.pick([7, 30]), error: $0.text())
+      }
       return progress
     }
     value.unknown = unknown()

@@ -22,6 +22,7 @@ extension RandomModel {
     value.announced = texts()
     value.triedDigests = texts()
     value.newSince = optional { $0.time() }
+    value.postponedSince = optional { $0.time() }
     value.failingSince = optional { $0.time() }
     value.announcedAt = optional { $0.time() }
     value.scheduledAt = optional { $0.time() }

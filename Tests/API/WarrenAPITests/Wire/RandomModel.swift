@@ -110,6 +110,7 @@ extension RandomModel {
     value.apiAddress = text()
     value.runtimeProblem = text()
     value.keys = texts()
+    value.downAt = pick([nil, time()])
     value.keysSince = pick([nil, time()])
     value.drainedByAdministrator = pick([false, true])
     value.orderedRestart = optional { OrderedRestart($0.pick([.roleChange, .upgrade, .reboot]), deadline: $0.time()) }
