@@ -52,7 +52,9 @@ package struct OrderError: Error, Equatable {
 
   /// Maps lego's error to a cause. The ACME problem types are listed in RFC 8555, section 6.7.
   private static func cause(of text: String, usesDNS: Bool) -> Cause {
-    switch text.firstMatch(of: /urn:ietf:params:acme:error:([a-z]+)/)?.1 {
+    let problems = text.matches(of: /urn:ietf:params:acme:error:([a-z]+)/).map(\.1)
+    // An order has a problem for each name. One that lasts says more than one that a retry would pass.
+    switch problems.first(where: { !["serverinternal", "badnonce"].contains($0) }) ?? problems.first {
     case "ratelimited": return .rateLimited
     case "accountdoesnotexist": return .unregistered
     case _ where text.contains("get directory at"): return .acmeServer

@@ -15,15 +15,21 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
   /// Whether a snapshot needs something that the index does not list, as after the loss of an index file.
   private var lacksIndexEntries = false
   /// Whether a pack could not be checked, for any reason.
-  private var hasFailedDownload = false
+  private(set) var hasFailedDownload = false
+  /// Whether a line names a fault in the data, and does not only say that something has failed.
+  private(set) var hasDetail = false
+  /// Whether restic has read a whole pack and found it corrupt, or has found one missing. No failed connection can
+  /// cause that.
+  private(set) var hasProof = false
   private var firstLine: String?
 
   private static let mostEntries = 1_000_000
   private static let phrases = [
-    "repository contains errors", "error loading index", "ciphertext verification failed", "invalid data returned",
-    "unknown blob", "not found in repository", "not found in index", "error for tree", "pack id does not match",
-    "readfull: eof", "readfull: unexpected eof", "file is too short", "nonce is invalid", "wrong data returned",
+    "ciphertext verification failed", "invalid data returned", "unknown blob", "not found in repository",
+    "not found in index", "pack id does not match", "file is too short", "nonce is invalid", "wrong data returned",
   ]
+  /// restic also prints these after a download that failed.
+  private static let summaries = ["repository contains errors", "error loading index", "error for tree"]
 
   init() {}
 
@@ -44,10 +50,16 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
   /// Parses a line of restic's errors, in the wording of 0.14 or 0.19.
   /// - Parameter text: the line in lower case, without the names of files.
   mutating func add(_ line: String, text: String) {
-    var isDamage = Self.phrases.contains(where: text.contains) || ["eof", "unexpected eof"].contains(text)
+    let isDownloadError = text.contains("failed to download") || text.contains("download error")
+    // A connection that breaks also ends a file early, but only a short file does so after the last retry.
+    let isShort =
+      !ResticMessages.isRetry(text)
+      && ["eof", "unexpected eof"].contains { text == $0 || text.contains("readfull: \($0)") }
+    var isDamage = isShort || Self.phrases.contains(where: text.contains)
     let pack = #/(?:pack id does not match, want|^pack) ([0-9a-f]{64})(,| contains|: unexpected|: does not exist)/#
     if let match = text.firstMatch(of: pack) {
       isDamage = true
+      if !isDownloadError { hasProof = true }
       if match.2.hasPrefix(":") { lacksIndexedData = true }
       if match.2 == ": does not exist" {
         Self.insert(match.1, into: &missingPacks)
@@ -62,12 +74,15 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
     } else if text.contains("<data/") || text.contains("<tree/") {
       isDamage = isDamage || ["no such file", "not exist", "not found"].contains(where: text.contains)
     }
-    if text.contains("failed to download") || text.contains("download error") { hasFailedDownload = true }
+    if isDownloadError { hasFailedDownload = true }
     if text.contains("error loading index") || isDamage && text.contains("<index/") { hasUnreadableIndex = true }
     if ["not found in repository", "not found in index", "unknown blob"].contains(where: text.contains) {
       lacksIndexEntries = true
     }
-    if isDamage, firstLine == nil { firstLine = line.clipped(toBytes: 200) }
+    if isDamage { hasDetail = true }
+    if isDamage || Self.summaries.contains(where: text.contains), firstLine == nil {
+      firstLine = line.clipped(toBytes: 200)
+    }
   }
 
   private static func insert(_ id: Substring, into ids: inout Set<String>) {

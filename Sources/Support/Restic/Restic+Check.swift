@@ -23,24 +23,33 @@ extension Restic {
   /// Checks the repository's structure. Ignores damage in snapshots that a repair has already marked as damaged.
   /// - Parameter subset: the packs whose contents are also read and verified.
   package func check(reading subset: Subset?) async throws {
-    guard let first = try await findDamage(reading: subset, locking: false), try await !isMarked(first.damage),
-      let confirmed = try await findDamage(reading: subset), try await !isMarked(confirmed.damage)
-    else { return }
-    throw confirmed.error
+    // Without a lock, a concurrent prune can look like damage, so a second run with a lock confirms it.
+    for locking in [false, true] {
+      let exit = try await runCheck(reading: subset, locking: locking)
+      if exit.status == 0 { return }
+      let error = exit.messages.error(status: exit.status, of: self)
+      let damage = exit.messages.damage
+      guard error.cause is RepositoryDamage else { throw damage.hasProof ? damaged(damage) : error }
+      if try await isMarked(damage) { return }
+      if locking { throw error }
+    }
   }
 
-  /// - Parameter locking: whether to take an exclusive lock. Without one, a concurrent prune can look like damage.
+  /// - Parameter locking: whether to take an exclusive lock.
+  /// - Throws: if the check could not read everything, so that the damage that is returned is complete.
   func findDamage(
     reading subset: Subset?, locking: Bool = true
   ) async throws -> (error: WarrenError, damage: RepositoryDamage)? {
+    let exit = try await runCheck(reading: subset, locking: locking)
+    if exit.status == 0 { return nil }
+    let error = exit.messages.error(status: exit.status, of: self)
+    guard let damage = error.cause as? RepositoryDamage else { throw error }
+    return (error, damage)
+  }
+
+  private func runCheck(reading subset: Subset?, locking: Bool) async throws -> Exit {
     let reading = subset.map { ["--read-data-subset=\($0.number)/\($0.parts)"] } ?? []
-    do {
-      try await run(["check"] + reading + (locking ? [] : ["--no-lock"]))
-      return nil
-    } catch let error as WarrenError {
-      guard let damage = error.cause as? RepositoryDamage else { throw error }
-      return (error, damage)
-    }
+    return try await runUnlocked(["check"] + reading + (locking ? [] : ["--no-lock"]), timeout: Self.longTimeout)
   }
 
   /// Checks that every pack in the index exists. A backup skips indexed data, so it would not replace a missing pack.

@@ -13,6 +13,9 @@ struct ResticMessages {
   private static let mostUnrestoredFiles = 100_000
 
   private var lines: [Line] = []
+  /// The last errors that restic went on to retry. They may have been harmless, so they explain a failure only if
+  /// `lines` does not.
+  private var retries: [Line] = []
   private(set) var backupErrors: BackupErrors
   /// The paths in the snapshot that a restore has failed on.
   private(set) var unrestoredFiles: Set<String> = []
@@ -31,7 +34,10 @@ struct ResticMessages {
     backupErrors = BackupErrors(directory: directory)
   }
 
-  var isEmpty: Bool { lines.isEmpty }
+  var isEmpty: Bool { lines.isEmpty && retries.isEmpty }
+
+  /// - Parameter text: a line in lower case.
+  static func isRetry(_ text: String) -> Bool { text.contains("returned error, retrying") }
 
   /// Whether a restore reached the end of the snapshot despite errors.
   var hasFinishedRestore: Bool { lines.contains { $0.text.wholeMatch(of: /fatal: there were \d+ errors/) != nil } }
@@ -55,8 +61,13 @@ struct ResticMessages {
         hasLostLock = true
       }
       damage.add(String(part), text: text)
+      let kept = Line(printed: String(part).clipped(toBytes: 400), text: text)
+      if Self.isRetry(text) {
+        retries = retries.suffix(Self.mostLines - 1) + [kept]
+        continue
+      }
       if lines.count == Self.mostLines { lines.remove(at: Self.mostLines / 2) }
-      lines.append(Line(printed: String(part).clipped(toBytes: 400), text: text))
+      lines.append(kept)
     }
   }
 
@@ -77,14 +88,15 @@ struct ResticMessages {
 
   /// Whether restic is retrying to read a lock. If the lock's owner removed it after restic had listed it, 0.14 does so
   /// for 43 s: https://github.com/restic/restic/issues/1523
-  var isRereadingLock: Bool { lines.contains { $0.text.hasPrefix("load(<lock/") && $0.text.contains("retrying") } }
+  var isRereadingLock: Bool { retries.contains { $0.text.hasPrefix("load(<lock/") } }
 
   func error(status: Int32?, of restic: Restic) -> WarrenError {
     if let known = knownError(of: restic) { return known }
     guard let status else {
       return WarrenError(.failedPrecondition, "restic was killed while it used \(repository); check the node's memory")
     }
-    let shown = lines.count > 3 ? lines.prefix(2) + lines.suffix(1) : lines[...]
+    let all = retries.suffix(1) + lines
+    let shown = all.count > 3 ? all.prefix(2) + all.suffix(1) : all
     let text = shown.map(\.printed).joined(separator: "; ")
     return WarrenError(.failedPrecondition, "restic failed on \(repository) with status \(status): \(text)")
   }
@@ -96,9 +108,19 @@ struct ResticMessages {
         "cannot reach \(repository): no answer within \(limit.components.seconds)s; check the server and the network")
   }
 
-  /// Converts common failures to errors. It never uses the codes `unavailable` or `unauthenticated`, because clients
-  /// take those for a problem with the manager.
+  /// Converts common failures to errors. Damage outranks an error that restic has retried. An error that restic gave up
+  /// on outranks damage, because files that could not be downloaded would count as lost in a restore or a repair.
   private func knownError(of restic: Restic) -> WarrenError? {
+    if let error = obstacle(of: restic) { return error }
+    if damage.hasDetail { return restic.damaged(damage) }
+    var retried = self
+    retried.lines = retries
+    return retried.obstacle(of: restic) ?? (damage.isFound ? restic.damaged(damage) : nil)
+  }
+
+  /// The failure in `lines` that is not damage. It never has the code `unavailable` or `unauthenticated`, because
+  /// clients take those for a problem with the manager.
+  private func obstacle(of restic: Restic) -> WarrenError? {
     func failure(_ message: String) -> WarrenError { WarrenError(.failedPrecondition, message) }
     if line(with: "wrong password") != nil {
       return WarrenError(.permissionDenied, "wrong password for \(repository); use the one that it was created with")
@@ -152,7 +174,8 @@ struct ResticMessages {
         "the file 'config' or a key of \(repository) is damaged (\(line)), which no repair can heal; "
           + "put it back from a copy, or use another destination")
     }
-    return damage.isFound ? restic.damaged(damage) : nil
+    guard !damage.hasDetail, let line = line(with: "failed to download") else { return nil }
+    return failure("cannot read all of \(repository) (\(line)); check the server and the network")
   }
 
   private func line(with phrases: String...) -> String? {

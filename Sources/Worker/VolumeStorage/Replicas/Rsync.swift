@@ -82,12 +82,24 @@ package struct Rsync: Codable, Equatable, Sendable {
       throw WarrenError(.unavailable, "rsync was killed while it copied \(tree.name); check the node's memory")
     }
     if status == 0 || (mayChange && status == Self.vanishedFiles) { return true }
-    let words = Program.firstLines(of: exit.errors)
+    let faults = Self.faults(in: exit.errors)
     // Do not throw on the receiver. The sender gets the same status along with the file names, and will not commit.
     if side == .receiver, status == Self.partialTransfer { return false }
     // Tolerate only the error for a file that shrank during the read. Stopping the writers would not fix other errors.
-    if mayChange, status == Self.partialTransfer, words.contains("No data available") { return false }
-    throw Self.failure(status, words: words, name: tree.name)
+    if mayChange, status == Self.partialTransfer, Self.hasOnlyShrunkFiles(faults) { return false }
+    throw Self.failure(status, faults: faults.isEmpty ? exit.errors : faults, name: tree.name)
+  }
+
+  /// Returns rsync's errors without the notes about deleted files, of which a busy volume has many.
+  static func faults(in errors: String) -> String {
+    errors.split(separator: "\n").filter { !$0.contains(" has vanished: ") }.joined(separator: "\n")
+  }
+
+  /// Whether each error about a file says that it became shorter while it was read.
+  static func hasOnlyShrunkFiles(_ faults: String) -> Bool {
+    // The other lines are summaries, such as "rsync error: some files/attrs were not transferred".
+    let ofFiles = faults.split(separator: "\n").filter { $0.hasPrefix("rsync: ") }
+    return !ofFiles.isEmpty && ofFiles.allSatisfy { $0.contains("No data available") }
   }
 
   /// Parses the byte count of rsync's last progress report, which is the first field after a carriage return.
@@ -97,12 +109,13 @@ package struct Rsync: Codable, Equatable, Sendable {
     return fields.count > 1 ? Int64(fields[0]) : nil
   }
 
-  private static func failure(_ status: Int32, words: String, name: String) -> WarrenError {
-    if words.contains("No space left") || words.contains("quota exceeded") {
+  static func failure(_ status: Int32, faults: String, name: String) -> WarrenError {
+    if faults.contains("No space left") || faults.contains("quota exceeded") {
       return WarrenError(.resourceExhausted, "no room for \(name): the receiving disk is full; free some space")
     }
-    let said = words.clipped(toBytes: 500)
-    if connectionFailures.contains(status) || words.contains("Broken pipe") {
+    let lasting = faults.split(separator: "\n").filter { !$0.contains("No data available") }.joined(separator: "\n")
+    let said = Program.firstLines(of: lasting.isEmpty ? faults : lasting).clipped(toBytes: 500)
+    if connectionFailures.contains(status) || said.contains("Broken pipe") {
       return WarrenError(.unavailable, "the transfer of \(name) was cut off (\(said)); check both nodes")
     }
     return WarrenError(.failedPrecondition, "rsync could not copy \(name) (\(said)); check the disks of both nodes")

@@ -65,4 +65,9 @@ import Testing
     let error = #expect(throws: WarrenError.self) { try ProviderVariables.parse(Array(text.utf8), ofSecret: "s") }
     #expect(error?.message.contains("HIDDEN") == false)
   }
+
+  @Test func aLastingProblemOfOneNameOutranksAPassingProblemOfAnother() {
+    let problem = "acme: error: 400 :: urn:ietf:params:acme:error:"
+    #expect(error("[a.example.com] \(problem)badNonce\n[b.example.com] \(problem)caa :: forbidden").cause == .caa)
+  }
 }

@@ -79,4 +79,49 @@ import Testing
     let error = read("Fatal: cannot open rest:http://me:p%40ss@host/").error(status: 1, of: restic)
     #expect(!error.description.contains("p%40ss"))
   }
+
+  private static let retried = [
+    "Load(<data/99da7c43f8>, 0, 0) returned error, retrying after 552ms: read tcp 10.0.0.2:443: connection reset by peer",
+    "Load(<data/99da7c43f8>, 0, 0) returned error, retrying after 720ms: dial tcp 10.0.0.2:443: i/o timeout",
+    "Load(<data/99da7c43f8>, 9, 0) returned error, retrying after 1.1s: StreamPack: ReadFull: unexpected EOF",
+    "Stat(<key/99da7c43f8>) returned error, retrying after 430ms: The request signature we calculated does not match",
+  ]
+
+  @Test(
+    arguments: retried,
+    [
+      "Pack ID does not match, want \(pack), got 0567", "pack \(pack): does not exist",
+      "ignoring error for /data/a: ciphertext verification failed", "Fatal: wrong password or no key found",
+      "Fatal: unable to save snapshot: write: no space left on device",
+      "unable to create lock in backend: repository is already locked by PID 7",
+      "Fatal: unable to open config file: Stat: The specified key does not exist.",
+    ])
+  func anErrorThatResticHasRetriedDoesNotChangeTheFailure(retry: String, failure: String) {
+    let alone = read(failure).error(status: 1, of: restic)
+    #expect(read(retry, failure).error(status: 1, of: restic).description == alone.description)
+    #expect(read(failure, retry).error(status: 1, of: restic).description == alone.description)
+  }
+
+  @Test(arguments: [
+    "pack \(pack) failed to download: Get: dial tcp 10.0.0.2:443: connection refused",
+    "pack \(pack) failed to download: unexpected HTTP response (503): 503 Service Unavailable",
+    "pack \(pack) contains 1 errors: [partial download error: read tcp 10.0.0.2:443: connection reset by peer]",
+  ])
+  func aFailedDownloadAloneIsNotDamage(line: String) {
+    let messages = read(Self.retried[0], line, "Fatal: repository contains errors")
+    #expect(!(messages.error(status: 1, of: restic).cause is RepositoryDamage))
+    #expect(!messages.damage.hasProof)
+  }
+
+  @Test func aCorruptPackBesideAFailedDownloadIsProofButNoCompleteListOfTheDamage() {
+    let messages = read(
+      "Pack ID does not match, want \(Self.pack), got 0567",
+      "pack 12 failed to download: dial tcp 10.0.0.2:443: connection refused")
+    #expect(messages.damage.hasProof)
+    #expect(messages.error(status: 1, of: restic).message.contains("cannot reach"))
+  }
+
+  @Test func aTimeoutNamesTheErrorThatResticWasRetrying() {
+    #expect(read(Self.retried[1]).timeout(after: .seconds(40), of: restic).message.contains("i/o timeout"))
+  }
 }
