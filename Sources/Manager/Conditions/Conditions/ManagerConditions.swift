@@ -54,6 +54,6 @@ enum ManagerConditions {
 
   private static func lastContact(with node: ClusterNode, _ inputs: ConditionInputs) -> Timestamp {
     if let silence = inputs.raft.silence[node.member] { return inputs.now + silence * -1 }
-    return node.state == .down ? node.meta.updatedAt : inputs.now
+    return node.state == .down ? node.stateSince : inputs.now
   }
 }

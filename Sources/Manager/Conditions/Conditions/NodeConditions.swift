@@ -30,14 +30,14 @@ enum NodeConditions {
   private static func outage(of node: ClusterNode, stranded: Set<String>, in view: StoreView) -> Condition? {
     if node.availability == .drain, stranded.isEmpty { return nil }
     let replaced = view.tasks(onNode: node.id).filter {
-      $0.run == nil && $0.desiredState == .shutdown && ($0.retiredAt ?? .epoch) >= node.meta.updatedAt
+      $0.run == nil && $0.desiredState == .shutdown && ($0.retiredAt ?? .epoch) >= node.stateSince
     }
     let moved = Set(replaced.map(\.serviceName)).subtracting(stranded)
     var summary = "node \(node.id) is down"
     if !stranded.isEmpty { summary += "; missing replicas: \(stranded.abridgedList)" }
     if !moved.isEmpty { summary += "; moved to other nodes: \(moved.abridgedList)" }
     var condition = Condition(
-      "node-down", .critical, .node(node.id), since: node.meta.updatedAt, summary: summary,
+      "node-down", .critical, .node(node.id), since: node.stateSince, summary: summary,
       nextStep: "check its power and network, then run 'warren doctor' on \(node.id)")
     condition.detail = node.message
     condition.sendsDetail = true

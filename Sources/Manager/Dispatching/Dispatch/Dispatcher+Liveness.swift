@@ -69,7 +69,7 @@ extension Dispatcher {
     try await store.update(in: term) { transaction in
       for node in nodes where isAway(node) {
         guard let stored = transaction.view.node(node), stored.state == .ready else { continue }
-        try transaction.put(NodeRegistration.wentAway(stored, silentFor: downAfter))
+        try transaction.put(NodeRegistration.wentAway(stored, silentFor: downAfter, at: store.now()))
       }
     }
     for node in nodes { logger.warning("node.down", metadata: ["node": "\(node)"]) }

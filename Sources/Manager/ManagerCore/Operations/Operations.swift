@@ -16,8 +16,11 @@ package enum Operations {
     let finished = transaction.view.operations.filter { $0.isFinished && $0.isAwaited == operation.isAwaited }
       .filter { ($0.kind == .updateStack) == isOfUpdate }.sorted { $0.meta.version > $1.meta.version }
     // Keep the first restore of lost data, because later restores read the point in time that it restored to.
-    let kept = transaction.view.firstRestoreOfLostData?.id
-    for old in finished.dropFirst(mostFinished) where old.id != kept { try transaction.remove(old) }
+    let firstRestore = transaction.view.firstRestoreOfLostData?.id
+    // Keep each group's last cancelled promotion, because only that record keeps it from starting again.
+    let cancelled = finished.filter { $0.isPromotion && $0.state == .cancelled }.distinct(by: \.failover?.group)
+    let kept = [firstRestore] + cancelled.prefix(mostFinished).map(\.id)
+    for old in finished.dropFirst(mostFinished) where !kept.contains(old.id) { try transaction.remove(old) }
     try transaction.put(operation)
     return operation.id
   }

@@ -24,6 +24,7 @@ package enum NodeRegistration {
     node.runtimeProblem = announced.runtimeProblem.clipped(toBytes: 4096)
     node.diskPressure = announced.diskPressure.clipped(toBytes: 4096)
     node.state = .ready
+    node.downAt = nil
     node.message = ""
     if node.orderedRestart?.reason == .roleChange, hasManagerCertificate != !node.isManager,
       runsInRole(announced, of: node)
@@ -52,14 +53,16 @@ package enum NodeRegistration {
     return others.filter { view.tasks(onNode: $0.id).contains { $0.isMeantToRun && $0.status.isUp } }.map { worker in
       var worker = worker
       worker.state = .ready
+      worker.downAt = nil
       worker.message = ""
       return worker
     }
   }
 
-  package static func wentAway(_ stored: ClusterNode, silentFor grace: Duration) -> ClusterNode {
+  package static func wentAway(_ stored: ClusterNode, silentFor grace: Duration, at now: Timestamp) -> ClusterNode {
     var node = stored
     node.state = .down
+    node.downAt = now
     let silence = stored.orderedRestart == nil ? "for \(grace.components.seconds) s" : "since it was to restart"
     node.message = stored.isRebooting ? "it has shut down" : "its worker has not been heard from \(silence)"
     return node

@@ -84,14 +84,24 @@ package struct FailoverLoop: Sendable {
     }
   }
 
+  /// Whether the promotion was tried since the primary failed.
+  /// - Parameter fault: when a primary that is up began to fail.
+  private static func belongsToOutage(_ promotion: ClusterOperation, of primary: ClusterNode?, fault: Timestamp?)
+    -> Bool
+  {
+    if let fault { return promotion.meta.createdAt >= fault }
+    guard let primary else { return true }
+    // The version alone is not enough, because a down node's record changes too, for example with a drain.
+    return promotion.meta.version > primary.meta.version || promotion.meta.createdAt > primary.stateSince
+  }
+
   private func storedObstacle(to group: StandbyGroup, in view: StoreView) -> String? {
     if view.unfinishedFailover(of: group.id) != nil { return "\(Promotion.Obstacle.underWay)" }
     let fault = view.isReady(group.primary) ? group.fault : nil
     if let fault, store.now() - fault.since < fault.grace { return "its node is given time to recover" }
-    // The promotions of this group that were tried since the primary went down.
     let earlier = view.operations.filter {
       $0.isPromotion && $0.failover?.group == group.id.rawValue && $0.failover?.epoch == group.epoch
-        && $0.meta.version > view.node(group.primary)?.meta.version ?? 0 && $0.meta.createdAt >= fault?.since ?? .epoch
+        && Self.belongsToOutage($0, of: view.node(group.primary), fault: fault?.since)
     }
     if earlier.contains(where: { $0.state == .cancelled }) { return "its failover was cancelled" }
     if earlier.contains(where: { (.zero..<Self.retryDelay).contains(store.now() - $0.meta.updatedAt) }) {

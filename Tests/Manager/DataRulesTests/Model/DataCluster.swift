@@ -223,7 +223,7 @@ final class DataCluster {
     guard let node = machine(number).names.compactMap(view.node).last else { return }
     let limit = OrderedRestart.rebootLimit
     let lost = NodeRegistration.awaitingReboot(node, now: now + limit, leading: limit)
-    try update { try $0.put(NodeRegistration.wentAway(lost, silentFor: .seconds(10))) }
+    try update { [now] in try $0.put(NodeRegistration.wentAway(lost, silentFor: .seconds(10), at: now)) }
   }
 
   /// Announces a reboot, as `ShutdownAnnouncement` does. The judge sees no outage, so it accepts no loss of data.
@@ -237,7 +237,7 @@ final class DataCluster {
     for _ in 0..<3 { try tick() }
     machine.powerOff()
     guard let stored = view.node(machine.id) else { return }
-    try update { try $0.put(NodeRegistration.wentAway(stored, silentFor: .seconds(10))) }
+    try update { [now] in try $0.put(NodeRegistration.wentAway(stored, silentFor: .seconds(10), at: now)) }
   }
 
   func reconnect(_ number: Int) throws {

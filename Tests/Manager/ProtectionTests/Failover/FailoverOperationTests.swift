@@ -167,4 +167,29 @@ import WarrenProto
       #expect(await pass().contains("is failing over"))
     }
   }
+
+  @Test func aCancelledFailoverStaysCancelledWhenTheDownNodesRecordChanges() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby(.auto)
+      let loop = FailoverLoop(
+        context: fixture.context, leaseObstacle: { _, _ in nil }, obstacles: NIOLockedValueBox([:]),
+        loops: fixture.loops)
+      func changePrimary(_ change: @escaping @Sendable (inout ClusterNode) -> Void) async throws {
+        try await fixture.store.update { transaction in
+          var node = try #require(transaction.view.node("n1"))
+          change(&node)
+          try transaction.put(node)
+        }
+      }
+      try await fixture.setDown("n1")
+      try await changePrimary { $0.downAt = fixture.store.now() + .seconds(-10) }
+      await loop.pass()
+      let id = try #require(fixture.group?.promotion?.operation.rawValue)
+      _ = try await fixture.client.cancelOperation(id, .defaults)
+      try await fixture.leading { try await fixture.finished(id) }
+      try await changePrimary { $0.labels["rack"] = "2" }
+      await loop.pass()
+      #expect(fixture.view.operations.map(\.state) == [.cancelled])
+    }
+  }
 }

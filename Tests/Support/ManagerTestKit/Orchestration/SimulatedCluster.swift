@@ -114,7 +114,7 @@ struct SimulatedCluster {
   mutating func loseNode(_ id: NodeID, stored: Bool) throws {
     alive.remove(id)
     guard stored, let node = view.node(id) else { return }
-    try update { try $0.put(NodeRegistration.wentAway(node, silentFor: .seconds(10))) }
+    try update { [now] in try $0.put(NodeRegistration.wentAway(node, silentFor: .seconds(10), at: now)) }
   }
 
   mutating func removeNode(_ id: NodeID) throws {
