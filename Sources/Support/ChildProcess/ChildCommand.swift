@@ -167,8 +167,8 @@ package struct ChildCommand: Sendable {
   }
 
   private func killed(_ code: WarrenError.Code, _ problem: String) -> WarrenError {
-    let line = ([program] + arguments).joined(separator: " ")
-    return WarrenError(code, "'\(line)' \(problem) and was killed; run it by hand to see why")
+    // Without the arguments, because viewers can read many errors.
+    WarrenError(code, "\(program) \(problem) and was killed; check that it works on this machine")
   }
 
   /// Reads the stream to its end, and returns its first `errorLimit` bytes.

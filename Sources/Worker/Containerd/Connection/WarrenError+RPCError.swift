@@ -13,8 +13,19 @@ extension WarrenError {
         "containerd at \(socketPath) did not answer (could not \(action)): \(error.message); check that it runs, then try again",
         cause: ContainerdUnreachable(code: error.code, cause: error.cause))
     default:
-      self.init(code, "containerd could not \(action): \(error.message)", cause: error.cause)
+      self.init(code, "containerd could not \(action): \(Self.withoutArguments(error.message))", cause: error.cause)
     }
+  }
+
+  /// runc and crun quote a program that they cannot run. If a whole command line was given as the program's name, this
+  /// removes the arguments, since viewers can read a task's errors but not its command.
+  static func withoutArguments(_ message: String) -> String {
+    guard let match = message.firstMatch(of: #/(?:exec: "|executable file `)[^\s"`]*\s/#) else { return message }
+    let cause = ["permission denied", "executable file not found", "no such file or directory"].first {
+      message.lowercased().contains($0)
+    }
+    return "\(message[..<match.range.upperBound])...\": \(cause ?? "it cannot be run"); "
+      + "give the program and each argument as items of their own"
   }
 }
 

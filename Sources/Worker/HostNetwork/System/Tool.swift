@@ -23,7 +23,7 @@ package enum Tool {
     let exit = try await command.text(timeout: timeout, clock: clock, limit: 1 << 20)
     if exit.succeeded { return exit.output }
     let message = (exit.errors.isEmpty ? exit.output : exit.errors).trimmed
-    throw WarrenError(.internalError, "'\(([program] + arguments).joined(separator: " "))' failed: \(message)")
+    throw WarrenError(.internalError, "\(program) failed: \(message)")
   }
 
   /// Starts a program that outlives this process, and inherits only `PATH` of its environment.

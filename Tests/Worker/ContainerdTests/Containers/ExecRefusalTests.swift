@@ -42,4 +42,13 @@ import Testing
     "OCI runtime exec failed: exec failed: cannot exec in a stopped container: unknown",
   ])
   func anUnrelatedErrorIsNotParsedAsAFailureToStartTheCommand(words: String) { #expect(ExecRefusal(words) == nil) }
+
+  @Test func aCommandLineThatWasGivenAsAProgramIsNotQuoted() {
+    let start = "OCI runtime create failed: unable to start container process: "
+    let said = WarrenError.withoutArguments(
+      start + #"exec: "/bin/app --password s3cret": stat /bin/app --password s3cret: no such file or directory"#)
+    #expect(said.contains(#"exec: "/bin/app ...": no such file"#) && !said.contains("s3cret"))
+    let plain = start + #"exec: "app": executable file not found in $PATH"#
+    #expect(WarrenError.withoutArguments(plain) == plain)
+  }
 }
