@@ -1,7 +1,12 @@
 /// Masks anything that looks like a credential when a setting is printed, since such output ends up in CI logs and
-/// tickets. When in doubt, a value is masked.
+/// tickets. When in doubt, a value is masked. A variable can have any name, so its value is masked unless it is evidently
+/// harmless.
 enum Credentials {
   private static let mask = "***"
+  private static let harmlessWords: Set = [
+    "true", "false", "yes", "no", "on", "off", "enabled", "disabled", "none", "auto", "production", "development",
+    "trace", "debug", "info", "notice", "warn", "warning", "error", "fatal",
+  ]
 
   // Stored, because a literal is compiled each time it is evaluated, which takes about a millisecond. Sharing them is
   // safe: Regex is not Sendable only because it may hold closures, and these hold none.
@@ -25,8 +30,11 @@ enum Credentials {
   /// - Parameter key: the setting's name, such as `environment.DB_PASSWORD`.
   static func masking(_ value: String, named key: String) -> String {
     let group = key.prefix { $0 != "." }
+    if group == "environment" || key.hasSuffix("].env") {
+      return isHarmless(value, named: key.dropFirst(group.count + 1)) ? value : mask
+    }
     let isText =
-      ["environment", "labels", "command", "entrypoint", "healthcheck", "liveness", "post_start", "pre_stop"]
+      ["labels", "command", "entrypoint", "healthcheck", "liveness", "post_start", "pre_stop"]
       .contains(where: key.hasPrefix) || key.hasPrefix("deploy.labels") || key.hasPrefix("x-warren.backup")
     guard isText, !value.isEmpty else { return value }
     if isSecret(name: key.dropFirst(group.count)) { return mask }
@@ -39,6 +47,16 @@ enum Credentials {
       return text.replacing(bareLogin) { "\($0.1)\(mask)@" }
     }
     return text[..<end] + mask
+  }
+
+  /// Whether a variable's value is too short or too common to be a secret, or its name says that it is none.
+  private static func isHarmless(_ value: String, named name: Substring) -> Bool {
+    if value.isEmpty { return true }
+    if isSecret(name: name) { return false }
+    if harmlessWords.contains(value.lowercased()) || value.hasPrefix("/run/secrets/") { return true }
+    let isNumber = value.allSatisfy { $0.isASCII && $0.isNumber }
+    let namesNumber = ["PORT", "UID", "GID", "UMASK"].contains(where: name.hasSuffix)
+    return isNumber && value.count <= (namesNumber ? 5 : 2) || ["TZ", "LANG"].contains(name)
   }
 
   /// Whether a setting with this name probably holds a credential. Names that end in `FILE` or `PATH` only hold paths.

@@ -10,8 +10,11 @@ package enum SpecFields {
     let new: String?
 
     /// The difference as one line: `image: nginx:1 → nginx:2`, `+ environment.DEBUG: 1` or `- user: root`.
-    package var description: String {
-      let shown = [old, new].compactMap { $0.map { Credentials.masking($0, named: key) } }
+    package var description: String { text(showingValues: false) }
+
+    /// - Parameter showingValues: whether nothing is masked.
+    package func text(showingValues: Bool) -> String {
+      let shown = [old, new].compactMap { $0.map { showingValues ? $0 : Credentials.masking($0, named: key) } }
       let values = shown.count == 2 && shown[0] == shown[1] ? "changed" : shown.joined(separator: " → ")
       return SafeText.singleLine("\(old == nil ? "+ " : new == nil ? "- " : "")\(key): \(values)")
     }
@@ -47,10 +50,13 @@ package enum SpecFields {
   }
 
   /// Returns a line such as `image: nginx:1` for each setting that differs from its default.
-  package static func declared(_ spec: ServiceSpec) throws -> [String] {
+  package static func declared(_ spec: ServiceSpec, showingValues: Bool = false) throws -> [String] {
     let usual = ServiceSpec(name: spec.name, task: TaskSpec(container: ContainerSpec(image: "")))
     return try differences(usual, spec).compactMap { difference in
-      difference.new.map { SafeText.singleLine("\(difference.key): \(Credentials.masking($0, named: difference.key))") }
+      difference.new.map { value in
+        let shown = showingValues ? value : Credentials.masking(value, named: difference.key)
+        return SafeText.singleLine("\(difference.key): \(shown)")
+      }
     }
   }
 

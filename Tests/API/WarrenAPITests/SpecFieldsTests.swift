@@ -17,7 +17,7 @@ import Testing
     let found = try differences { $0.task.container.env = ["DEBUG=1", "COLOUR=green", "DB_PASSWORD=hunter3"] }
     #expect(
       found == [
-        "environment.COLOUR: blue → green", "environment.DB_PASSWORD: changed", "+ environment.DEBUG: 1",
+        "environment.COLOUR: changed", "environment.DB_PASSWORD: changed", "+ environment.DEBUG: 1",
         "- environment.TZ: UTC",
       ])
   }
@@ -40,13 +40,16 @@ import Testing
 
   @Test(arguments: [
     ("environment.API_KEY", "abc", "***"), ("environment.DB_PASSWORD_FILE", "/run/secrets/db", "/run/secrets/db"),
-    ("environment.URL", "postgres://app:p@ss@db/shop", "postgres://***@db/shop"),
-    ("environment.CONNECTION", "User=a;Password=b;Port=1", "User=a;Password=***"),
-    ("environment.SEED", "9f86d081884c7d659a2feaa0c55ad015", "***"),
+    ("environment.ADMINPW", "1234", "***"), ("environment.APP_KEYS", "a,b", "***"),
+    ("environment.NOTIFY", "gotify://push.example/Abc", "***"), ("post_start[0].env", "PIN=12", "***"),
+    ("environment.DEBUG", "True", "True"), ("environment.PUID", "1000", "1000"), ("environment.WORKERS", "4", "4"),
+    ("labels.url", "postgres://app:p@ss@db/shop", "postgres://***@db/shop"),
+    ("labels.connection", "User=a;Password=b;Port=1", "User=a;Password=***"),
+    ("labels.seed", "9f86d081884c7d659a2feaa0c55ad015", "***"),
     ("command", "redis-server --requirepass abc --port 1", "redis-server --requirepass ***"),
     ("healthcheck.test", "mysqladmin ping -pabc", "mysqladmin ping -p***"),
-    ("environment.SOURCE", "exporter:abc@(db:3306)/", "***@(db:3306)/"),
-    ("environment.SLACK_URL", "https://a.example/T1/x9Kq2mZ7pLw4Rt8Yb3Nc5Vd1", "https://a.example/T1/***"),
+    ("labels.source", "exporter:abc@(db:3306)/", "***@(db:3306)/"),
+    ("labels.slack_url", "https://a.example/T1/x9Kq2mZ7pLw4Rt8Yb3Nc5Vd1", "https://a.example/T1/***"),
     ("command", "run --token=abc", "run --token=***"), ("image", "vault/password:1", "vault/password:1"),
   ])
   func credentialsInShownSettingsAreMasked(key: String, value: String, shown: String) {

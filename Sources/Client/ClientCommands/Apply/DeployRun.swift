@@ -34,7 +34,7 @@ enum DeployRun {
       if request.isDryRun {
         let plan = try await deployment.plan(request)
         try printData(of: plan.preview)
-        return try await deployment.show(plan, isText: isText)
+        return try await deployment.show(plan, isText: isText, showingValues: request.showsValues)
       }
       let response = try await deployment.deploy(request)
       try printData(of: response)

@@ -5,6 +5,7 @@ import WarrenProto
 
 struct DeployOptions: ParsableArguments {
   @Flag(help: "Show what would change, and change nothing.") var dryRun = false
+  @Flag(help: "With --dry-run: also print the values that may be secret.") var showValues = false
   @Flag(help: "Deploy without the keys that Warren does not support. No volume is left out.") var ignoreUnsupported =
     false
   @Flag(help: "Build the images of services with 'build', with docker, podman or buildah, and load them.") var build =
@@ -16,8 +17,10 @@ struct DeployOptions: ParsableArguments {
   var useLocal: [String] = []
 
   func request(for documents: DocumentSet, prunes: Bool = false) -> DeployRequest {
-    DeployRequest(
+    var request = DeployRequest(
       documents: documents, isDryRun: dryRun, ignoresUnsupported: ignoreUnsupported, useLocal: useLocal, prunes: prunes,
       intent: .with { $0.builds = build })
+    request.showsValues = showValues
+    return request
   }
 }

@@ -28,6 +28,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   @Flag(help: "Let replicas that are pinned to a node which is down, draining or removed start elsewhere.")
   var releasePins = false
   @Flag(help: "Show what would change, task by task, and change nothing.") var plan = false
+  @Flag(help: "With --plan: also print the values that may be secret.") var showValues = false
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -80,7 +81,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
 
   private func show(_ plan: RolloutPlan, of service: ClusterService, _ client: WarrenClient) async throws {
     let tasks = try await client.allTasks(service: service.id.rawValue, currentOnly: true, options.callOptions)
-    let text = try plan.text(tasks: tasks.map { try ClusterTask(wire: $0) })
+    let text = try plan.text(tasks: tasks.map { try ClusterTask(wire: $0) }, showingValues: showValues)
     Terminal.write(try Output.render(plan.new.wire, text: text, format: format.output))
   }
 

@@ -113,7 +113,7 @@ package struct Deployment {
     return LocalPaths(set, records: records, home: home)
   }
 
-  package func show(_ plan: ApplyPlan, isText: Bool) async throws {
+  package func show(_ plan: ApplyPlan, isText: Bool, showingValues: Bool) async throws {
     let data = plan.findings.filter(\.isAboutData)
     if isText {
       for result in plan.preview.results {
@@ -124,7 +124,7 @@ package struct Deployment {
           tasks = try await client.allTasks(service: result.service.id, currentOnly: true, options.callOptions)
             .map(ClusterTask.init(wire:))
         }
-        Terminal.write(SafeText.lines(try result.planText(old: old, tasks: tasks)))
+        Terminal.write(SafeText.lines(try result.planText(old: old, tasks: tasks, showingValues: showingValues)))
       }
       let pruned = plan.findings.filter { $0.kind == .pruned }.map(\.text)
       let dataLines = plan.dataLines + data.filter { $0.severity != .warning }.map(\.text)

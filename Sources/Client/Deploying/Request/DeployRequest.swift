@@ -8,6 +8,8 @@ package import WarrenProto
 package struct DeployRequest {
   package var documents: DocumentSet
   package var isDryRun = false
+  /// Whether a dry run prints the values that it would otherwise mask.
+  package var showsValues = false
   package var ignoresUnsupported = false
   /// The `--use-local` paths, as the user wrote them. For these paths, this machine's files override the cluster's.
   var useLocal: [String] = []
@@ -85,6 +87,7 @@ package struct DeployRequest {
         $0.position = service.position
         $0.fromCompose = service.isFromCompose
         $0.statesPullPolicy = service.statedPullPolicy != nil
+        $0.gatewayOrder = service.gatewayOrder
         $0.buildRepository = service.build?.repository ?? ""
         $0.noStart = stoppedServices.contains(service.spec.name)
         $0.builtImage = images[service.spec.name] ?? ""

@@ -25,14 +25,16 @@ package struct ApplyResult: Sendable {
 
   /// Describes the change for a dry run.
   /// - Parameter old: the stored service, if it would change.
-  func planText(old: ClusterService?, tasks: [ClusterTask]) throws -> String {
+  func planText(old: ClusterService?, tasks: [ClusterTask], showingValues: Bool = false) throws -> String {
     let spec = try ServiceSpec(wire: service.spec)
     if isUnchanged { return "\(spec.name) stays as it is.\n" }
     guard let old else {
-      return "\(spec.name) is new:\n" + (try SpecFields.declared(spec)).map { "  \($0)\n" }.joined()
+      let lines = try SpecFields.declared(spec, showingValues: showingValues)
+      return "\(spec.name) is new:\n" + lines.map { "  \($0)\n" }.joined()
     }
     let plan = RolloutPlan(of: old, to: spec, force: effect == .replaced && spec.task == old.spec.task)
-    return "\(spec.name) changes:\n" + (try plan.text(tasks: tasks)).split(separator: "\n").map { "  \($0)\n" }.joined()
+    let lines = try plan.text(tasks: tasks, showingValues: showingValues).split(separator: "\n")
+    return "\(spec.name) changes:\n" + lines.map { "  \($0)\n" }.joined()
   }
 
   /// The line for a command that has waited for the new containers, but not for their monitor time.

@@ -16,9 +16,9 @@ package struct RolloutPlan {
     new = changed
   }
 
-  package func text(tasks: [ClusterTask]) throws -> String {
+  package func text(tasks: [ClusterTask], showingValues: Bool = false) throws -> String {
     let tasks = tasks.filter { $0.run == nil }
-    var lines = try SpecFields.differences(old.spec, new.spec).map(\.description)
+    var lines = try SpecFields.differences(old.spec, new.spec).map { $0.text(showingValues: showingValues) }
     if lines.isEmpty { lines = ["Nothing of \(old.spec.name) changes."] }
     let allows = new.spec.task.container.allowNewPrivileges
     if allows != old.spec.task.container.allowNewPrivileges {

@@ -26,6 +26,7 @@ struct ComposeUp: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Run this many replicas (repeatable).", valueName: "service=count"))
   var scale: [String] = []
   @Flag(help: "Show what would change, and change nothing.") var dryRun = false
+  @Flag(help: "With --dry-run: also print the values that may be secret.") var showValues = false
   @Flag(help: "Back up, try the change on a copy of the data first, and roll back if it fails.") var rehearse = false
   @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
   // Accepted for compatibility, and ignored: this command never asks for confirmation.
@@ -90,6 +91,7 @@ struct ComposeUp: AsyncParsableCommand {
       var request = try ProjectDeploy.request(
         for: files, replicas: replicas(), preparing, runsOnce: attaching.exitCodeFrom, isDryRun: dryRun)
       request.rehearses = rehearse
+      request.showsValues = showValues
       if fromDocker,
         try await TakeoverRun.run(project: request, client, project.options, waitOptions: project.waitOptions)
       {

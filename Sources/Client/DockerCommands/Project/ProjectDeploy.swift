@@ -65,7 +65,7 @@ struct ProjectDeploy {
   }
 
   func show(_ scope: Warren_V1_DeployScope) async throws {
-    try await deployment.show(deployment.plan(request(in: scope)), isText: true)
+    try await deployment.show(deployment.plan(request(in: scope)), isText: true, showingValues: request.showsValues)
   }
 
   /// Sends the files that a service needs, and returns the request that would deploy it.

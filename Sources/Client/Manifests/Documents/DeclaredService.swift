@@ -9,6 +9,8 @@ package struct DeclaredService {
   package var statedPullPolicy: String?
   /// The targets of the bind mounts whose source is a path on this machine, not on the nodes.
   package var localTargets: Set<String> = []
+  /// The service's networks, in the order in which Docker considers them as its gateway.
+  package var gatewayOrder: [String] = []
   /// The project of the service's Compose file; nil for a native file.
   var project: ComposeProject?
   /// Maps a mount's target to its source as written, for each source that begins with `~/`.

@@ -39,7 +39,7 @@ import WarrenProto
     )
     #expect(
       text
-        == "web is new:\n  depends_on: db\n  deploy.replicas: 2\n  environment.A: b\n  image: web:1\n"
+        == "web is new:\n  depends_on: db\n  deploy.replicas: 2\n  environment.A: ***\n  image: web:1\n"
     )
   }
 
