@@ -41,10 +41,9 @@ extension ComposeService {
   /// Takes the default host address for published ports from one network. As in Docker, that is the non-internal
   /// network with the highest `gw_priority`, with ties broken by name.
   private mutating func setHostAddress(_ networks: [String], priorities: [Int], _ value: DocumentValue?) {
-    let routed = zip(networks, priorities).filter { name, _ in resources.networks[name]?.isInternal != true }
-    let highest = routed.map { _, priority in priority }.max()
-    let preferred = routed.compactMap { name, priority in priority == highest ? name : nil }
-    guard let gateway = preferred.min() ?? networks.min() else { return }
+    gatewayOrder = zip(networks, priorities).sorted { ($1.1, $0.0) < ($0.1, $1.0) }.map(\.0)
+    guard let gateway = gatewayOrder.first(where: { resources.networks[$0]?.isInternal != true }) ?? networks.min()
+    else { return }
     hostAddress = resources.networks[gateway]?.hostAddress ?? ""
     let isAnyBound = networks.contains { resources.networks[$0]?.hostAddress.isEmpty == false }
     if hostAddress.isEmpty, isAnyBound, let value {

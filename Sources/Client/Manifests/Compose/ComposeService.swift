@@ -29,6 +29,7 @@ struct ComposeService {
   var containerName = ""
   /// The host address for published ports that specify no address. Empty means all addresses.
   var hostAddress = ""
+  var gatewayOrder: [String] = []
   var links: [(service: String, alias: String)] = []
   /// The service whose network this one shares, by its key or its `container_name`.
   var networkOwner: (name: String, place: Place)?
@@ -190,6 +191,7 @@ struct ComposeService {
     let localTargets = Set(volumes.filter(\.isLocal).map(\.mount.target))
     var declared = DeclaredService(spec: spec, place: place, build: build, localTargets: localTargets, project: project)
     for volume in volumes { declared.homePaths[volume.mount.target] = volume.homePath }
+    declared.gatewayOrder = gatewayOrder
     return declared
   }
 }

@@ -171,6 +171,8 @@ package struct ServiceUpdate: Sendable {
 }
 
 extension TaskSpec {
+  /// The template without the settings that 0.2.0 read differently from the same file. They are listed in
+  /// docs/operations/changes-since-020.md.
   fileprivate var withoutComposeDefaults: TaskSpec {
     var task = self
     task.liveness?.waitsForFirstSuccess = false
@@ -178,7 +180,13 @@ extension TaskSpec {
     task.container.options.keepsFiles = false
     task.container.options.livePaths = []
     task.container.options.unsetEnv = []
+    task.container.options.cpuShares = 0
+    task.container.options.memorySwapBytes = 0
+    task.container.options.oomScoreAdjust = 0
+    task.container.capDrop.removeAll(where: container.capAdd.contains)
     task.container.updateSecretReferences { $1.isOwnedByUser = false }
+    // A container that shares a network gets its host name from there.
+    if network != .bridge { task.container.hostname = "" }
     return task
   }
 

@@ -94,15 +94,15 @@ struct DeclaredResources: Sendable {
     return findings
   }
 
-  /// Returns the host address to bind the task's ports to, if an external network sets one. As in Docker, the network
-  /// that counts is the alphabetically first one that is not internal. For networks that the file itself defines, the
-  /// client has already set the address.
-  func externalHostAddress(for task: TaskSpec, in view: StoreView) -> String? {
-    let own = task.networks.compactMap { used in
-      networks.first { $0.name == used.name } ?? view.network(named: used.name)
-    }
-    guard let gateway = own.filter({ !$0.isInternal }).min(by: { $0.name < $1.name }),
-      externals.contains(ObjectName(.network, gateway.name))
+  /// Returns the host address that the service's gateway network sets for published ports. As in Docker, the gateway is
+  /// the preferred network that is not internal. The client cannot tell which that is if a network is external.
+  func hostAddress(for service: Deploy.Service, in view: StoreView) -> String? {
+    let used = service.spec.task.networks.map(\.name)
+    let order = service.gatewayOrder.isEmpty ? used.sorted() : service.gatewayOrder
+    let own = order.compactMap { name in networks.first { $0.name == name } ?? view.network(named: name) }
+    // Without the client's order, its choice among the file's own networks stands.
+    guard let gateway = own.first(where: { !$0.isInternal }),
+      !service.gatewayOrder.isEmpty || externals.contains(ObjectName(.network, gateway.name))
     else { return nil }
     return gateway.labels[ClusterNetwork.hostAddressLabel].flatMap { IPAddressText.isValid($0) ? $0 : nil }
   }

@@ -36,6 +36,7 @@ extension Deploy {
       }
       var service = Service(spec: spec, version: change.version, newID: newID(), position: change.position)
       for mount in change.relativeMounts { service.relativeMounts.append(try RelativeMount(mount, of: spec)) }
+      service.gatewayOrder = change.gatewayOrder
       service.recreates = change.recreate
       service.starts = !change.noStart
       services.append(service)

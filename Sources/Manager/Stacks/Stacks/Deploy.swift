@@ -42,6 +42,8 @@ package struct Deploy: Sendable {
     let newID: ServiceID
     var position = ""
     var relativeMounts: [RelativeMount] = []
+    /// The service's networks, with the preferred gateway first; empty if the client did not say.
+    var gatewayOrder: [String] = []
     var recreates = false
     var starts = true
     /// For a rollback: the digest that the service ran, if that is known.
@@ -101,7 +103,7 @@ package struct Deploy: Sendable {
     }
     var deploy = self
     for (index, service) in services.enumerated() {
-      guard let address = resources.externalHostAddress(for: service.spec.task, in: transaction.view) else { continue }
+      guard let address = resources.hostAddress(for: service, in: transaction.view) else { continue }
       deploy.services[index].spec.task.bindPorts(to: address)
     }
     var relative = RelativePaths(plan: plan)

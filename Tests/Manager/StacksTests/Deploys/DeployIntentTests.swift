@@ -159,4 +159,36 @@ import WarrenProto
     let fromOlderClient = try fixture.deploy(swarm).findings
     #expect(again.isEmpty && fromOlderClient.isEmpty)
   }
+
+  @Test mutating func aFinishedJobOfTheSecondReleaseDoesNotRunAgainForTodaysDefaults() throws {
+    file.services[0].task.restart.condition = .none
+    file.services[0].task.network = .host
+    file.services[0].task.container.capAdd = ["NET_ADMIN"]
+    file.services[0].task.container.capDrop = ["NET_ADMIN"]
+    try deploy()
+    file.services[0].task.container.options.keepsFiles = true
+    file.services[0].task.container.options.cpuShares = 512
+    file.services[0].task.container.hostname = "{{.Node.Hostname}}"
+    file.services[0].task.container.capDrop = []
+    try deploy()
+    #expect(fixture.started.count == 1)
+    file.services[0].task.container.args = ["again"]
+    try deploy()
+    #expect(fixture.started.count == 2)
+  }
+
+  @Test(arguments: [["private", "back"], ["closed", "private", "back"]])
+  mutating func aPortStaysOnTheAddressOfItsPreferredNetwork(order: [String]) throws {
+    var bound = ClusterNetwork(id: "p", name: "private")
+    bound.labels[ClusterNetwork.hostAddressLabel] = "127.0.0.1"
+    var closed = ClusterNetwork(id: "i", name: "closed")
+    closed.isInternal = true
+    try fixture.cluster.update { for network in [bound, closed] { try NetworkRules.create(network, in: &$0) } }
+    file.networks = ["back"]
+    file.externals = ["private", "closed"].map { ObjectName(.network, $0) }
+    file.services[0].task.networks = order.map { NetworkAttachment(name: $0) }
+    file.services[0].task.ports = [PublishedPort(hostPort: 8000, containerPort: 80)]
+    try deploy { $0.intent.services[0].gatewayOrder = order }
+    #expect(try fixture.service(file.services[0].name).spec.task.ports.map(\.hostIP) == ["127.0.0.1"])
+  }
 }
