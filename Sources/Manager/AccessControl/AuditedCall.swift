@@ -13,6 +13,9 @@ package final class AuditedCall: TransactionReviewer {
     var reviewed: AuditRecord?
     /// Whether the call has ended. If a Swift task outlives the call, its later transactions are not reviewed.
     var hasEnded = false
+    var hasFailedPart = false
+    /// The operations that the call has started.
+    var operations: [OperationID] = []
   }
 
   /// Limits the wait for the record's write, because a manager without a quorum must still answer.
@@ -47,8 +50,10 @@ package final class AuditedCall: TransactionReviewer {
     if current.hasEnded { return }
     try deployer?.review(transaction)
     try disks?.review(transaction)
+    for case .operation(nil, let new?) in transaction.changes { state.withLockedValue { $0.operations.append(new.id) } }
     guard recordsChanges, !current.isRecorded else { return }
     var record = current.record
+    record.isAccepted = transaction.changes.contains(where: \.beginsWork)
     // The request does not contain the name of a new context or certificate, so take it from the transaction.
     if record.object.isEmpty { record.object = Self.createdObjects(in: transaction) }
     if transaction.view.supports(.verification), transaction.view.auditRecords[record.id] == nil {
@@ -73,14 +78,17 @@ package final class AuditedCall: TransactionReviewer {
   /// archive.
   package func name(object: String) { state.withLockedValue { $0.record.object = object.clipped(toBytes: 200) } }
 
-  /// - Parameter error: nil if the call has succeeded.
+  /// Records the call as failed when it ends. For a call that reports a failure in its answer, and not as an error.
+  package func noteFailure() { state.withLockedValue { $0.hasFailedPart = true } }
+
+  /// - Parameter error: nil if the call has ended without an error.
   package func end(_ error: (any Error)?) async {
     let last = state.withLockedValue { state in
       defer { state.hasEnded = true }
       return state
     }
     if last.hasEnded { return }
-    let failure = error.map {
+    let failure = (error ?? (last.hasFailedPart ? WarrenError(.failedPrecondition, "") : nil)).map {
       $0 as? WarrenError ?? WarrenError($0 is CancellationError ? .cancelled : .internalError, "")
     }
     if let failure, failure.code == .permissionDenied {
@@ -93,8 +101,10 @@ package final class AuditedCall: TransactionReviewer {
       }
     }
     guard last.isRecorded, failure != nil || last.record.result == .started else { return }
+    let leavesWork = last.operations.contains { store.view.operation($0)?.isFinished == false }
     // Store only the error's code, since its message may quote a secret value.
     await write {
+      $0.isAccepted = failure == nil && leavesWork
       $0.result = failure == nil ? .ok : .failed
       $0.reason = failure?.code.rawValue ?? ""
     }
@@ -125,9 +135,10 @@ package final class AuditedCall: TransactionReviewer {
   }
 
   private func log(_ record: AuditRecord) {
+    let result = record.result == .ok && record.isAccepted ? "accepted" : "\(record.result)"
     let fields = [
       "id": record.id.rawValue, "caller": record.caller, "serial": record.serial, "action": record.action,
-      "object": record.object, "result": "\(record.result)", "reason": record.reason,
+      "object": record.object, "result": result, "reason": record.reason,
     ]
     logger.notice("audit", metadata: fields.filter { !$0.value.isEmpty }.mapValues { .string($0) })
   }
@@ -149,5 +160,18 @@ package final class AuditedCall: TransactionReviewer {
       }
     }
     return names.abridgedList
+  }
+}
+
+extension StoreChange {
+  /// Whether the leader or a node has work to do before this change has its effect.
+  fileprivate var beginsWork: Bool {
+    switch self {
+    case .service: true
+    case .operation(_, let new?): !new.isFinished
+    case .node(let old?, let new?):
+      old.roles != new.roles || new.leaving || new.availability == .drain && old.availability != .drain
+    default: false
+    }
   }
 }

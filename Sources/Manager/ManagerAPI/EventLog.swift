@@ -75,7 +75,7 @@ package struct EventLog: Service {
   var recentIncidents: [Warren_V1_Incident] { incidents.withLockedValue { $0.summary(at: now()) } }
 
   private func recallIncidents() async throws {
-    let marks = [Warren_V1_Event.crashAction, Warren_V1_Event.memoryKillAction].map { "\"action\":\"\($0)\"" }
+    let marks = RecentIncidents.actions.map { "\"action\":\"\($0)\"" }
     let query = LogQuery(since: now() + (.zero - RecentIncidents.period))
     for try await line in LogReader(directory: directory).lines(query) {
       // Check the start of each line before decoding it, because decoding every line would delay startup.

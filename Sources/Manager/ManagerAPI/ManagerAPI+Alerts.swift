@@ -30,7 +30,9 @@ extension ManagerAPI {
       $0.silences = AlertRules.silences(at: store.now(), in: view).map(\.wire)
       $0.nodes = UInt32(clamping: view.nodes.count)
       $0.services = UInt32(clamping: view.services.count)
-      $0.incidents = eventLog?.recentIncidents ?? []
+      let incidents = eventLog?.recentIncidents ?? []
+      $0.incidents = incidents.filter(\.work.isEmpty)
+      $0.failedWork = incidents.filter { !$0.work.isEmpty }
       $0.gaps = ProtectionGaps.find(in: view)
       $0.drainedNodes = view.nodes.filter { $0.availability == .drain }.map(\.id.rawValue).sorted()
       $0.rebootingNodes = view.nodes.filter(\.isRebooting).map(\.id.rawValue).sorted()

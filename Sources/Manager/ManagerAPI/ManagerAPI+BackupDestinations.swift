@@ -1,3 +1,4 @@
+import AccessControl
 import ClusterModel
 import ClusterStore
 import DataRules
@@ -90,11 +91,16 @@ extension ManagerAPI {
   ) async throws {
     let runs = try BackupRun.select(
       destination: request.destination, volume: request.volume, stack: request.stack, in: try await currentView())
-    try await context.whileConnected {
+    try await context.whileConnected { [audit] in
       try await withThrowingDiscardingTaskGroup { group in
         for run in runs {
           group.addTask {
-            try await run.perform(try backupContext()) { try await response.write($0.wire(at: run.destination.name)) }
+            let isWhole = try await run.perform(try backupContext()) { progress in
+              var message = progress.wire(at: run.destination.name)
+              if progress.result?.subject == BackupRecord.state { message.leftOut = run.leftOut }
+              try await response.write(message)
+            }
+            if !isWhole { audit?.noteFailure() }
           }
         }
       }

@@ -1,3 +1,4 @@
+import AccessControl
 import ClusterModel
 import ClusterStore
 import Dispatching
@@ -13,13 +14,14 @@ extension ManagerAPI {
     request: Warren_V1_CheckBackupsRequest, response: RPCWriter<Warren_V1_BackupProgress>, context: ServerContext
   ) async throws {
     let destinations = try await currentView().findBackupDestinations(request.destination)
-    try await context.whileConnected {
+    try await context.whileConnected { [audit] in
       for destination in destinations {
         var progress = BackupProgress(destination.repository, step: "checking")
         try await response.write(progress.wire(at: destination.name))
         let repository = BackupRepository(destination, try backupContext())
         progress.result = try await repository.check(readingData: request.readData)
         progress.step = "checked"
+        if progress.result?.error != "" { audit?.noteFailure() }
         try await response.write(progress.wire(at: destination.name))
       }
     }
@@ -31,8 +33,12 @@ extension ManagerAPI {
     let destination = try await currentView().findBackupDestination(request.destination)
     if !request.dryRun { _ = try await viewWithoutReaders() }
     let name = destination.name
-    try await context.whileConnected {
-      let repair = BackupRepair(destination, try backupContext()) { try await response.write($0.wire(at: name)) }
+    try await context.whileConnected { [audit] in
+      let repair = BackupRepair(destination, try backupContext()) { event in
+        let message = event.wire(at: name)
+        if !message.result.error.isEmpty { audit?.noteFailure() }
+        try await response.write(message)
+      }
       try await repair.run(isDryRun: request.dryRun)
     }
   }

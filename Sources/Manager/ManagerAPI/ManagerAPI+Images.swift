@@ -80,7 +80,6 @@ extension ManagerAPI {
     _ archive: AsyncThrowingStream<[UInt8], any Error>, on node: NodeID, _ operations: any NodeOperations
   ) async throws -> [NodeImage] {
     guard store.view.supports(.safeguards) else { return try await operations.loadImages(archive) }
-    let audit = ClusterStore.reviewer as? AuditedCall
     var approve: (@Sendable ([ImageRecord]) throws -> Void)?
     if let deployer = AuthorizedCall.current?.deployer {
       approve = { [store, audit] records in

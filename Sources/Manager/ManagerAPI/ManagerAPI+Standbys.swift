@@ -1,3 +1,4 @@
+import AccessControl
 package import ClusterModel
 import ClusterStore
 import Conditions
@@ -43,12 +44,13 @@ extension ManagerAPI {
     let view = try await currentView()
     let group = try view.findStandbyGroup(of: try view.findVolume(request.id))
     let verifier = try StandbyVerifier(group, in: view, nodes: copier, monitor: conditionReader.replicas)
-    try await context.whileConnected {
+    try await context.whileConnected { [audit] in
       var progress = Warren_V1_VerifyVolumeProgress()
       progress.volumes = view.volumes(of: group).map(\.name).sorted()
       progress.standbyNodeID = group.standbyNode?.rawValue ?? ""
       try await response.write(progress)
       progress.verification = try await verifier.run { _, _ in }.wire
+      if progress.verification.differenceCount > 0 { audit?.noteFailure() }
       try await response.write(progress)
     }
   }

@@ -24,8 +24,7 @@ extension StoreEvent {
       case .image(nil, let new?): [.make(.image, "loaded", id: new.id.rawValue, node: new.nodes.first)]
       case .image(let old?, nil): [.make(.image, "removed", id: old.id.rawValue, message: "no node has a copy")]
       case .operation(let old, let new?) where old?.state != new.state: [.make(new)]
-      case .backupRecord(let old, let new?) where old?.succeededAt != new.succeededAt && new.frozenFor > .zero:
-        [.make(.volume, "frozen", id: new.subject, message: "a backup froze its writers for \(new.freezeText)")]
+      case .backupRecord(let old, let new?): Self.events(of: old, new)
       default: []
       }
     }.map { event in
@@ -96,6 +95,25 @@ extension StoreEvent {
         new, new.transfer == nil ? "unlocked" : "locked", message: new.transfer.map { "it is being \($0.action)" } ?? ""
       )
     ]
+  }
+
+  private static func events(of old: BackupRecord?, _ new: BackupRecord) -> [Warren_V1_Event] {
+    // A drill is an operation, and has that event.
+    if new.subject.hasPrefix(BackupRecord.drillPrefix) { return [] }
+    var events: [Warren_V1_Event] = []
+    if old?.succeededAt != new.succeededAt {
+      let frozen = "a backup froze its writers for \(new.freezeText)"
+      if new.frozenFor > .zero { events.append(.make(.volume, "frozen", id: new.subject, message: frozen)) }
+      if new.subject == BackupRecord.state, !new.warning.isEmpty {
+        events.append(.make(new, "left-out", name: "backup", message: new.warning))
+      }
+    }
+    if !new.error.isEmpty, !new.isRunning, (old?.failures, old?.attemptedAt) != (new.failures, new.attemptedAt) {
+      // A leader before 0.7.0 stores no title.
+      let name = new.title.isEmpty ? "backup of \(new.subject)" : new.title
+      events.append(.make(new, Warren_V1_Event.failureAction, name: name, message: new.error))
+    }
+    return events
   }
 
   /// The events for a task's new warnings, out-of-memory kills and exits. They are separate from the events for state
@@ -221,6 +239,7 @@ extension StoreView {
 extension Warren_V1_Event {
   static let crashAction = "crashed"
   static let memoryKillAction = "memory-kill"
+  static let failureAction = "\(ClusterOperation.State.failed)"
 
   fileprivate static func make(
     _ kind: Warren_V1_ObjectKind, _ action: String, id: String, name: String = "", message: String = "",
@@ -265,6 +284,13 @@ extension Warren_V1_Event {
     make(.volume, action, id: volume.id.rawValue, name: volume.name, message: message, node: volume.nodeID)
   }
 
+  fileprivate static func make(_ record: BackupRecord, _ action: String, name: String, message: String) -> Self {
+    var event = make(.operation, action, id: record.id.rawValue, name: name, message: message)
+    event.stack = record.stack
+    event.nextStep = "warren backup list"
+    return event
+  }
+
   fileprivate static func make(_ deploy: StackDeploy) -> Self {
     let action = deploy.isAdopted ? "adopted" : deploy.restores == nil ? "deployed" : "rolled-back"
     let message = "deploy \(deploy.number)" + (deploy.restores.map { ", as deploy \($0)" } ?? "")
@@ -281,7 +307,7 @@ extension Warren_V1_Event {
     let message = operation.failure?.message ?? ""
     var event = make(
       .operation, "\(operation.state)", id: operation.id.rawValue, name: operation.title, message: message)
-    if operation.kind == .updateStack { event.stack = operation.subject }
+    if [.updateStack, .drill].contains(operation.kind) { event.stack = operation.subject }
     if let restore = operation.restore, restore.scope == .stack { event.stack = restore.name }
     return event
   }

@@ -74,4 +74,24 @@ import Testing
     #expect(records.count { $0.result == .denied } == AuditRecord.mostRefusals)
     #expect(records["ok99"] == nil && records["ok100"] != nil)
   }
+
+  @Test func aCallThatBeginsARolloutIsOnlyAccepted() async throws {
+    try await createNetwork()
+    let record = AuditRecord(id: "s", caller: "alice", action: "service create")
+    let call = AuditedCall(record, recordsChanges: true, deployer: nil, store: store, logger: APIFixture.logger)
+    try await ClusterStore.$reviewer.withValue(call) {
+      try await store.update { try $0.put(ClusterService(id: "web", spec: APIFixture.spec("web"))) }
+    }
+    await call.end(nil)
+    #expect(store.view.auditRecords.filter(\.isAccepted).map(\.action) == ["service create"])
+  }
+
+  @Test func aCallThatReportsAFailureInItsAnswerIsRecordedAsFailed() async throws {
+    let record = AuditRecord(id: "b", caller: "alice", action: "backup run")
+    let call = AuditedCall(record, recordsChanges: true, deployer: nil, store: store, logger: APIFixture.logger)
+    await call.begin()
+    call.noteFailure()
+    await call.end(nil)
+    #expect(store.view.auditRecords.map(\.result) == [.failed])
+  }
 }

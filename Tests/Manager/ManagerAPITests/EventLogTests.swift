@@ -33,4 +33,33 @@ import WarrenProto
     let later = [creation("d", index: 2, second: 1000), .skippedAhead]
     #expect(try await record(later, in: directory) == ["a", "b", "c", "d", "events-missed"])
   }
+
+  @Test func `Failed backups and drills stay among the incidents after a success and a restart`() async throws {
+    let directory = try APIFixture.temporaryDirectory()
+    defer { try? FileManager.default.removeItem(atPath: directory) }
+    var records = [BackupRecord("rows", at: "d")]
+    for change in ["fail", "run", "fail", "succeed"] {
+      var record = try #require(records.last)
+      record.title = "backup of rows to nightly"
+      switch change {
+      case "fail": record.fail("cannot reach")
+      case "run": record.isRunning = true
+      default: record.succeed(at: Timestamp(seconds: 100))
+      }
+      records.append(record)
+    }
+    var drill = ClusterOperation(id: "o", .drill(Drill(destination: "nightly")), subject: "shop")
+    drill.state = .failed
+    let changes = zip(records, records.dropFirst()).map { StoreChange.backupRecord(old: $0, new: $1) }
+    let event = StoreEvent(index: 1, at: Timestamp(seconds: 100), changes: changes + [.operation(old: nil, new: drill)])
+    #expect(try await record([.applied(event)], in: directory).count == 3)
+
+    let restarted = await EventLog(directory: directory, now: { Timestamp(seconds: 5000) })
+    restarted.finish()
+    await restarted.run()
+    #expect(
+      restarted.recentIncidents.map { "\($0.count) \($0.work)" } == [
+        "2 backup of rows to nightly", "1 drill of stack shop",
+      ])
+  }
 }

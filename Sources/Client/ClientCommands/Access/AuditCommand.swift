@@ -35,7 +35,7 @@ struct AuditCommand: AsyncParsableCommand {
       let caller = showsSerial ? "\(record.caller) (\(record.serial))" : record.caller
       return [
         TimeText.wholeSeconds(record.meta.createdAt), caller, record.action, record.object.orDash,
-        "\(record.result)", detail.orDash,
+        record.result == .ok && record.accepted ? "accepted" : "\(record.result)", detail.orDash,
       ]
     }
   }

@@ -56,6 +56,7 @@ struct BackupResults: Sendable {
     let rows = results.filter { !format.quiet || $0.result.error.isEmpty && !$0.result.snapshotID.isEmpty }.map(
       Row.init)
     try format.print(results, rows: rows)
+    for text in results.flatMap(\.leftOut) { Terminal.warn("not saved: \(text)") }
     guard let first = failed.first else { return }
     throw WarrenError(
       .failedPrecondition, "\(failed.count) of \(results.count) \(noun) failed; \(first.name): \(first.result.error)")

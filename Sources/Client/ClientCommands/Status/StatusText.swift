@@ -28,7 +28,8 @@ enum StatusText {
     }
     if total > shown.count { lines.append("and \(total - shown.count) more") }
     if !isFull { lines.append("For times and details: warren status --all") }
-    if !status.incidents.isEmpty { lines.append(describe(status.incidents)) }
+    let incidents = (status.incidents + status.failedWork).sorted { $0.lastAt.seconds > $1.lastAt.seconds }
+    if !incidents.isEmpty { lines.append(describe(incidents)) }
     if !status.rebootingNodes.isEmpty {
       let nodes = status.rebootingNodes.joined(separator: ", ")
       lines.append("Rebooting: \(nodes); tasks with data wait for up to 10 minutes")
@@ -44,8 +45,9 @@ enum StatusText {
 
   private static func describe(_ incidents: [Warren_V1_Incident]) -> String {
     let texts = incidents.prefix(mostIncidents).map { incident in
-      let what = incident.action == "crashed" ? "crashed" : "had a process killed for memory"
-      return "\(incident.service) \(what)" + (incident.count == 1 ? "" : " \(incident.count) times")
+      let what = incident.action == "memory-kill" ? "had a process killed for memory" : incident.action
+      let subject = incident.work.isEmpty ? incident.service : "the \(incident.work)"
+      return "\(subject) \(what)" + (incident.count == 1 ? "" : " \(incident.count) times")
     }
     let more = incidents.count > texts.count ? ", and \(incidents.count - texts.count) more" : ""
     return

@@ -18,7 +18,7 @@ const texts = {
   'restart-stack': ['Restart', 'All its containers stop and start again.'],
   'update-stack': ['Update', 'The new images of its tags are tried on a copy of its data, and then deployed. A failed deploy is rolled back.'],
   'rollback-stack': ['Roll back', 'Its services, secrets and configs return to the previous deploy. Its data stays as it is.'],
-  'backup-stack': ['Back up', 'Its data is saved now. The backup goes on if you close this page.'],
+  'backup-stack': ['Back up', 'Its data that a backup covers is saved now. The backup goes on if you close this page.'],
   silence: ['Silence', 'No new alert about it is sent in this time. 0 ends the silence.', 'Hours'],
   drain: ['Drain', 'Its tasks move to other nodes. Tasks whose data is on this node stay.'],
   activate: ['Activate', 'New tasks may be placed on it again.'],

@@ -11,14 +11,14 @@ import { age, badge, bytes, heading, path, percent, plural, section, symbols } f
 const [mostTiles, mostEvents, mostGaps] = [120, 8, 12];
 
 function attention(isStale) {
-  const { conditions = [], omitted = 0, incidents = [] } = state.status ?? {};
+  const { conditions = [], omitted = 0, incidents = [], failedWork = [] } = state.status ?? {};
   const card = (status, text) => h('div.card.health', null, badge(status), text);
   if (conditions.length) return problems(conditions, omitted);
   if (isStale) return card(['warn', 'Unknown'], 'The present state cannot be read.');
   if (state.failures.status) return card(['warn', 'Unknown'], state.failures.status);
   if (!state.status) return card(['busy', 'Loading'], '');
-  const [last] = incidents;
-  return card(['good', 'Healthy'], last ? `Nothing is wrong now. The last incident was in ${last.service}, ${age(last.lastAt)}.` : 'Nothing needs attention.');
+  const [last] = [...incidents, ...failedWork].sort((one, other) => Date.parse(other.lastAt) - Date.parse(one.lastAt));
+  return card(['good', 'Healthy'], last ? `Nothing is wrong now. The last incident was in ${last.service ?? `the ${last.work}`}, ${age(last.lastAt)}.` : 'Nothing needs attention.');
 }
 
 function gaps(all) {

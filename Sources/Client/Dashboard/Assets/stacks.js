@@ -54,6 +54,8 @@ function links(services, tasks) {
 }
 
 const backupEntries = (destination, name) => (destination.entries ?? []).filter((entry) => entry.stack === name && entry.state !== 'excluded');
+const leftOut = (name) => [...new Map((state.view.backups ?? []).flatMap((destination) => destination.entries ?? [])
+  .filter((entry) => entry.stack === name && entry.leftOut).map((entry) => [entry.name, entry])).values()];
 const outcome = (failure, time) => (failure ? badge(['bad', failure]) : time ? age(time) : 'never');
 
 /** The age of the oldest of the stack's volumes at one destination. */
@@ -73,7 +75,8 @@ export function stackTable() {
   });
   const seesBackups = may('ListBackups');
   return stacks.length > 0 && table(['Stack', 'State', 'Links', seesBackups && 'Last backup', 'New images', 'Memory'].filter(Boolean), stacks.map(([name, services]) => [
-    link('stack', name), badge(stackStatus(services, tasks)), links(services, tasks), seesBackups && joined(backups(name).map(lastBackup)),
+    link('stack', name), badge(stackStatus(services, tasks)), links(services, tasks),
+    seesBackups && joined(backups(name).map(lastBackup).concat(leftOut(name).length ? badge(['warn', `${leftOut(name).length} left out`]) : [])),
     news(services).length ? news(services) : '–', bytes(services.reduce((sum, service) => sum + Number(usageOf(service)?.memoryBytes ?? 0), 0)),
   ].filter((cell) => cell !== false)));
 }
@@ -93,6 +96,7 @@ function protection(name, services) {
   const copies = (state.view.standbys?.volumes ?? []).filter((volume) => volume.services?.some((user) => names.includes(user)));
   return [
     rows.length ? table(['Backup', 'Last backup', 'Last check', 'Last drill'], rows) : empty('No backup covers its data.', 'warren status'),
+    leftOut(name).length > 0 && table(['Not backed up', 'Reason'], leftOut(name).map((entry) => [entry.name, entry.reason])),
     copies.length > 0 && table(['Volume', 'Standby'], copies.map((volume) => [volume.name, standby(volume.standbyStatus)])),
   ];
 }

@@ -88,10 +88,11 @@ enum BackupConditions {
 
   private static func failure(of entry: BackupStatus.Entry, at name: String) -> Condition {
     let isCheck = entry.name == BackupRecord.check
+    let depth = entry.record.progress?.failedRead == nil ? "" : " --read-data"
     var condition = Condition(
       "backup-\(entry.name)-failed", isCheck ? .critical : .warning, ConditionSubject("backup", name),
       since: entry.since, summary: "the \(entry.name) of backup \(name) has failed",
-      nextStep: "warren backup \(isCheck ? "check" : "prune") \(name)")
+      nextStep: "warren backup \(isCheck ? "check" : "prune") \(name)\(depth)")
     condition.detail = entry.reason
     condition.sendsDetail = true
     return condition

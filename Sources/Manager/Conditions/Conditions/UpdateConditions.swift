@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterStore
 import ManagerCore
+import Protection
 
 /// Reports new images, and problems with image updates, for services that set `x-warren.update`.
 enum UpdateConditions {
@@ -11,19 +12,23 @@ enum UpdateConditions {
   /// How long image checks may fail before that is reported. Registries have outages and rate limits, and a check is
   /// retried every hour.
   private static let outageLimit = Duration.seconds(86_400)
+  /// The shortest delay of an update that is reported, so that a rollout that is under way raises nothing.
+  private static let shortestDelay = Duration.seconds(3600)
 
   private struct Watched {
-    let stack: String
+    let service: ClusterService
     let check: ImageCheck
+
+    var stack: String { service.spec.stack ?? "" }
   }
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     let view = inputs.view
     let watched = view.services.filter { $0.spec.imageUpdates != nil && !$0.deleting }.sorted(on: \.spec.name)
-      .compactMap { service in view.imageCheck(of: service).map { Watched(stack: service.spec.stack ?? "", check: $0) }
-      }
+      .compactMap { service in view.imageCheck(of: service).map { Watched(service: service, check: $0) } }
     let conditions = watched.flatMap { item in
-      [failure(item), outage(item, now: inputs.now), news(item, now: inputs.now)].compactMap { condition in
+      let found = [failure(item), outage(item, now: inputs.now), delay(item, in: view), news(item, now: inputs.now)]
+      return found.compactMap { condition in
         var condition = condition
         condition?.services = [item.check.service]
         return condition
@@ -58,6 +63,24 @@ enum UpdateConditions {
     condition.detail = item.check.problem
     condition.sendsDetail = true
     return condition
+  }
+
+  /// Reports a schedule that has kept passing over new images. The time runs up to the schedule's last turn, so one
+  /// missed turn of a monthly schedule raises nothing.
+  private static func delay(_ item: Watched, in view: StoreView) -> Condition? {
+    guard let minAge = item.service.spec.imageUpdates?.minAge, item.service.isMeantToRun, item.check.state == .outdated,
+      let since = item.check.postponedSince, let last = item.check.scheduledAt,
+      last - since >= max(minAge * 3, shortestDelay) * 0.99
+    else { return nil }
+    let obstacle = StackUpdates.obstacle(to: item.service, in: view)
+    let reason = obstacle ?? "its tag gets a new image before the last one is \(DurationText.format(minAge)) old"
+    return Condition(
+      "update-postponed", .warning, .stack(item.stack), incident: "update-postponed-\(item.check.service)",
+      since: since,
+      summary: "the scheduled update of \(item.check.service) keeps being postponed: \(reason)",
+      nextStep: obstacle == nil
+        ? "lower x-warren.update.min_age, or take the newest image now: warren stack update \(item.stack)"
+        : "warren service ps \(item.check.service)")
   }
 
   private static func news(_ item: Watched, now: Timestamp) -> Condition? {

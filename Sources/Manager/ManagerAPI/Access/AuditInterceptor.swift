@@ -95,6 +95,11 @@ struct AuditInterceptor: ServerInterceptor {
   }
 }
 
+extension ManagerAPI {
+  /// The audit record of the call that is being served.
+  var audit: AuditedCall? { ClusterStore.reviewer as? AuditedCall }
+}
+
 private struct FilteringWriter<Element: Sendable>: RPCWriterProtocol {
   let base: RPCWriter<Element>
   let call: AuthorizedCall

@@ -14,8 +14,15 @@ struct BackupCoverage {
     var inherited: BackupPolicy?
     /// Why the data is not backed up, or nil if it is.
     var exclusion: String?
+    /// Whether a service mounts the data writable.
+    var isWritten: Bool
 
     func isIn(stack: String) -> Bool { stack.isEmpty || stacks.contains(stack) }
+
+    /// Names data that a backup has left out, and says how to include it.
+    var leftOutText: String {
+      "\(item.volume.backupName): \(exclusion ?? "no destination covers it; see: warren backup add --help")"
+    }
   }
 
   /// One mount of a volume by a service.
@@ -55,6 +62,21 @@ struct BackupCoverage {
 
   func covered(by destination: BackupDestination) -> [Entry] {
     entries.filter { $0.exclusion == nil && $0.isIn(stack: destination.stack) }
+  }
+
+  /// The data that services write to, that has not opted out, and that a backup of `saved` does not contain.
+  func leftOut(by saved: [BackupPlan.Item]) -> [Entry] {
+    let settled = (saved + entries.map(\.item).filter { $0.policy.method == .off }).map(\.volume)
+    let ids = Set(settled.map(\.id))
+    return entries.filter { entry in
+      let volume = entry.item.volume
+      return entry.isWritten && !ids.contains(volume.id) && !settled.contains(where: volume.isInside)
+    }
+  }
+
+  /// The data of the destination's stacks that its backups leave out.
+  func leftOut(at destination: BackupDestination) -> [Entry] {
+    leftOut(by: covered(by: destination).map(\.item)).filter { $0.isIn(stack: destination.stack) }
   }
 
   private static func uses(by tasks: [ClusterTask], in view: StoreView) -> [VolumeID: [Use]] {
@@ -98,7 +120,9 @@ struct BackupCoverage {
     item.group = volume.id.rawValue
     if volume.backup == nil, policy?.method == .command { item.service = use?.service ?? "" }
     let exclusion = exclusion(of: volume, policy, in: view)
-    return Entry(item: item, stacks: Set(stacks), inherited: inherited, exclusion: exclusion)
+    return Entry(
+      item: item, stacks: Set(stacks), inherited: inherited, exclusion: exclusion,
+      isWritten: uses.contains(where: \.writes))
   }
 
   private static func exclusion(of volume: ClusterVolume, _ policy: BackupPolicy?, in view: StoreView) -> String? {

@@ -39,6 +39,9 @@ package enum BackupRecords {
     record.error = reported.error.clipped(toBytes: 2048)
     record.isIncomplete = reported.isIncomplete
     record.failures = reported.failures
+    let volume = record.error.isEmpty ? nil : transaction.view.volume(VolumeID(record.subject))
+    record.title = record.error.isEmpty ? "" : title(of: record, volume: volume, in: transaction.view)
+    record.stack = volume?.lastUsers.last?.stack ?? ""
     if reported.succeededAt != nil {
       record.lastDataAt = reported.lastDataAt
       record.warning = reported.warning.clipped(toBytes: 512)
@@ -57,6 +60,13 @@ package enum BackupRecords {
     // Cap the time, since the node's clock may be ahead. Damage dated in the future would not be cleared by a repair.
     let foundAt = min(damage.foundAt, stored.meta.updatedAt)
     try BackupChecks.noteDamage(damage.text, at: record.destinationID, now: foundAt, in: &transaction)
+  }
+
+  private static func title(of record: BackupRecord, volume: ClusterVolume?, in view: StoreView) -> String {
+    let destination = view.backupDestinations[record.destinationID]?.name ?? ""
+    let isUpkeep = [BackupRecord.check, BackupRecord.pruning].contains(record.subject)
+    let subject = volume?.backupName ?? record.subject
+    return isUpkeep ? "\(subject) of backup \(destination)" : "backup of \(subject) to \(destination)"
   }
 
   /// - Parameter sharesDisk: whether the repository is on the same disk as the leader's data; nil if not checked.

@@ -52,6 +52,8 @@ package struct BackupRepository: Sendable {
       record.snapshotID = saved.id
       record.sizeBytes = saved.sizeBytes
       record.sharesDisk = restic.sharesDisk(with: context.dataDirectory)
+      let leftOut = BackupCoverage(context.store.view).leftOut(at: destination).map(\.item.volume.backupName)
+      record.warning = leftOut.isEmpty ? "" : "backup \(destination.name) leaves out \(leftOut.abridgedList)"
     }
     return images.filter { !$0.error.isEmpty } + [state]
   }
@@ -117,11 +119,7 @@ package struct BackupRepository: Sendable {
   func check(reading subset: Restic.Subset?) async throws -> BackupRecord {
     try await context.attempt(BackupRecord.check, at: destination) { record in
       let start = context.store.now()
-      for part in Restic.Part.allCases {
-        let restic = try context.restic(part, of: destination)
-        try await restic.probe()
-        try await restic.check(reading: subset)
-      }
+      try await checkRepositories(reading: subset)
       if let subset {
         try await context.store.update { try BackupChecks.noteRead(subset, at: destination.id, start: start, in: &$0) }
       }
@@ -130,6 +128,10 @@ package struct BackupRepository: Sendable {
       let damaged = snapshots.filter(\.isDamaged)
       record.warning =
         damaged.isEmpty ? "" : "\(counted(damaged.count, "snapshot")) marked as damaged; see: warren backup snapshots"
+      if context.store.view.backupRecord(BackupRecord.check, at: destination.id).progress?.failedRead != nil {
+        record.warning =
+          "an earlier check that read more has failed; run 'warren backup check \(destination.name) --read-data'"
+      }
       let ids = Set(snapshots.map(\.id) + [""])
       let lost = entries.filter { !ids.contains($0.record.snapshotID) }.map(\.name).joined(separator: ", ")
       guard lost.isEmpty else {
@@ -143,6 +145,23 @@ package struct BackupRepository: Sendable {
         .dataLoss,
         "the last backup of \(unusable) is damaged; bring its node up, or load the image again; "
           + "then run 'warren backup repair \(destination.name)'")
+    }
+  }
+
+  private func checkRepositories(reading subset: Restic.Subset?) async throws {
+    do {
+      for part in Restic.Part.allCases {
+        let restic = try context.restic(part, of: destination)
+        try await restic.probe()
+        try await restic.check(reading: subset)
+      }
+    } catch {
+      // Damage has a record of its own, which also lasts until the data has been read.
+      guard let subset, !Task.isCancelled, !((error as? WarrenError)?.cause is RepositoryDamage) else { throw error }
+      try await context.store.update {
+        try BackupChecks.noteFailedRead(subset, error: "on \(context.node): \(error)", at: destination.id, in: &$0)
+      }
+      throw error
     }
   }
 }

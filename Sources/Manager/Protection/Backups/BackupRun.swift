@@ -12,6 +12,8 @@ package struct BackupRun: Sendable {
   let includesState: Bool
   /// Whether to reread files that look unchanged, so that data lost from the repository is saved again.
   var rereadsAll = false
+  /// The writable data of the selection that no run saves, each with the reason. Only one run of a selection has it.
+  package private(set) var leftOut: [String] = []
 
   /// Selects what to back up. An empty argument means all. Naming a volume also selects those saved together with it.
   /// - Throws: when no destination covers the selection.
@@ -21,12 +23,18 @@ package struct BackupRun: Sendable {
     let coverage = BackupCoverage(view)
     let chosen = coverage.entries.filter { $0.isIn(stack: stack) && (id == nil || $0.item.volume.id == id) }
     if !stack.isEmpty, chosen.isEmpty { _ = try view.findStack(stack) }
-    let runs = destinations.compactMap { destination -> BackupRun? in
+    var runs = destinations.compactMap { destination -> BackupRun? in
       let groups = Set(chosen.filter { $0.isIn(stack: destination.stack) }.map(\.item.group))
       let items = coverage.covered(by: destination).map(\.item).filter { groups.contains($0.group) }
       let includesState = id == nil && (stack.isEmpty || ["", stack].contains(destination.stack))
       guard includesState || !items.isEmpty else { return nil }
       return BackupRun(destination: destination, items: items, includesState: includesState)
+    }
+    if id == nil, let index = runs.firstIndex(where: \.includesState) {
+      // Naming a destination limits the selection to its stack.
+      let scope = stack.isEmpty && !destination.isEmpty ? runs[index].destination.stack : stack
+      let unsaved = coverage.leftOut(by: runs.flatMap(\.items)).filter { $0.isIn(stack: scope) }
+      runs[index].leftOut = unsaved.map(\.leftOutText)
     }
     if !runs.isEmpty { return runs }
     let uncovered = "no destination covers it; see: warren backup list"

@@ -20,6 +20,8 @@ package struct BackupStatus {
     package var state = State.ok
     package var reason = ""
     package var since = Timestamp.epoch
+    /// Whether a service writes to the data, and it is excluded without having opted out.
+    var isLeftOut = false
   }
 
   let destination: BackupDestination
@@ -32,19 +34,25 @@ package struct BackupStatus {
   package init(of destination: BackupDestination, in view: StoreView, now: Timestamp) {
     self.destination = destination
     self.now = now
-    check = view.backupRecord(BackupRecord.check, at: destination.id)
+    var check = view.backupRecord(BackupRecord.check, at: destination.id)
+    if check.error.isEmpty { check.error = check.progress?.failedRead?.error ?? "" }
+    self.check = check
     let timing = BackupTiming(destination.schedule)
     for subject in [BackupRecord.state, BackupRecord.pruning, BackupRecord.check] {
-      let entry = Entry(name: subject, record: view.backupRecord(subject, at: destination.id))
+      let record = subject == BackupRecord.check ? check : view.backupRecord(subject, at: destination.id)
+      let entry = Entry(name: subject, record: record)
       if subject == BackupRecord.state || !entry.record.error.isEmpty { entries.append(judged(entry, timing, view)) }
     }
-    for covered in BackupCoverage(view).entries where covered.isIn(stack: destination.stack) {
+    let coverage = BackupCoverage(view)
+    let leftOut = Set(coverage.leftOut(at: destination).map(\.item.volume.id))
+    for covered in coverage.entries where covered.isIn(stack: destination.stack) {
       let volume = covered.item.volume
       let record = view.backupRecord(volume.id.rawValue, at: destination.id)
       var entry = Entry(name: volume.backupName, record: record, item: covered.item, stack: covered.item.stack)
       if let exclusion = covered.exclusion {
         entry.state = .excluded
         entry.reason = exclusion
+        entry.isLeftOut = leftOut.contains(volume.id)
       }
       entries.append(entry.state == .excluded ? entry : judged(entry, timing, view))
     }
@@ -108,6 +116,7 @@ extension BackupStatus.Entry {
       $0.stack = stack
       $0.state = state.rawValue
       $0.reason = reason
+      $0.leftOut = isLeftOut
       if state == .excluded { return }
       $0.method = item?.policy.wire.method ?? .unspecified
       $0.record = record.wire

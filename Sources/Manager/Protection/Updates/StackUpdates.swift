@@ -27,7 +27,7 @@ package enum StackUpdates {
   }
 
   /// Returns the reason why the service's image cannot be updated now, or nil if it can.
-  static func obstacle(to service: ClusterService, in view: StoreView) -> String? {
+  package static func obstacle(to service: ClusterService, in view: StoreView) -> String? {
     // Skip a stopped service. Its new image would first run at some later start, when no update is watching for a
     // failure.
     if !service.isMeantToRun { return "it is stopped" }

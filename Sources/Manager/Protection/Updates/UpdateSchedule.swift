@@ -38,9 +38,12 @@ enum UpdateSchedule {
       else { continue }
       let isFirst = check.scheduledAt.map { $0 > now } ?? true
       check.scheduledAt = now
+      let starts =
+        !isFirst && isReady(check, policy, now: now) && StackUpdates.obstacle(to: service, in: transaction.view) == nil
+      let waits = check.newSince != nil && !check.triedDigests.contains(check.tagDigest) && service.isMeantToRun
+      check.postponedSince = waits && !starts && !isFirst ? check.postponedSince ?? now : nil
       try ImageChecks.store(check, of: service, in: &transaction)
-      guard !isFirst, isReady(check, policy, now: now), StackUpdates.obstacle(to: service, in: transaction.view) == nil
-      else { continue }
+      guard starts else { continue }
       update.changes.append(StackUpdate.Change(check))
       update.rehearses = update.rehearses || policy.rehearses
     }
@@ -49,6 +52,7 @@ enum UpdateSchedule {
     var record = AuditRecord(id: .random(), caller: caller, action: "stack update")
     record.object = "stack \(stack)"
     record.stacks = [stack]
+    record.isAccepted = true
     try transaction.put(record)
   }
 

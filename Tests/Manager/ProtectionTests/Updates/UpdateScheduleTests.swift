@@ -3,6 +3,7 @@ import ManagerCore
 import Testing
 
 @testable import ClusterStore
+@testable import Conditions
 @testable import Protection
 
 @Suite struct UpdateScheduleTests {
@@ -86,5 +87,19 @@ import Testing
     #expect(check?.announcedAt == BackupSite.day(2))
     try pass("next")
     #expect(check?.announcedAt == BackupSite.day(5) && updates.isEmpty)
+  }
+
+  @Test mutating func anImageThatIsRebuiltDailyIsReportedAsPostponedAndNeverDeployedTooEarly() throws {
+    func postponed() -> Bool {
+      let inputs = ConditionInputs(view: site.view, now: BackupSite.day(Double(day)))
+      return UpdateConditions.find(inputs).contains { $0.kind == "update-postponed" }
+    }
+    try deploy(daily)
+    try pass("old", "a", "b", "c")
+    #expect(!postponed())
+    try pass("d")
+    #expect(postponed() && updates.isEmpty)
+    try pass("d")
+    #expect(!postponed() && updates == ["6 d"])
   }
 }

@@ -1,0 +1,35 @@
+import ClusterModel
+import Foundation
+import Testing
+import WarrenProto
+
+@testable import Dashboard
+
+@Suite struct BackupEventTests {
+  private struct Shown: Decodable, Equatable {
+    let text: String
+    let succeeded: Bool
+  }
+
+  private func shown(saving subjects: [String], leftOut: [String]) throws -> Shown {
+    var event = BackupEvent()
+    for subject in subjects + [BackupRecord.state] {
+      event.add(
+        .with {
+          $0.result.subject = subject
+          if subject == BackupRecord.state { $0.leftOut = leftOut }
+        })
+    }
+    event.finish()
+    return try JSONDecoder().decode(Shown.self, from: JSONEncoder().encode(event))
+  }
+
+  @Test func theClustersStateDoesNotCountAsAStacksData() throws {
+    #expect(
+      try shown(saving: [], leftOut: ["/srv: why"])
+        == Shown(text: "no data of this stack was saved; not saved: /srv: why", succeeded: false))
+    #expect(
+      try shown(saving: ["rows"], leftOut: ["/srv: why"])
+        == Shown(text: "1 of 1 backups were saved; not saved: /srv: why", succeeded: true))
+  }
+}
