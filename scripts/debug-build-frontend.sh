@@ -44,5 +44,11 @@ case $module in
       [ "${arguments[index]}" != DEBUG ] || arguments[index]=NOT_DEBUG
     done
     ;;
+  *Tests)
+    # The tests start once, so faster lookups of types do not repay the time that they take to compile.
+    for index in "${!arguments[@]}"; do
+      [ "${arguments[index]}" != -disable-concrete-type-metadata-mangled-name-accessors ] || unset 'arguments[index]'
+    done
+    ;;
 esac
 exec swift "${arguments[@]}"
