@@ -169,7 +169,9 @@ extension StoreEvent {
     if old.runtimeProblem.isEmpty != new.runtimeProblem.isEmpty {
       events.append(.make(new, new.runtimeProblem.isEmpty ? "recovered" : "degraded", message: new.runtimeProblem))
     }
-    let isDiskLow = [old, new].map { $0.faults?.isDiskLow == true }
+    let isDiskLow = [old, new].map { node in
+      node.faults?.isDiskLow == true || node.faults?.disks.contains { [.low, .full].contains($0.state) } == true
+    }
     if isDiskLow[0] != isDiskLow[1] { events.append(.make(new, isDiskLow[1] ? "disk-low" : "disk-recovered")) }
     if old.availability != new.availability {
       events.append(.make(new, new.availability == .drain ? "draining" : "activated"))

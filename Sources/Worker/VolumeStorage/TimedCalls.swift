@@ -1,15 +1,20 @@
 import ClusterModel
 
 /// Runs system calls that may hang, each on a thread of its own and with a time limit.
-actor TimedCalls {
+package actor TimedCalls {
   private let timeout: Duration
+  private let retryAfter: Duration
   /// The keys whose system call has timed out and not yet returned. Another call with such a key would hang too.
   private var hanging: Set<String> = []
 
-  init(timeout: Duration) { self.timeout = timeout }
+  /// - Parameter retryAfter: when to try a key again although its call still hangs; nil for ten timeouts.
+  package init(timeout: Duration, retryAfter: Duration? = nil) {
+    self.timeout = timeout
+    self.retryAfter = retryAfter ?? timeout * 10
+  }
 
   /// - Parameter what: the subject of the timeout's error message, such as `the server of volume data`.
-  func run<Value: Sendable>(
+  package func run<Value: Sendable>(
     _ key: String, _ what: String, abandoned: @escaping @Sendable () -> Void = {},
     _ work: @escaping @Sendable () throws -> Value
   ) async throws -> Value {
@@ -25,7 +30,7 @@ actor TimedCalls {
       hanging.insert(key)
       // If the call returned just before the insert above, nothing else would remove the key. So remove it later.
       Task {
-        try? await Task.sleep(for: timeout * 10)
+        try? await Task.sleep(for: retryAfter)
         returned(key)
       }
       throw silence

@@ -13,6 +13,7 @@ package enum TreeSizes {
 
     package init(_ item: DiskItem, at path: String) {
       self.item = item
+      self.item.path = path
       self.path = path
     }
   }

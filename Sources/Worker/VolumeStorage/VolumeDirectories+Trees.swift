@@ -2,9 +2,6 @@ import ClusterModel
 import Glibc
 
 extension VolumeDirectories {
-  /// Time-limited lookups, because a path may be on a network file system whose server is gone.
-  private static let pathLookups = TimedCalls(timeout: .seconds(1))
-
   /// The directories whose disk usage is measured: the volumes, their copies and the trash.
   package var trees: [TreeSizes.Tree] {
     Self.names(in: root).sorted().map { entry in
@@ -18,20 +15,12 @@ extension VolumeDirectories {
     }
   }
 
-  /// The host paths that tasks have mounted, with their device numbers. Omits a path that is inside another such path.
-  /// - Parameter excluded: paths that overlap these directories are omitted too.
-  package func pathTrees(excluding excluded: [String]) async -> [(tree: TreeSizes.Tree, device: UInt64)] {
+  /// The host paths that tasks have mounted.
+  /// - Parameter excluded: paths that overlap these directories are omitted.
+  package func pathTrees(excluding excluded: [String]) -> [TreeSizes.Tree] {
     let noted = PathNotes(directories: self).all().compactMapValues(\.path)
-    let paths = noted.filter { !excluded.contains(where: $0.value.overlaps) }
-    let outermost = paths.filter { _, path in !paths.values.contains { $0 != path && path.isWithin($0) } }
-    return await withTaskGroup(of: (tree: TreeSizes.Tree, device: UInt64)?.self) { group in
-      for (id, path) in outermost.sorted(on: \.key).distinct(by: \.value) {
-        group.addTask {
-          let device = try? await Self.pathLookups.run(path, path) { Self.device(of: path) }
-          return device.map { (TreeSizes.Tree(DiskItem(.path, name: path, id: id), at: path), $0) }
-        }
-      }
-      return await group.reduce(into: []) { if let found = $1 { $0.append(found) } }
+    return noted.filter { !excluded.contains(where: $0.value.overlaps) }.sorted(on: \.key).distinct(by: \.value).map {
+      TreeSizes.Tree(DiskItem(.path, name: $1, id: $0), at: $1)
     }
   }
 

@@ -72,6 +72,7 @@ extension NodeFaults {
     lacksInodes = wire.lacksInodes
     daysUntilFull = Int(wire.daysUntilFull)
     largestItems = wire.largestItems.map(DiskItem.init(wire:))
+    disks = wire.disks.map(DiskFault.init(wire:))
     isMeshDown = wire.meshDown
     isFirewallClosed = wire.firewallClosed
     dockerCopies = wire.dockerCopies
@@ -87,6 +88,7 @@ extension NodeFaults {
       $0.lacksInodes = lacksInodes
       $0.daysUntilFull = UInt32(clamping: daysUntilFull)
       $0.largestItems = largestItems.map(\.wire)
+      $0.disks = disks.map(\.wire)
       $0.meshDown = isMeshDown
       $0.firewallClosed = isFirewallClosed
       $0.dockerCopies = dockerCopies

@@ -7,6 +7,7 @@ extension DiskItem {
     let kind = UInt8(exactly: wire.kind.rawValue).flatMap(Kind.init)
     self.init(kind ?? .other, name: wire.name, id: wire.id)
     disk = wire.disk
+    path = wire.path
     bytes = wire.bytes
     files = wire.files
     isPartial = wire.partial
@@ -19,6 +20,7 @@ extension DiskItem {
       $0.name = name
       $0.id = id
       $0.disk = disk
+      $0.path = path
       $0.bytes = bytes
       $0.files = files
       $0.partial = isPartial
@@ -34,6 +36,7 @@ extension NodeDisk {
     freeBytes = wire.freeBytes
     totalInodes = wire.totalInodes
     freeInodes = wire.freeInodes
+    services = wire.services
   }
 
   var wire: Warren_V1_NodeDisk {
@@ -43,6 +46,34 @@ extension NodeDisk {
       $0.freeBytes = freeBytes
       $0.totalInodes = totalInodes
       $0.freeInodes = freeInodes
+      $0.services = services
+    }
+  }
+}
+
+extension DiskFault {
+  init(wire: Warren_V1_DiskFault) {
+    self.init(UInt8(exactly: wire.state.rawValue).flatMap(State.init) ?? .low, directory: wire.directory)
+    isOwn = wire.own
+    fileSystem = wire.fileSystem
+    lacksInodes = wire.lacksInodes
+    daysUntilFull = Int(wire.daysUntilFull)
+    if wire.hasRanOutAt { ranOutAt = Timestamp(wire: wire.ranOutAt) }
+    services = wire.services
+    paths = wire.paths
+  }
+
+  var wire: Warren_V1_DiskFault {
+    .with {
+      $0.state = Warren_V1_DiskFaultState(rawValue: Int(state.rawValue)) ?? .low
+      $0.directory = directory
+      $0.own = isOwn
+      $0.fileSystem = fileSystem
+      $0.lacksInodes = lacksInodes
+      $0.daysUntilFull = UInt32(clamping: daysUntilFull)
+      if let ranOutAt { $0.ranOutAt = ranOutAt.wire }
+      $0.services = services
+      $0.paths = paths
     }
   }
 }

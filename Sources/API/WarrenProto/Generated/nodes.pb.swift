@@ -149,6 +149,54 @@ package nonisolated enum Warren_V1_PortUse: SwiftProtobuf.Enum, Swift.CaseIterab
 
 }
 
+package nonisolated enum Warren_V1_DiskFaultState: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case filling // = 1
+  case low // = 2
+  case full // = 3
+
+  /// its file system does not answer
+  case silent // = 4
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .filling
+    case 2: self = .low
+    case 3: self = .full
+    case 4: self = .silent
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .filling: return 1
+    case .low: return 2
+    case .full: return 3
+    case .silent: return 4
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_DiskFaultState] = [
+    .unspecified,
+    .filling,
+    .low,
+    .full,
+    .silent,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_DiskItemKind: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -779,11 +827,56 @@ package nonisolated struct Warren_V1_NodeFaults: Sendable {
   /// why this manager does not serve the dashboard
   package var dashboardProblem: String = String()
 
+  /// Fields 1 and 7 to 10 are only about the disks of Warren's own directories. This list also has those of services.
+  package var disks: [Warren_V1_DiskFault] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _certificateExpiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// A disk that lacks space, will soon lack it, or cannot be checked.
+package nonisolated struct Warren_V1_DiskFault: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var state: Warren_V1_DiskFaultState = .unspecified
+
+  /// that of a NodeDisk; for a silent disk, a path on it
+  package var directory: String = String()
+
+  /// it holds the node's data directory, volumes or images
+  package var own: Bool = false
+
+  package var fileSystem: String = String()
+
+  package var lacksInodes: Bool = false
+
+  package var daysUntilFull: UInt32 = 0
+
+  /// since when it has had so little space that writes may fail
+  package var ranOutAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_ranOutAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_ranOutAt = newValue}
+  }
+  /// Returns true if `ranOutAt` has been explicitly set.
+  package var hasRanOutAt: Bool {self._ranOutAt != nil}
+  /// Clears the value of `ranOutAt`. Subsequent reads from it will return its default value.
+  package mutating func clearRanOutAt() {self._ranOutAt = nil}
+
+  /// those that write to the paths
+  package var services: [String] = []
+
+  package var paths: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _ranOutAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// One thing that takes space on a node's disk.
@@ -812,18 +905,21 @@ package nonisolated struct Warren_V1_DiskItem: Sendable {
   /// no task on the node uses the image or the volume
   package var unused: Bool = false
 
+  /// its directory on the node, if it has one
+  package var path: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
 
-/// A file system that holds a node's data directory, volumes or images.
+/// A file system that holds a node's data directory, volumes or images, or a path that a service writes to.
 package nonisolated struct Warren_V1_NodeDisk: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// the first of Warren's directories that is on it
+  /// the first of Warren's directories that is on it, or else its mount point
   package var directory: String = String()
 
   package var totalBytes: Int64 = 0
@@ -834,6 +930,9 @@ package nonisolated struct Warren_V1_NodeDisk: Sendable {
   package var totalInodes: Int64 = 0
 
   package var freeInodes: Int64 = 0
+
+  /// those that write to it; empty if one of Warren's directories is on it
+  package var services: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1195,6 +1294,10 @@ nonisolated extension Warren_V1_Availability: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_PortUse: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PORT_USE_UNSPECIFIED\0\u{1}PORT_USE_API\0\u{1}PORT_USE_RAFT\0\u{1}PORT_USE_METRICS\0\u{1}PORT_USE_MESH\0")
+}
+
+nonisolated extension Warren_V1_DiskFaultState: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DISK_FAULT_STATE_UNSPECIFIED\0\u{1}DISK_FAULT_STATE_FILLING\0\u{1}DISK_FAULT_STATE_LOW\0\u{1}DISK_FAULT_STATE_FULL\0\u{1}DISK_FAULT_STATE_SILENT\0")
 }
 
 nonisolated extension Warren_V1_DiskItemKind: SwiftProtobuf._ProtoNameProviding {
@@ -1913,7 +2016,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeFaults"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0\u{3}days_until_full\0\u{3}dashboard_problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0\u{3}firewall_closed\0\u{3}docker_copies\0\u{3}disk_full\0\u{3}lacks_inodes\0\u{3}largest_items\0\u{3}days_until_full\0\u{3}dashboard_problem\0\u{1}disks\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1932,6 +2035,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.largestItems) }()
       case 10: try { try decoder.decodeSingularUInt32Field(value: &self.daysUntilFull) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self.dashboardProblem) }()
+      case 12: try { try decoder.decodeRepeatedMessageField(value: &self.disks) }()
       default: break
       }
     }
@@ -1975,6 +2079,9 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if !self.dashboardProblem.isEmpty {
       try visitor.visitSingularStringField(value: self.dashboardProblem, fieldNumber: 11)
     }
+    if !self.disks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.disks, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1990,6 +2097,81 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.largestItems != rhs.largestItems {return false}
     if lhs.daysUntilFull != rhs.daysUntilFull {return false}
     if lhs.dashboardProblem != rhs.dashboardProblem {return false}
+    if lhs.disks != rhs.disks {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DiskFault: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DiskFault"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0\u{1}directory\0\u{1}own\0\u{3}file_system\0\u{3}lacks_inodes\0\u{3}days_until_full\0\u{3}ran_out_at\0\u{1}services\0\u{1}paths\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.directory) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.own) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.fileSystem) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.lacksInodes) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.daysUntilFull) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._ranOutAt) }()
+      case 8: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.paths) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.state != .unspecified {
+      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 1)
+    }
+    if !self.directory.isEmpty {
+      try visitor.visitSingularStringField(value: self.directory, fieldNumber: 2)
+    }
+    if self.own != false {
+      try visitor.visitSingularBoolField(value: self.own, fieldNumber: 3)
+    }
+    if !self.fileSystem.isEmpty {
+      try visitor.visitSingularStringField(value: self.fileSystem, fieldNumber: 4)
+    }
+    if self.lacksInodes != false {
+      try visitor.visitSingularBoolField(value: self.lacksInodes, fieldNumber: 5)
+    }
+    if self.daysUntilFull != 0 {
+      try visitor.visitSingularUInt32Field(value: self.daysUntilFull, fieldNumber: 6)
+    }
+    try { if let v = self._ranOutAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 8)
+    }
+    if !self.paths.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.paths, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DiskFault, rhs: Warren_V1_DiskFault) -> Bool {
+    if lhs.state != rhs.state {return false}
+    if lhs.directory != rhs.directory {return false}
+    if lhs.own != rhs.own {return false}
+    if lhs.fileSystem != rhs.fileSystem {return false}
+    if lhs.lacksInodes != rhs.lacksInodes {return false}
+    if lhs.daysUntilFull != rhs.daysUntilFull {return false}
+    if lhs._ranOutAt != rhs._ranOutAt {return false}
+    if lhs.services != rhs.services {return false}
+    if lhs.paths != rhs.paths {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1997,7 +2179,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_DiskItem: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DiskItem"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}id\0\u{1}disk\0\u{1}bytes\0\u{1}files\0\u{1}partial\0\u{1}unused\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}id\0\u{1}disk\0\u{1}bytes\0\u{1}files\0\u{1}partial\0\u{1}unused\0\u{1}path\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2013,6 +2195,7 @@ nonisolated extension Warren_V1_DiskItem: SwiftProtobuf.Message, SwiftProtobuf._
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.files) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.unused) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.path) }()
       default: break
       }
     }
@@ -2043,6 +2226,9 @@ nonisolated extension Warren_V1_DiskItem: SwiftProtobuf.Message, SwiftProtobuf._
     if self.unused != false {
       try visitor.visitSingularBoolField(value: self.unused, fieldNumber: 8)
     }
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2055,6 +2241,7 @@ nonisolated extension Warren_V1_DiskItem: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.files != rhs.files {return false}
     if lhs.partial != rhs.partial {return false}
     if lhs.unused != rhs.unused {return false}
+    if lhs.path != rhs.path {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2062,7 +2249,7 @@ nonisolated extension Warren_V1_DiskItem: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_NodeDisk: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeDisk"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}directory\0\u{3}total_bytes\0\u{3}free_bytes\0\u{3}total_inodes\0\u{3}free_inodes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}directory\0\u{3}total_bytes\0\u{3}free_bytes\0\u{3}total_inodes\0\u{3}free_inodes\0\u{1}services\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2075,6 +2262,7 @@ nonisolated extension Warren_V1_NodeDisk: SwiftProtobuf.Message, SwiftProtobuf._
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.freeBytes) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.totalInodes) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.freeInodes) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
       default: break
       }
     }
@@ -2096,6 +2284,9 @@ nonisolated extension Warren_V1_NodeDisk: SwiftProtobuf.Message, SwiftProtobuf._
     if self.freeInodes != 0 {
       try visitor.visitSingularInt64Field(value: self.freeInodes, fieldNumber: 5)
     }
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2105,6 +2296,7 @@ nonisolated extension Warren_V1_NodeDisk: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.freeBytes != rhs.freeBytes {return false}
     if lhs.totalInodes != rhs.totalInodes {return false}
     if lhs.freeInodes != rhs.freeInodes {return false}
+    if lhs.services != rhs.services {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

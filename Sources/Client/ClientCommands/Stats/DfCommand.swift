@@ -42,16 +42,30 @@ struct DfCommand: AsyncParsableCommand {
   private func text(of wire: Warren_V1_DiskReport) -> String {
     let report = DiskReport(wire: wire)
     if report.disks.isEmpty { return "" }
-    let disks = report.disks.map { disk in
-      var line = "\(wire.nodeID): \(ByteCount.text(disk.freeBytes)) of \(ByteCount.text(disk.totalBytes)) free"
-      if disk.freeInodes < disk.totalInodes / 10 { line += ", \(disk.freeInodes) of \(disk.totalInodes) inodes free" }
-      return TextTable.singleLine("\(line) on the disk of \(disk.directory)") + "\n"
+    // The disks that only services write to get a table each, after the table of Warren's own disks.
+    let others = report.disks.filter { !$0.services.isEmpty }
+    let own = report.items.filter { item in !others.contains { $0.directory == item.disk } }
+    let tables = others.map { disk in
+      let items = report.items.filter { $0.disk == disk.directory }
+      let kinds = DiskItem.Kind.allCases.filter(items.map(\.kind).contains)
+      return "\n" + line(of: disk, on: wire.nodeID) + (items.isEmpty ? "" : table(of: kinds, items))
     }
-    let rows = DiskItem.Kind.allCases.flatMap { kind in
-      self.rows(of: kind, report.items.filter { $0.kind == kind })
-    }
+    return report.disks.filter(\.services.isEmpty).map { line(of: $0, on: wire.nodeID) }.joined()
+      + table(of: DiskItem.Kind.allCases, own) + tables.joined()
+  }
+
+  private func line(of disk: NodeDisk, on node: String) -> String {
+    var line = "\(node): \(ByteCount.text(disk.freeBytes)) of \(ByteCount.text(disk.totalBytes)) free"
+    if disk.freeInodes < disk.totalInodes / 10 { line += ", \(disk.freeInodes) of \(disk.totalInodes) inodes free" }
+    line += " on the disk of \(disk.directory)"
+    if !disk.services.isEmpty { line += ", written by \(disk.services.joined(separator: ", "))" }
+    return TextTable.singleLine(line) + "\n"
+  }
+
+  private func table(of kinds: [DiskItem.Kind], _ items: [DiskItem]) -> String {
+    let rows = kinds.flatMap { kind in self.rows(of: kind, items.filter { $0.kind == kind }) }
     let header = ["WHAT", "SIZE", "FILES"]
-    return disks.joined() + TextTable.render(header: header, rows: rows, bold: Terminal.Stream.output.takesStyles)
+    return TextTable.render(header: header, rows: rows, bold: Terminal.Stream.output.takesStyles)
   }
 
   /// Returns a row with the total of this kind, followed by rows for its largest items.

@@ -194,12 +194,13 @@ enum FieldAccess {
       own_ports data_directory floating_address devices boot_id
     NodeDevices: paths cdi problems
     NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down firewall_closed docker_copies
-      disk_full lacks_inodes largest_items days_until_full dashboard_problem
-    DiskItem: kind name id disk bytes files partial unused
+      disk_full lacks_inodes largest_items days_until_full dashboard_problem disks
+    DiskFault: state directory own file_system lacks_inodes days_until_full ran_out_at services paths
+    DiskItem: kind name id disk bytes files partial unused path
     DiskReport: node_id disks items notes
     MeasureDisksRequest: node time_limit containers_only disks_only
     MeasureDisksResponse: reports
-    NodeDisk: directory total_bytes free_bytes total_inodes free_inodes
+    NodeDisk: directory total_bytes free_bytes total_inodes free_inodes services
     ObjectName: kind name
     Operation: id meta kind subject state step findings error_code error requested_node_id target_node_id volumes
       attempts drain_grace service_ids pruned deletes_volumes skips_trash restore staged_paths switched_paths failover

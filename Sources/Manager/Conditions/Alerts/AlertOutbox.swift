@@ -87,7 +87,7 @@ struct AlertOutbox {
   private var recoveryHold: Duration { min(max(receiver.after, .seconds(6)), .seconds(60)) }
 
   private func wants(_ condition: Condition) -> Bool {
-    !condition.isSilenced && condition.subject != .alert(receiver.name)
+    !condition.isSilenced && !condition.isExplained && condition.subject != .alert(receiver.name)
       && (receiver.stack.isEmpty || condition.stacks.contains(receiver.stack))
   }
 

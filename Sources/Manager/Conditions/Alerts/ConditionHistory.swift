@@ -29,6 +29,8 @@ struct ConditionHistory {
       }
       entry.lasted += step
       entry.criticalFor = condition.severity == .critical ? entry.criticalFor + step : .zero
+      // An effect gets a receiver's whole delay to end by itself, once its cause has ended.
+      if condition.isExplained { entry = Entry(since: entry.since, lasted: .zero) }
       entry.absentFor = .zero
       next[condition.id] = entry
     }

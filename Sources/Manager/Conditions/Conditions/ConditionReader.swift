@@ -25,7 +25,7 @@ package final class ConditionReader: Sendable {
   }
 
   package func conditions(in view: StoreView) -> [Condition] {
-    conditionsAndNews(in: view).filter { !$0.isNews }
+    conditionsAndNews(in: view).filter { !$0.isNews && !$0.isExplained }
   }
 
   /// - Parameter earlier: an earlier result for this same view. The services that were well then are skipped.

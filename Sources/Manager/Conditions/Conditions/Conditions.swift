@@ -15,7 +15,7 @@ enum Conditions {
     ]
   }
 
-  /// - Returns: all current conditions, the critical ones first.
+  /// - Returns: all current conditions, the critical ones first. It includes those that a disk's condition explains.
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     let view = inputs.view
     let silenced = Set(AlertRules.silences(at: inputs.now, in: view).map(\.subject))
@@ -27,10 +27,14 @@ enum Conditions {
       let stacks = condition.services.compactMap { view.service(named: $0)?.spec.stack }
       condition.stacks = Set(condition.stacks + stacks).sorted()
       condition.isSilenced = condition.isCovered(by: silenced) || isDueToReboot(condition, in: view)
-      condition.summary = condition.summary.clipped(toBytes: 700)
-      condition.nextStep = condition.nextStep.clipped(toBytes: 400)
-      condition.detail = condition.detail.clipped(toBytes: 700)
       conditions.append(condition)
+    }
+    conditions = DiskEffects.fold(conditions, inputs).map { condition in
+      var condition = condition
+      condition.summary = condition.summary.clipped(toBytes: 700)
+      condition.nextStep = condition.nextStep.clipped(toBytes: 700)
+      condition.detail = condition.detail.clipped(toBytes: 700)
+      return condition
     }
     return conditions.sorted { ($0.rank, $0.since, $0.id) < ($1.rank, $1.since, $1.id) }
   }

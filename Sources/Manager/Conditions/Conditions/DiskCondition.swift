@@ -6,18 +6,30 @@ import Raft
 
 /// Reports a full or nearly full disk, with its largest items and a command that frees space.
 enum DiskCondition {
+  static let lowKind = "disk-low"
+
+  /// The condition of the disks that hold the node's own directories.
   static func find(for node: ClusterNode, _ inputs: ConditionInputs) -> Condition? {
     let faults = node.reportedFaults
     // A manager with no room for its log cannot store its own fault report, so check Raft's status too.
     let isFull = faults.isDiskFull || (inputs.raft.isDiskFull && node.memberID == inputs.raft.own.rawValue)
     guard isFull || faults.isDiskLow || !node.diskPressure.isEmpty else { return forecast(for: node) }
-    var predicate = isFull ? "has a full disk" : "has a disk that is nearly full"
-    if faults.lacksInodes { predicate += " (of inodes)" }
+    var predicate = lack(isFull: isFull, ofInodes: faults.lacksInodes)
     let largest = faults.largestItems.map { "\($0.title) (\(size(of: $0, inFiles: faults.lacksInodes)))" }
     if !largest.isEmpty { predicate += "; largest: \(largest.joined(separator: ", "))" }
     let remedy = faults.largestItems.lazy.compactMap { self.remedy(for: $0, on: node.id, in: inputs.view) }.first
-    let next = "\(remedy ?? "free space on \(node.id)"); see 'warren df \(node.id)'"
-    var condition = node.warning("disk-low", predicate, next: next, detail: node.diskPressure)
+    var next = remedy ?? "free space on \(node.id)"
+    if let disk = faults.disks.first(where: { $0.isOwn && $0.state == (isFull ? .full : .low) })
+      ?? faults.disks.first(where: \.isOwn),
+      let note = snapshotNote(for: disk)
+    {
+      let first =
+        "\(disk.fileSystem) needs room to remove anything, "
+        + "so first empty a large file on \(node.id) with 'truncate -s 0 FILE'; then "
+      next = (isFull ? first : "") + next + note
+    }
+    var condition = node.warning(
+      lowKind, predicate, next: "\(next); see 'warren df \(node.id)'", detail: node.diskPressure)
     if isFull { condition.severity = .critical }
     return condition
   }
@@ -25,9 +37,58 @@ enum DiskCondition {
   private static func forecast(for node: ClusterNode) -> Condition? {
     let days = node.reportedFaults.daysUntilFull
     guard days > 0 else { return nil }
-    return node.warning(
-      "disk-filling", "will have a full disk within \(days == 1 ? "a day" : "\(days) days") at its steady rate",
-      next: "see what takes the space in 'warren df \(node.id)', and what writes in 'warren stats --since 12h'")
+    return node.warning("disk-filling", forecast(days: days), next: forecastAdvice(on: node.id))
+  }
+
+  private static func forecast(days: Int) -> String {
+    "will have a full disk within \(days == 1 ? "a day" : "\(days) days") at its steady rate"
+  }
+
+  private static func forecastAdvice(on node: NodeID) -> String {
+    "see what takes the space in 'warren df \(node)', and what writes in 'warren stats --since 12h'"
+  }
+
+  /// One condition for each disk with a fault that only services write to.
+  static func findOthers(for node: ClusterNode) -> [Condition] {
+    node.reportedFaults.disks.filter { !$0.isOwn }.map { disk in
+      let place = disk.directory + (disk.services.isEmpty ? "" : ", written by \(disk.services.abridgedList)")
+      let (kind, predicate, next): (String, String, String)
+      switch disk.state {
+      case .silent:
+        kind = "disk-silent"
+        predicate = "cannot check the disk of \(place): it does not answer"
+        next = "check that mount, and see 'dmesg' on \(node.id)"
+      case .filling:
+        kind = "disk-filling"
+        predicate = "\(forecast(days: disk.daysUntilFull)): \(place)"
+        next = forecastAdvice(on: node.id)
+      case .low, .full:
+        kind = lowKind
+        predicate = "\(lack(isFull: disk.state == .full, ofInodes: disk.lacksInodes)): \(place)"
+        next =
+          "delete or move files that are not needed in \(disk.paths.abridgedList), or elsewhere on that disk"
+          + "\(snapshotNote(for: disk) ?? ""); see 'warren df \(node.id)'"
+      }
+      var condition = Condition(
+        kind, disk.state == .full ? .critical : .warning, .node(node.id), incident: incident(of: disk),
+        since: disk.ranOutAt ?? node.meta.updatedAt, summary: "node \(node.id) \(predicate)", nextStep: next)
+      condition.nodes = [node.id]
+      condition.services = disk.services
+      return condition
+    }
+  }
+
+  /// A disk that fills, becomes nearly full and then full is one incident.
+  static func incident(of disk: DiskFault) -> String { "disk \(disk.directory)" }
+
+  private static func lack(isFull: Bool, ofInodes: Bool) -> String {
+    (isFull ? "has a full disk" : "has a disk that is nearly full") + (ofInodes ? " (of inodes)" : "")
+  }
+
+  /// Advice for a copy-on-write file system, where deleting a file may free nothing. Nil for other file systems.
+  private static func snapshotNote(for disk: DiskFault) -> String? {
+    let commands = ["btrfs": "btrfs subvolume list -s \(disk.directory)", "zfs": "zfs list -t snapshot -s used"]
+    return commands[disk.fileSystem].map { "; a deleted file keeps its space while a snapshot has it ('\($0)')" }
   }
 
   private static func size(of item: DiskItem, inFiles: Bool) -> String {

@@ -63,7 +63,8 @@ enum NodeConditions {
       let running = view.tasks(onNode: node.id).filter(\.isMeantToRun)
       found[index].services = Set(running.map(\.serviceName)).sorted()
     }
-    return found + dockerCopies(on: node, in: view) + dashboardOutage(on: node, in: view)
+    return found + DiskCondition.findOthers(for: node) + dockerCopies(on: node, in: view)
+      + dashboardOutage(on: node, in: view)
   }
 
   private static func dashboardOutage(on node: ClusterNode, in view: StoreView) -> [Condition] {

@@ -25,7 +25,17 @@ package enum NodeReports {
       item.name = item.name.clipped(toBytes: 200)
       item.id = item.id.clipped(toBytes: 64)
       item.disk = item.disk.clipped(toBytes: 200)
+      item.path = item.path.clipped(toBytes: 200)
       return item
+    }
+    faults.disks = faults.disks.prefix(NodeFaults.mostDisks).map { disk in
+      var disk = disk
+      disk.directory = disk.directory.clipped(toBytes: 200)
+      disk.fileSystem = disk.fileSystem.clipped(toBytes: 32)
+      disk.services = disk.services.prefix(64).filter { transaction.view.service(named: $0) != nil }
+      disk.paths = disk.paths.prefix(3).map { $0.clipped(toBytes: 200) }
+      // A daemon that has restarted no longer knows when the disk ran out of space.
+      return disk.continuing(node.faults?.disks ?? [])
     }
     node.faults = faults == NodeFaults() ? nil : faults
     if node != transaction.view.node(id) { try transaction.put(node) }

@@ -24,6 +24,9 @@ package struct Condition: Hashable, Sendable, Identifiable {
   package var services: [String] = []
   package var stacks: [String] = []
   package var isSilenced = false
+  /// Whether another condition names the cause of this one, and stands for it. Such a condition is neither listed nor
+  /// sent.
+  package var isExplained = false
 
   /// - Parameter incident: a name that keeps `id` stable when a problem's `kind` changes. Defaults to `kind`.
   package init(

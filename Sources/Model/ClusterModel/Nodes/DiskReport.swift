@@ -21,6 +21,8 @@ package struct DiskItem: Hashable, Sendable {
   package var id = ""
   /// The `NodeDisk.directory` of the disk that holds the item.
   package var disk = ""
+  /// The item's directory on the node; empty if it has none.
+  package var path = ""
   package var bytes: Int64 = 0
   package var files: Int64 = 0
   /// Whether the time ran out before the whole item was measured, so that its size is a lower bound.
@@ -42,15 +44,17 @@ extension [DiskItem] {
   }
 }
 
-/// A file system that holds a node's data directory, volumes or images.
+/// A file system that holds a node's data directory, volumes or images, or a path that a service writes to.
 package struct NodeDisk: Hashable, Sendable {
-  /// A directory of Warren's on this file system. It identifies the disk in reports.
+  /// A directory of Warren's on this file system, or else its mount point. It identifies the disk in reports.
   package var directory: String
   package var totalBytes: Int64 = 0
   package var freeBytes: Int64 = 0
   /// The number of inodes; zero if the file system does not count them.
   package var totalInodes: Int64 = 0
   package var freeInodes: Int64 = 0
+  /// The services that write to the disk. Empty if the disk holds a directory of Warren's.
+  package var services: [String] = []
 
   package init(directory: String) { self.directory = directory }
 }

@@ -4,10 +4,11 @@ package struct NodeFaults: Hashable, Sendable {
   package static let mostPeers = 32
   package static let mostDockerCopies = 32
   package static let mostLargestItems = 3
+  package static let mostDisks = 16
 
-  /// Whether one of the node's disks is nearly full.
+  /// Whether one of the node's own disks is nearly full: those of its data directory, volumes and images.
   package var isDiskLow = false
-  /// Whether one of the node's disks has no space or no inodes left.
+  /// Whether one of the node's own disks has no space or no inodes left.
   package var isDiskFull = false
   /// Whether a disk is low on inodes, in which case `largestItems` lists the items with the most files.
   package var lacksInodes = false
@@ -15,6 +16,8 @@ package struct NodeFaults: Hashable, Sendable {
   package var largestItems: [DiskItem] = []
   /// The number of days until a disk is full at its current steady growth. 0 if no disk will be full soon.
   package var daysUntilFull = 0
+  /// The disks that have a fault. Unlike the fields above, it includes the disks that only services write to.
+  package var disks: [DiskFault] = []
   /// When the node's certificate expires. Set only if the expiry is near.
   package var certificateExpiresAt: Timestamp?
   package var unreachablePeers: [NodeID] = []

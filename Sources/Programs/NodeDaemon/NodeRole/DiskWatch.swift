@@ -1,7 +1,7 @@
 import ClusterModel
 import Worker
 
-/// Detects whether a node's disks are low on space, and measures what uses the space.
+/// Detects whether the disks of a node and of its services are low on space, and measures what uses the node's own.
 ///
 /// A measurement visits every file, and each new result causes a write to the Raft log. So the measurement is repeated
 /// only when the result may have changed.
@@ -24,6 +24,7 @@ struct DiskWatch {
   private var basis: Basis?
   private var measuredAt = ContinuousClock.now
   private var largest: [DiskItem] = []
+  private var reported: [DiskFault] = []
 
   init(dataDirectory: String, worker: WorkerOperations?) {
     self.dataDirectory = dataDirectory
@@ -33,8 +34,20 @@ struct DiskWatch {
   /// Fills in the disk fields of `faults`.
   /// - Parameter services: the services that have tasks on this node.
   mutating func check(_ faults: inout NodeFaults, services: Set<String>) async {
-    let directories = await worker?.directories() ?? [dataDirectory]
-    let low = directories.compactMap(DiskSpace.init(of:)).filter(\.isLow)
+    let (disks, silent) = if let worker { await worker.disks() } else { await WatchedDisk.find(own: [dataDirectory]) }
+    reported = disks.compactMap {
+      $0.fault(daysUntilFull: worker?.recorder?.daysUntilFull(of: $0) ?? 0, now: .now)?.continuing(reported)
+    }
+    faults.disks = reported
+    if let path = silent.keys.min() {
+      var fault = DiskFault(.silent, directory: path)
+      fault.paths = silent.keys.sorted()
+      fault.services = Set(silent.values.joined()).sorted()
+      faults.disks.append(fault)
+    }
+    // The other fields make the managers refuse changes, so they must not cover the disks of services.
+    let lowDisks = disks.filter { $0.isOwn && $0.space.isLow }
+    let low = lowDisks.map(\.space)
     faults.isDiskLow = !low.isEmpty
     faults.isDiskFull = low.contains(where: \.isFull)
     faults.lacksInodes = low.contains(where: \.lacksInodes)
@@ -42,8 +55,8 @@ struct DiskWatch {
     let shares = low.map { $0.freeBytes / max($0.totalBytes / 100, 1) }
     let now = Basis(isFull: faults.isDiskFull, freeShares: shares, services: services)
     if now != basis || (now.isFull && .now - measuredAt > Self.longestPauseWhileFull) {
-      let report = await worker.measureDisks(Self.query)
-      largest = Self.largest(in: report, byFiles: faults.lacksInodes)
+      let report = await worker.measureDisks(Self.query, ownDisksOnly: true)
+      largest = Self.largest(in: report, on: lowDisks.map(\.directory), byFiles: faults.lacksInodes)
       measuredAt = .now
       // If the report is incomplete, measure again next time. Just after a boot, containerd may not have answered.
       basis = report.notes.isEmpty ? now : nil
@@ -51,8 +64,7 @@ struct DiskWatch {
     faults.largestItems = largest
   }
 
-  private static func largest(in report: DiskReport, byFiles: Bool) -> [DiskItem] {
-    let low = Set(report.disks.map(\.directory).filter { DiskSpace(of: $0)?.isLow == true })
+  private static func largest(in report: DiskReport, on low: [String], byFiles: Bool) -> [DiskItem] {
     let items = report.items.filter { low.contains($0.disk) }
     let sorted = byFiles ? items.sorted { $0.files > $1.files } : items
     return Array(sorted.prefix(NodeFaults.mostLargestItems))

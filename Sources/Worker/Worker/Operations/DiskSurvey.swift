@@ -8,6 +8,8 @@ struct DiskSurvey {
   let volumes: VolumeDirectories
   let tasks: [ClusterTask]
   let running: [ClusterTask]
+  /// Whether to leave out the disks that only services write to.
+  let ownDisksOnly: Bool
   let imagesInUse: @Sendable () async throws -> Set<String>
 
   /// The maximum number of items in a report. If there are more, the smallest items are counted as `other`.
@@ -19,9 +21,16 @@ struct DiskSurvey {
     var trees: [TreeSizes.Tree] = []
     var images: [DiskItem] = []
     let directories = await runtime.directories()
-    let disks = directories.all.compactMap { path in VolumeDirectories.device(of: path).map { ($0, path) } }
-    let diskOfDevice = Dictionary(disks) { first, _ in first }
-    report.disks = Set(diskOfDevice.values).sorted().compactMap(NodeDisk.init(measuring:))
+    let paths = query.disksOnly || query.containersOnly ? [] : volumes.pathTrees(excluding: directories.all)
+    let writers = tasks.writersByPath.merging(paths.map { ($0.path, []) }) { writers, _ in writers }
+    let found = await WatchedDisk.find(own: directories.all, paths: query.containersOnly ? [:] : writers)
+    let disks = found.disks.filter { $0.isOwn || !ownDisksOnly }
+    let places = disks.flatMap { disk in disk.places.map { (place: $0, disk: disk.directory) } }
+    let diskOfDevice = Dictionary(places.map { ($0.place.device, $0.disk) }) { first, _ in first }
+    report.disks = disks.map(NodeDisk.init).sorted(on: \.directory)
+    let unanswered =
+      ownDisksOnly ? [] : found.silent.keys.sorted().map { "\($0) was not measured; its file system does not answer" }
+    report.notes = unanswered
     if query.disksOnly { return report }
     do {
       (trees, images) = try await withDeadline(query.timeLimit / 2) { try await askContainerd(query) }
@@ -33,7 +42,7 @@ struct DiskSurvey {
     for index in trees.indices {
       trees[index].item.disk = VolumeDirectories.device(of: trees[index].path).flatMap { diskOfDevice[$0] } ?? ""
     }
-    if !query.containersOnly { trees += await pathTrees(on: diskOfDevice, beside: directories.all) }
+    trees += disks.flatMap { outermost(of: paths, on: $0) }
     let imageDisk = directories.containerd.flatMap(VolumeDirectories.device).flatMap { diskOfDevice[$0] }
     for index in images.indices { images[index].disk = imageDisk ?? "" }
 
@@ -41,8 +50,8 @@ struct DiskSurvey {
     let deleted = query.containersOnly ? [] : await deletedOpenFiles(on: diskOfDevice)
     let items = (measured.filter { $0.files > 0 || $0.isPartial } + images + deleted).sorted { $0.bytes > $1.bytes }
     report.items = Array(items.prefix(Self.mostItems))
-    if !query.containersOnly, report.notes.isEmpty {
-      report.items += report.disks.compactMap { rest(of: $0, beside: report.items) }
+    if !query.containersOnly, report.notes == unanswered {
+      report.items += disks.compactMap { rest(of: $0, beside: report.items) }
       report.items.sort { $0.bytes > $1.bytes }
     }
     return report
@@ -92,32 +101,38 @@ struct DiskSurvey {
     return logs + data + [TreeSizes.Tree(DiskItem(.copy, name: "the backup repositories' index"), at: cache)]
   }
 
-  /// The bind-mounted host paths on `disks`. Omits paths that overlap Warren's directories, to avoid double counting.
-  private func pathTrees(on disks: [UInt64: String], beside own: [String]) async -> [TreeSizes.Tree] {
-    await volumes.pathTrees(excluding: own).compactMap { tree, device in
+  /// The host paths that are on the disk. Omits a path that is inside another one, to avoid double counting.
+  private func outermost(of paths: [TreeSizes.Tree], on disk: WatchedDisk) -> [TreeSizes.Tree] {
+    let devices = Dictionary(disk.places.map { ($0.path, $0.device) }) { first, _ in first }
+    return paths.compactMap { tree in
+      guard let device = devices[tree.path],
+        !paths.contains(where: { $0.path != tree.path && tree.path.isWithin($0.path) && devices[$0.path] == device })
+      else { return nil }
       var tree = tree
-      guard let disk = disks[device] else { return nil }
-      tree.item.disk = disk
+      tree.item.disk = disk.directory
       return tree
     }
   }
 
   /// The disk's used space that `items` do not account for; nil if an item was only partly measured.
-  private func rest(of disk: NodeDisk, beside items: [DiskItem]) -> DiskItem? {
+  private func rest(of disk: WatchedDisk, beside items: [DiskItem]) -> DiskItem? {
     let known = items.filter { $0.disk == disk.directory }
-    guard !known.contains(where: \.isPartial), let space = DiskSpace(of: disk.directory) else { return nil }
+    guard !known.contains(where: \.isPartial) else { return nil }
+    let space = disk.space
     var rest = DiskItem(.other, name: "the rest of the disk")
     rest.disk = disk.directory
     rest.bytes = max(Int64(clamping: space.usedBytes) - known.map(\.bytes).reduce(0, +), 0)
-    rest.files = max(disk.totalInodes - disk.freeInodes - known.map(\.files).reduce(0, +), 0)
+    rest.files = max(
+      Int64(clamping: space.totalInodes) - Int64(clamping: space.freeInodes) - known.map(\.files).reduce(0, +), 0)
     return rest
   }
 }
 
 extension NodeDisk {
-  fileprivate init?(measuring directory: String) {
-    guard let space = DiskSpace(of: directory) else { return nil }
-    self.init(directory: directory)
+  fileprivate init(_ disk: WatchedDisk) {
+    let space = disk.space
+    self.init(directory: disk.directory)
+    services = disk.isOwn ? [] : disk.services
     totalBytes = Int64(clamping: space.totalBytes)
     freeBytes = Int64(clamping: space.freeBytes)
     totalInodes = Int64(clamping: space.totalInodes)

@@ -149,9 +149,13 @@ package struct WorkerOperations: NodeOperations {
     return usage
   }
 
-  package func measureDisks(_ query: DiskQuery) async -> DiskReport {
+  package func measureDisks(_ query: DiskQuery) async -> DiskReport { await measureDisks(query, ownDisksOnly: false) }
+
+  /// - Parameter ownDisksOnly: whether to leave out the disks that only services write to.
+  package func measureDisks(_ query: DiskQuery, ownDisksOnly: Bool) async -> DiskReport {
     await DiskSurvey(
-      runtime: runtime, volumes: volumes.directories, tasks: await agent.tasks, running: await agent.runningTasks
+      runtime: runtime, volumes: volumes.directories, tasks: await agent.tasks, running: await agent.runningTasks,
+      ownDisksOnly: ownDisksOnly
     ) {
       try await imagesInUse()
     }.report(query)
@@ -159,6 +163,11 @@ package struct WorkerOperations: NodeOperations {
 
   /// The directories that the node writes to, whose disks must have space.
   package func directories() async -> [String] { await runtime.directories().all }
+
+  /// The disks that the node and its services write to, and the services' paths whose file system does not answer.
+  package func disks() async -> (disks: [WatchedDisk], silent: [String: Set<String>]) {
+    await WatchedDisk.find(own: directories(), paths: agent.tasks.writersByPath)
+  }
 
   /// Reserves disk space for the journal and containerd, so that tasks can still be stopped and removed on a full disk.
   package func renewReserve() async throws {

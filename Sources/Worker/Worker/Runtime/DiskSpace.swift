@@ -1,7 +1,7 @@
 import Glibc
 
 /// The free space of a file system, and whether images should be removed from it.
-package struct DiskSpace {
+package struct DiskSpace: Sendable {
   package var freeBytes: UInt64
   package var totalBytes: UInt64
   var freeInodes: UInt64
@@ -17,6 +17,9 @@ package struct DiskSpace {
   package var lacksInodes: Bool { freeInodes < totalInodes / 20 && freeBytes >= totalBytes / 50 }
   /// Whether the disk is so full that containers can no longer write.
   package var isFull: Bool { freeBytes < 1 << 20 || (totalInodes > 0 && freeInodes < 16) }
+  /// Whether the lack of space can explain a failure. A program whose write has failed often deletes the partial file,
+  /// so the disk may no longer be full.
+  var hasRunOut: Bool { isLow && (isFull || freeBytes < 256 << 20) }
   /// Whether image removal can stop. This needs more free space than `isLow`, so one pull does not restart the removal.
   var isAmple: Bool { freeBytes >= min(totalBytes / 5, 12 << 30) && freeInodes >= totalInodes / 10 }
 }

@@ -12,7 +12,8 @@ package final class UsageRecorder: Sendable {
   private let warnings: TaskWarnings
   private let now: @Sendable () -> Timestamp
   private let sums = NIOLockedValueBox(UsageSums())
-  private let forecast = NIOLockedValueBox(0)
+  /// The days until each disk is full, by its name in the history.
+  private let forecast = NIOLockedValueBox([String: Int]())
 
   /// - Parameter directory: where the history is stored; nil turns the history off.
   package init(directory: String?, warnings: TaskWarnings, now: @escaping @Sendable () -> Timestamp) {
@@ -22,7 +23,12 @@ package final class UsageRecorder: Sendable {
   }
 
   /// The latest forecast for `NodeFaults.daysUntilFull`.
-  package var daysUntilFull: Int { forecast.withLockedValue { $0 } }
+  package var daysUntilFull: Int {
+    forecast.withLockedValue { days in UsageSums.diskNames.compactMap { days[$0] } }.filter { $0 > 0 }.min() ?? 0
+  }
+
+  /// The latest forecast for a disk that only services write to; 0 if it will not be full soon.
+  package func daysUntilFull(of disk: WatchedDisk) -> Int { forecast.withLockedValue { $0[disk.historyName] } ?? 0 }
 
   /// Samples the node's usage until the task is cancelled.
   package func run(_ node: WorkerOperations) async throws {
@@ -40,7 +46,11 @@ package final class UsageRecorder: Sendable {
           warnings.send(.memoryKills(row.memoryKills, container: owner.container), to: owner.task)
         }
       }
-      if log != nil { add(sample, after: elapsed, disks: await node.directories()) }
+      if log != nil {
+        add(
+          sample, after: elapsed, disks: await node.directories(), others: await node.disks().disks.filter { !$0.isOwn }
+        )
+      }
       if forecastAt.map({ clock.now - $0 > Self.forecastInterval }) ?? true {
         forecastAt = clock.now
         await updateForecast()
@@ -55,7 +65,7 @@ package final class UsageRecorder: Sendable {
     }
     var steps: [String: [Int64: UsagePeriod]] = [:]
     func take(_ name: String, _ period: UsagePeriod) {
-      guard period.to >= query.since, !UsageSums.diskNames.contains(name) else { return }
+      guard period.to >= query.since, !UsageSums.isDisk(name) else { return }
       steps[name, default: [:]].merge([query.step(of: period): period]) { $0.followed(by: $1) }
     }
     try await log.read(LogQuery(since: query.since), of: query.services, take)
@@ -69,7 +79,7 @@ package final class UsageRecorder: Sendable {
     }
   }
 
-  private func add(_ sample: [ResourceUsage], after elapsed: Duration, disks: [String]) {
+  private func add(_ sample: [ResourceUsage], after elapsed: Duration, disks: [String], others: [WatchedDisk]) {
     let now = now()
     let free = disks.map { Int64(clamping: (DiskSpace(of: $0) ?? DiskSpace(of: disks[0]))?.freeBytes ?? 0) }
     // Leave out the temporary services of restore drills, which get new names each time.
@@ -78,7 +88,9 @@ package final class UsageRecorder: Sendable {
     let step = (now + (.zero - elapsed)).seconds / UsageQuery.resolution.components.seconds
     let begun = sums.withLockedValue { $0.periods[""]?.from }
     if begun.map({ $0.seconds / UsageQuery.resolution.components.seconds != step }) == true { save() }
-    sums.withLockedValue { $0.add(rows, at: now, after: elapsed, freeBytes: free) }
+    let otherDisks = Dictionary(
+      others.map { ($0.historyName, Int64(clamping: $0.space.freeBytes)) }, uniquingKeysWith: min)
+    sums.withLockedValue { $0.add(rows, at: now, after: elapsed, freeBytes: free, otherDisks: otherDisks) }
   }
 
   private func save() {
@@ -86,11 +98,14 @@ package final class UsageRecorder: Sendable {
     log?.append(periods, at: periods[""]?.to ?? now())
   }
 
-  private func updateForecast() async {
+  func updateForecast() async {
     var disks: [String: [UsagePeriod]] = [:]
     let lines = Int(DiskForecast.window / UsageQuery.resolution)
-    try? await log?.read(LogQuery(tail: lines), of: Set(UsageSums.diskNames)) { disks[$0, default: []].append($1) }
-    let days = disks.values.map { DiskForecast.daysUntilFull(after: $0, now: now(), wasWarning: daysUntilFull > 0) }
-    forecast.withLockedValue { $0 = days.filter { $0 > 0 }.min() ?? 0 }
+    try? await log?.read(LogQuery(tail: lines), of: []) {
+      if UsageSums.isDisk($0) { disks[$0, default: []].append($1) }
+    }
+    let earlier = forecast.withLockedValue { $0 }
+    let days = disks.map { ($0, DiskForecast.daysUntilFull(after: $1, now: now(), wasWarning: earlier[$0] ?? 0 > 0)) }
+    forecast.withLockedValue { $0 = Dictionary(uniqueKeysWithValues: days) }
   }
 }

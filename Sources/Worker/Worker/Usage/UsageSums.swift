@@ -5,6 +5,9 @@ struct UsageSums {
   /// The names under which the disks are recorded: those of the data directory, the volumes and the images.
   static let diskNames = ["/data", "/volumes", "/images"]
 
+  /// Whether a name in the history is that of a disk, and not of a service.
+  static func isDisk(_ name: String) -> Bool { name.hasPrefix("/") }
+
   /// The periods since the last `take`, by service name. The name "" stands for the whole machine.
   private(set) var periods: [String: UsagePeriod] = [:]
   /// The previous sample, by container id. The id "" stands for the whole machine.
@@ -12,8 +15,12 @@ struct UsageSums {
 
   /// - Parameters:
   ///   - elapsed: the time since the last sample, by a monotonic clock.
-  ///   - freeBytes: the free space on each of the machine's disks.
-  mutating func add(_ sample: [ResourceUsage], at now: Timestamp, after elapsed: Duration, freeBytes: [Int64]) {
+  ///   - freeBytes: the free space on each of the node's own disks.
+  ///   - otherDisks: the free space on the disks that only services write to, by `WatchedDisk.historyName`.
+  mutating func add(
+    _ sample: [ResourceUsage], at now: Timestamp, after elapsed: Duration, freeBytes: [Int64],
+    otherDisks: [String: Int64] = [:]
+  ) {
     let rows = sample.indexed { $0.owner?.container ?? "" }
     // The first sample gives no period, because its counters cover an unknown length of time.
     guard let before = exchange(&previous, with: rows), elapsed > .zero else { return }
@@ -24,10 +31,10 @@ struct UsageSums {
       if row.owner == nil { part.diskFreeBytes = freeBytes.min() }
       parts.merge([row.owner?.service ?? "": part]) { $0.beside($1) }
     }
-    for (index, bytes) in freeBytes.enumerated() {
+    for (name, bytes) in otherDisks.merging(zip(Self.diskNames, freeBytes), uniquingKeysWith: min) {
       var disk = Self.period(from: ResourceUsage(), to: ResourceUsage(), at: now, after: elapsed)
       disk.diskFreeBytes = bytes
-      parts[Self.diskNames[min(index, Self.diskNames.count - 1)]] = disk
+      parts[name] = disk
     }
     periods.merge(parts) { $0.followed(by: $1) }
   }

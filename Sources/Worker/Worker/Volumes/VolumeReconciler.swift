@@ -186,7 +186,11 @@ extension ClusterTask {
   /// The host paths that the task can write to, including through a volume with `o=bind`. Parents come before their
   /// children.
   fileprivate var writablePaths: [String] {
-    let bound = volumes.filter { spec.container.mount(at: $0.target)?.readOnly != true }.compactMap(\.hostPath)
-    return (spec.writableBinds.map(\.source.normalisedPath) + bound).sorted()
+    (spec.writableBinds.map(\.source.normalisedPath) + writableBoundPaths).sorted()
+  }
+
+  /// The host paths that the task can write to through a volume with `o=bind`.
+  var writableBoundPaths: [String] {
+    volumes.filter { spec.container.mount(at: $0.target)?.readOnly != true }.compactMap(\.hostPath)
   }
 }

@@ -32,6 +32,7 @@ extension RandomModel {
     value.dashboardProblem = text()
     value.lacksInodes = bool()
     value.largestItems = texts().map { diskItem(named: $0) }
+    value.disks = list { $0.diskFault() }
     value.isMeshDown = bool()
     value.isFirewallClosed = bool()
     value.dockerCopies = texts()
@@ -40,9 +41,22 @@ extension RandomModel {
     return value
   }
 
+  private mutating func diskFault() -> DiskFault {
+    var value = DiskFault(pick(DiskFault.State.allCases), directory: text())
+    value.isOwn = bool()
+    value.fileSystem = text()
+    value.lacksInodes = bool()
+    value.daysUntilFull = count()
+    value.ranOutAt = optional { $0.time() }
+    value.services = texts()
+    value.paths = texts()
+    return value
+  }
+
   private mutating func diskItem(named name: String) -> DiskItem {
     var value = DiskItem(pick(DiskItem.Kind.allCases), name: name, id: text())
     value.disk = text()
+    value.path = text()
     value.bytes = pick([0, 1, 1 << 40])
     value.files = pick([0, 1, 1 << 33])
     value.isPartial = bool()

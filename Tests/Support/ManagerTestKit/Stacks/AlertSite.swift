@@ -23,7 +23,8 @@ struct AlertSite {
   }
 
   /// The current conditions, except `outside-network`, which every simulated node has for want of a WireGuard key.
-  var conditions: [Condition] {
+  var conditions: [Condition] { allConditions.filter { !$0.isExplained } }
+  private var allConditions: [Condition] {
     let inputs = ConditionInputs(view: cluster.view, now: cluster.now, raft: raft)
     return Conditions.find(inputs).filter { $0.kind != "outside-network" }
   }
@@ -111,7 +112,7 @@ struct AlertSite {
   mutating func pass(_ seconds: Int) throws {
     for _ in 0..<seconds / 2 {
       try cluster.advance(.seconds(2))
-      history.observe(conditions, after: .seconds(2), now: cluster.now)
+      history.observe(allConditions, after: .seconds(2), now: cluster.now)
       outbox.advance(history, unheard: unheard, in: cluster.view, now: cluster.now)
       guard let due = outbox.due(at: cluster.now) else { continue }
       attempts.append(cluster.now)
