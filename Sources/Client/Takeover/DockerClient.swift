@@ -46,6 +46,11 @@ struct DockerClient: Sendable {
     server.details = (details + images).indexed { $0["Id"].text }
     let networks = try await lines(["network", "ls", "--quiet", "--no-trunc"], to: "list Docker's networks")
     server.networks = try await objects("network", networks).indexed { $0["Name"].text }
+    let supports = [
+      "MemoryLimit": "mem_limit", "CPUCfsQuota": "cpus", "CPUShares": "cpu_shares", "PidsLimit": "pids_limit",
+    ]
+    let format = supports.map { "{{if not .\($0)}}\($1)\n{{end}}" }.joined()
+    server.discardedLimits = Set(try await lines(["info", "--format", format], to: "ask Docker about itself"))
     return server
   }
 

@@ -115,6 +115,7 @@ struct DockerProject {
     return keys
       + ServiceSettings(actual, image: image, server: server)
       .keys(differingIn: ServiceSettings(declared, image: image, server: server))
+      .filter { !server.discardedLimits.contains($0) }
   }
 }
 

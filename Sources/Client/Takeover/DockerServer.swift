@@ -21,6 +21,8 @@ package struct DockerServer: Sendable {
   var files: [String: [String: [UInt8]]] = [:]
   /// Docker's data directory, `DockerRootDir`.
   var root = "/var/lib/docker"
+  /// The Compose keys of the limits that the kernel cannot enforce. Docker drops them from its containers.
+  var discardedLimits: Set<String> = []
 
   func containers(of stack: String) -> [DockerContainer] { containers.filter { $0.stack == stack && !$0.isOneOff } }
 

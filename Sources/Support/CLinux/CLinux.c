@@ -309,8 +309,10 @@ bool clinux_has_mount_setattr(void) {
   return syscall(SYS_mount_setattr, -1, "", 0, NULL, (size_t)0) < 0 && errno == EINVAL;
 }
 
+int clinux_open_process(int pid) { return (int)syscall(SYS_pidfd_open, pid, 0); }
+
 int clinux_take_descriptor(int pid, int descriptor) {
-  int process = (int)syscall(SYS_pidfd_open, pid, 0);
+  int process = clinux_open_process(pid);
   if (process < 0) return -1;
   int copy = (int)syscall(SYS_pidfd_getfd, process, descriptor, 0);
   close(process);

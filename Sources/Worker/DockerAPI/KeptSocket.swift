@@ -14,6 +14,9 @@ package struct KeptSocket: Sendable {
 
   package var path: String { "\(directory)/docker.sock" }
   private var pidFile: String { "\(directory)/pid" }
+  private var holderPID: pid_t? {
+    (try? String(contentsOfFile: pidFile, encoding: .utf8)).flatMap { pid_t($0.dropLast()) }
+  }
 
   package init(directory: String) { self.directory = directory }
 
@@ -30,14 +33,21 @@ package struct KeptSocket: Sendable {
     let listener = try UnixListener(path: path, group: "root")
     do {
       chmod(path, 0o666)
-      try await Tool.detach(
-        "/bin/sh", ["-c", #"echo $$ >"$0"; exec sleep infinity"#, pidFile], input: listener.descriptor)
-      try await awaitHolder()
+      try await keep(listener.descriptor)
     } catch {
       close(listener.descriptor)
       throw error
     }
     return listener.descriptor
+  }
+
+  /// Starts a process that holds the socket open, unless one does already.
+  package func keep(_ descriptor: CInt) async throws {
+    let target = { try? FileManager.default.destinationOfSymbolicLink(atPath: $0) }
+    if let pid = holderPID, target("/proc/\(pid)/fd/0") == target("/proc/self/fd/\(descriptor)") { return }
+    unlink(pidFile)
+    try await Tool.detach("/bin/sh", ["-c", #"echo $$ >"$0"; exec sleep infinity"#, pidFile], input: descriptor)
+    try await awaitHolder()
   }
 
   package func remove() {
@@ -61,8 +71,7 @@ package struct KeptSocket: Sendable {
   /// Returns the pid of the process that holds the socket open, and a duplicate of its descriptor. The pid may have
   /// been reused, so this checks the socket's address.
   private func holder() -> (pid: pid_t, descriptor: CInt)? {
-    guard let pid = (try? String(contentsOfFile: pidFile, encoding: .utf8)).flatMap({ pid_t($0.dropLast()) }),
-      case let descriptor = clinux_take_descriptor(pid, STDIN_FILENO), descriptor >= 0
+    guard let pid = holderPID, case let descriptor = clinux_take_descriptor(pid, STDIN_FILENO), descriptor >= 0
     else { return nil }
     var address = sockaddr_un()
     var length = socklen_t(MemoryLayout<sockaddr_un>.size)

@@ -65,6 +65,8 @@ package actor NodeFirewall {
   /// Enables the IPv6 relay. `program` is the path of Warren's binary, which also runs as the relay.
   package func relayIPv6(with program: String) { relay = RelaySupervisor(configuration, program: program) }
 
+  package var isRelayDown: Bool { relay?.isDown == true }
+
   /// The services that have a host-network task. Their ports are neither reserved nor relayed, because that task binds
   /// its own ports, and may need the ones that the service's previous task published.
   private var hostNetworkServices: Set<ServiceID> {

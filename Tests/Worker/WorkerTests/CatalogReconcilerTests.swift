@@ -85,6 +85,22 @@ import Testing
     }
   }
 
+  @Test func theDockerSocketSurvivesARestartOfTheDaemonAfterItsHolderWasKilled() async throws {
+    let holder = { [socket] in
+      (try? String(contentsOfFile: "\(socket.directory)/pid", encoding: .utf8)).flatMap { Int32($0.dropLast()) }
+    }
+    try await life(journal: state(["shop"])) { catalog in
+      try await catalog.inputs(for: user)
+      let killed = try #require(holder())
+      kill(killed, SIGKILL)
+      try await eventually("another process holds it", within: .seconds(60)) { holder() ?? killed != killed }
+    }
+    try await life(journal: state(["shop"])) { catalog in
+      #expect(try await catalog.restore([adopted(user)]).isEmpty)
+      try await eventually("it answers") { try await services().hasSuffix("200") }
+    }
+  }
+
   @Test(arguments: [true, false])
   func aContainerWithAStaleDockerSocketIsNotAdopted(isServing: Bool) async throws {
     var stopping = ClusterTask.sample("stopping") { $0 = user.spec.container }

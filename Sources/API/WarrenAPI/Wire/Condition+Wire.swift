@@ -76,6 +76,7 @@ extension NodeFaults {
     isMeshDown = wire.meshDown
     isFirewallClosed = wire.firewallClosed
     dockerCopies = wire.dockerCopies
+    failedHelpers = wire.failedHelpers
     dashboardProblem = wire.dashboardProblem
     if wire.hasCertificateExpiresAt { certificateExpiresAt = Timestamp(wire: wire.certificateExpiresAt) }
     unreachablePeers = wire.unreachablePeers.map { NodeID($0) }
@@ -92,6 +93,7 @@ extension NodeFaults {
       $0.meshDown = isMeshDown
       $0.firewallClosed = isFirewallClosed
       $0.dockerCopies = dockerCopies
+      $0.failedHelpers = failedHelpers
       $0.dashboardProblem = dashboardProblem
       if let certificateExpiresAt { $0.certificateExpiresAt = certificateExpiresAt.wire }
       $0.unreachablePeers = unreachablePeers.map(\.rawValue)

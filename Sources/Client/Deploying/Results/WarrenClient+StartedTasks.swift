@@ -4,12 +4,12 @@ package import GRPCCore
 package import WarrenAPI
 package import WarrenProto
 
-/// Prints notes that are known only once tasks have started: which paths got anonymous volumes, and missing journald.
+/// Prints notes that are known only once tasks have started: which paths got anonymous volumes, and what a node lacks.
 extension WarrenClient {
   package func reportStartedTasks(ofNew service: Warren_V1_Service, _ options: CallOptions) async throws {
     let tasks = try await allTasks(service: service.id, currentOnly: true, options)
     Terminal.notes(AnonymousVolumeReport(service.spec, tasks: tasks).notes)
-    Terminal.warnings(tasks.journalWarnings)
+    Terminal.warnings(tasks.containerWarnings)
   }
 
   /// - Parameter findings: the warnings already printed, so that an abandoned volume is not reported twice.
@@ -27,15 +27,17 @@ extension WarrenClient {
       let report = AnonymousVolumeReport(service.spec, tasks: tasks[service.id] ?? [])
       Terminal.notes(report.notes)
       Terminal.warnings(report.warnings(about: volumes[service.spec.name] ?? []))
-      Terminal.warnings(tasks[service.id]?.journalWarnings ?? [])
+      Terminal.warnings(tasks[service.id]?.containerWarnings ?? [])
     }
   }
 }
 
 extension [Warren_V1_Task] {
-  fileprivate var journalWarnings: [String] {
-    filter { $0.status.warnings.contains(TaskStatus.noJournalWarning) }.map {
-      "\($0.displayName) on \($0.nodeID): \(TaskStatus.noJournalWarning)"
+  fileprivate var containerWarnings: [String] {
+    flatMap { task in
+      task.status.warnings.filter(TaskStatus.containerWarnings.contains).map {
+        "\(task.displayName) on \(task.nodeID): \($0)"
+      }
     }
   }
 }

@@ -58,13 +58,41 @@ enum NodeConditions {
     if node.reportedFaults.isFirewallClosed {
       found.append(node.warning("firewall-closed", "has a firewall that drops the packets of containers"))
     }
+    if case let helpers = node.reportedFaults.failedHelpers, !helpers.isEmpty {
+      let next = "see the reason with 'journalctl -u warren' on \(node.id), then run 'systemctl restart warren' there"
+      found.append(
+        node.warning("helper-down", "cannot start its \(helpers.joined(separator: " and its "))", next: next))
+    }
     if let broken = brokenPaths(of: node, in: view) { found.append(broken) }
     for index in found.indices {
       let running = view.tasks(onNode: node.id).filter(\.isMeantToRun)
       found[index].services = Set(running.map(\.serviceName)).sorted()
     }
     return found + DiskCondition.findOthers(for: node) + dockerCopies(on: node, in: view)
-      + dashboardOutage(on: node, in: view)
+      + dashboardOutage(on: node, in: view) + unenforcedLimits(on: node, inputs)
+  }
+
+  /// Reports the services that run without a limit. Jobs do not count, or each run would raise the condition anew.
+  private static func unenforcedLimits(on node: ClusterNode, _ inputs: ConditionInputs) -> [Condition] {
+    // Time alone cannot begin this condition.
+    guard inputs.troubledSubjects?.contains(.node(node.id)) != false else { return [] }
+    let view = inputs.view
+    let warned = view.tasks(onNode: node.id).filter { task in
+      !task.status.warnings.isEmpty && task.isMeantToRun && task.run == nil && !task.status.isStopped
+        && !task.status.state.isTerminal
+        && view.service(task.serviceID).flatMap { Drill.stack(labelled: $0.spec.labels) } == nil
+    }
+    let controls = ResourceControl.allCases.filter { control in
+      warned.contains { $0.status.warnings.contains(control.warning) }
+    }
+    if controls.isEmpty { return [] }
+    let affected = warned.filter { $0.status.warnings.contains(where: controls.map(\.warning).contains) }
+    let services = Set(affected.map(\.serviceName)).sorted()
+    var condition = node.warning(
+      "limit-not-enforced", "cannot enforce the \(controls.names) of \(services.abridgedList)",
+      since: affected.map(\.meta.updatedAt).min(), next: "on \(node.id), \(controls.cure)")
+    condition.services = services
+    return [condition]
   }
 
   private static func dashboardOutage(on node: ClusterNode, in view: StoreView) -> [Condition] {

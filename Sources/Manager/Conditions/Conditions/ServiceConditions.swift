@@ -42,7 +42,8 @@ struct ServiceConditions {
     return examined.flatMap { service in
       let rules = Self(service, inputs)
       let rollout = rules.rollout() ?? rules.stalledRollout()
-      return [rules.health(), rollout, rules.dataLeftBehind(), rules.missingJournal()].compactMap(\.self)
+      return [rules.health(), rollout, rules.dataLeftBehind(), rules.missingJournal(), rules.lostOutput()].compactMap(
+        \.self)
     }
   }
 
@@ -238,10 +239,19 @@ struct ServiceConditions {
     return task.status.anonymousVolumes.contains(owner.target)
   }
 
+  private func running(withWarning text: String) -> [ClusterTask] {
+    tasks.filter { $0.status.state == .running && $0.status.warnings.contains(text) }
+  }
+
+  private func lostOutput() -> Condition? {
+    let affected = running(withWarning: TaskStatus.noLogDriverWarning)
+    if affected.isEmpty { return nil }
+    let text = "loses its output: the log driver of \(affected.map(\.displayName).abridgedList) has died"
+    return condition("log-driver-down", .warning, text, affected, next: "warren service restart \(name)", incident: nil)
+  }
+
   private func missingJournal() -> Condition? {
-    let affected = tasks.filter {
-      $0.status.state == .running && $0.status.warnings.contains(TaskStatus.noJournalWarning)
-    }
+    let affected = running(withWarning: TaskStatus.noJournalWarning)
     if affected.isEmpty { return nil }
     let nodes = Set(affected.compactMap(\.nodeID?.rawValue)).sorted().abridgedList
     return condition(

@@ -93,7 +93,19 @@ package struct DrillCopy: Sendable {
     try await context.clock.sleep(for: max(.zero, Self.settleTime - settling.elapsed))
     for (service, before) in zip(plan.services, up) { try requireUnchanged(service, since: before) }
     try await requireUp(plan, watch)
-    return findings
+    return findings + missingMemoryLimits(plan)
+  }
+
+  /// Returns a finding for each node that can neither limit nor measure the memory of the copy.
+  private func missingMemoryLimits(_ plan: DrillPlan) -> [Finding] {
+    let unlimited = plan.services.filter {
+      task(of: $0)?.status.warnings.contains(ResourceControl.memory.warning) == true
+    }
+    return unlimited.distinct(by: \.node).map {
+      let text =
+        "the copy had no memory limit on node \($0.node), which lacks the memory cgroup; run 'warren doctor' there"
+      return Finding(.drillStarted, ObjectName(.service, $0.original.spec.name), text: text)
+    }
   }
 
   /// Waits until one of the nodes runs out of disk space and suspends the stack's copy. Returns the error to report.

@@ -29,6 +29,8 @@ package struct NodeFaults: Hashable, Sendable {
   package var dockerCopies: [String] = []
   /// Why this manager does not serve the dashboard. Empty if it does, or if the dashboard is off.
   package var dashboardProblem = ""
+  /// The helper processes that the node needs and cannot start, such as `DNS resolver`.
+  package var failedHelpers: [String] = []
 
   package init() {}
 }

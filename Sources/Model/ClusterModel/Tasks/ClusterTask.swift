@@ -145,6 +145,12 @@ package struct TaskStatus: Hashable, Sendable {
   /// Do not change this text. Workers of version 0.4.0 send it too, and managers and clients match the exact string.
   package static let noJournalWarning =
     "its node had no journald when it started; without one, its output is only in its log files"
+  /// Do not change this text. Managers match the exact string.
+  package static let noLogDriverWarning = "its log driver died and could not be started again, so its output is lost"
+  package static let restartedLogDriverWarning = "its log driver died and was started again; output may be missing"
+  /// The warnings that describe one container, and that conditions report. They end when the task gets a new container.
+  package static let containerWarnings =
+    [noJournalWarning, noLogDriverWarning] + ResourceControl.allCases.map(\.warning)
 
   /// The number of times that the worker has restarted the task's container.
   package var attempt = 0

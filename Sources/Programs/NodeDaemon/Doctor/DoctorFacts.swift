@@ -17,7 +17,7 @@ struct DoctorFacts: Sendable, Equatable {
     var version: Int
     /// Whether a cgroup v2 tree is mounted beside the v1 controllers.
     var isHybrid = false
-    var controllers: Set<String>
+    var missing: [ResourceControl] = []
   }
 
   struct Containerd: Sendable, Equatable {
@@ -70,8 +70,8 @@ struct DoctorFacts: Sendable, Equatable {
   var hasSeccomp: Bool
   var cgroups: Cgroups
   var containerd: Containerd
-  /// The installed OCI runtimes: `runc`, `crun` or both.
-  var runtimes: [String]
+  /// Whether runc is installed. Warren uses no other OCI runtime.
+  var hasRunc: Bool
   /// The helper programs that are installed.
   var tools: Set<String>
   /// Whether IP forwarding is on. Warren turns it on when it starts.
@@ -112,4 +112,6 @@ struct DoctorFacts: Sendable, Equatable {
   /// The version of restic, if it is too old for backups.
   var outdatedRestic: String?
   var kernelLimits: [KernelLimit] = []
+  /// Whether the WireGuard device exists now. `network` is only the daemon's last report.
+  var hasMeshDevice = true
 }

@@ -1,4 +1,6 @@
 import CLinux
+import ClusterModel
+import Containerd
 import Foundation
 import HostNetwork
 
@@ -6,14 +8,12 @@ extension DoctorProbe {
   static func text(_ path: String) -> String { KernelFile.text(path) }
 
   static func cgroups() -> DoctorFacts.Cgroups {
-    let words = { (text: String) in Set(text.split(whereSeparator: \.isWhitespace).map(String.init)) }
-    if access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0 {
-      return .init(version: 2, controllers: words(text("/sys/fs/cgroup/cgroup.controllers")))
-    }
+    let missing = ResourceControl.missing()
+    if access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0 { return .init(version: 2, missing: missing) }
     let mounted = ["cpu", "memory", "pids"].filter { access("/sys/fs/cgroup/\($0)/cgroup.procs", F_OK) == 0 }
     return .init(
       version: mounted.isEmpty ? 0 : 1, isHybrid: access("/sys/fs/cgroup/unified/cgroup.controllers", F_OK) == 0,
-      controllers: Set(mounted))
+      missing: missing)
   }
 
   func disk() -> DoctorFacts.Disk? {

@@ -37,7 +37,6 @@ struct DoctorProbe: Sendable {
     async let inputFilters = isRoot ? InputFilter.find(closing: clusterPorts) : nil
     let vrrp = Keepalived(network: network).running
     async let vrrpFilter = isRoot ? VRRPFilter.find(for: vrrp) : nil
-    let runtimes = ["runc", "crun"].filter { SearchPath().find($0) != nil }
     let names = [
       "ip", "nft", "iptables", "conntrack", "nsenter", "setsid", "wireguard-go", "ssh", "rsync", "lego", "keepalived",
       "restic",
@@ -50,7 +49,7 @@ struct DoctorProbe: Sendable {
       namespaces: Set((try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/ns")) ?? []),
       hasSeccomp: Self.text("/proc/sys/kernel/seccomp/actions_avail").contains("errno"), cgroups: Self.cgroups(),
       containerd: await containerd,
-      runtimes: runtimes, tools: Set(tools),
+      hasRunc: SearchPath().find("runc") != nil, tools: Set(tools),
       forwards: Self.text("/proc/sys/net/ipv4/ip_forward").hasPrefix("1"),
       hasBridge: access("/sys/class/net/\(network.bridge)", F_OK) == 0, subnetProblem: subnetProblem(),
       sharesSubnetWithPodman: ["podman", "buildah"].contains { SearchPath().find($0) != nil }
@@ -64,7 +63,8 @@ struct DoctorProbe: Sendable {
       probeFilter: await probeFilter, ipv4OnlyFilter: await ipv4OnlyFilter, kernelWireGuard: await wireGuard,
       network: report, routes: HostRoutes.occupied(beside: network), yieldedPorts: yieldedPorts,
       secondPortFilters: isRoot ? await secondPortFilters() : [:], vrrp: vrrp, vrrpFilter: await vrrpFilter,
-      guest: await guest(isRoot), outdatedRestic: await Restic.outdatedVersion(), kernelLimits: KernelLimit.all())
+      guest: await guest(isRoot), outdatedRestic: await Restic.outdatedVersion(), kernelLimits: KernelLimit.all(),
+      hasMeshDevice: if_nametoindex(network.links.mesh) != 0)
   }
 
   private func guest(_ isRoot: Bool) async -> DoctorFacts.Guest? {

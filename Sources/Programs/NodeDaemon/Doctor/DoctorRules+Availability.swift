@@ -17,7 +17,7 @@ extension DoctorRules {
   static func program(
     _ program: String, for name: String, otherwise effect: String, _ facts: DoctorFacts
   ) -> DoctorCheck {
-    if facts.tools.contains(program) { return .ok(name, program) }
+    if facts.tools.contains(program) { return .ok(name, "\(program) is installed") }
     return .warning(name, "not installed: \(program); \(effect)", fix: "apt-get install \(program)")
   }
 

@@ -62,7 +62,10 @@ extension DoctorRules {
       return .warning(
         "backups", "restic \(version) is too old; this node cannot make backups", fix: Restic.upgradeAdvice)
     }
-    return .ok("backups", facts.tools.contains("ssh") ? "restic, ssh" : "restic; SFTP would also need openssh-client")
+    return .ok(
+      "backups",
+      facts.tools.contains("ssh")
+        ? "restic and ssh are installed" : "restic is installed; SFTP would also need openssh-client")
   }
 
   static func clock(_ facts: DoctorFacts) -> DoctorCheck {

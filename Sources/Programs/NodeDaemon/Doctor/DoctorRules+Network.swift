@@ -23,16 +23,17 @@ extension DoctorRules {
   }
 
   static func firewall(_ facts: DoctorFacts) -> DoctorCheck {
-    guard let filters = facts.forwardFilters else {
-      return .warning(
-        "firewall", "not checked: nftables does not list its rules",
-        fix: "run 'warren doctor' as root, with nft installed")
-    }
+    guard let filters = facts.forwardFilters else { return unreadRules("firewall") }
     guard facts.ipv4OnlyFilter == nil, let filter = filters.first else { return ipv6Clients(facts.ipv4OnlyFilter) }
     let places = filters.map { "chain \($0.chain) of table \($0.table)" }.joined(separator: ", ")
     return .warning(
       "firewall", "drops packets of containers on \(filter.interfaces.joined(separator: ", ")): \(places)",
       fix: remedy(filter))
+  }
+
+  private static func unreadRules(_ name: String) -> DoctorCheck {
+    .warning(
+      name, "not checked: nftables does not list its rules", fix: "run 'warren doctor' as root, with nft installed")
   }
 
   private static func ipv6Clients(_ filter: IPv4OnlyFilter?) -> DoctorCheck {
@@ -43,6 +44,7 @@ extension DoctorRules {
   }
 
   static func clusterPorts(_ facts: DoctorFacts) -> DoctorCheck {
+    guard facts.forwardFilters != nil else { return unreadRules("cluster ports") }
     guard let filter = facts.inputFilters.first else {
       return .ok("cluster ports", "no firewall rule was found that closes them")
     }
@@ -73,7 +75,7 @@ extension DoctorRules {
 
   static func wireGuard(_ facts: DoctorFacts) -> DoctorCheck {
     if case .works = facts.kernelWireGuard { return .ok("WireGuard", "in the kernel") }
-    if facts.tools.contains("wireguard-go") { return .ok("WireGuard", "wireguard-go") }
+    if facts.tools.contains("wireguard-go") { return .ok("WireGuard", "wireguard-go is installed") }
     if case .untried(let words) = facts.kernelWireGuard {
       return .warning("WireGuard", "not tried: \(words)", fix: "run 'warren doctor' as root")
     }
@@ -91,6 +93,11 @@ extension DoctorRules {
       return .warning("mesh", closed(filter, "udp"), fix: "in a cluster of several machines: " + opening(filter, "udp"))
     }
     guard let port = report.port else { return .ok("mesh", "no peers") }
+    guard facts.hasMeshDevice else {
+      return .warning(
+        "mesh", "the WireGuard device is gone, so containers reach no other node",
+        fix: "start the node with 'systemctl start warren', which creates the device again")
+    }
     guard report.unreachable.isEmpty else {
       return .warning(
         "mesh",
@@ -170,7 +177,7 @@ extension DoctorRules {
   }
 
   static func names(_ facts: DoctorFacts) -> DoctorCheck {
-    guard !facts.hasNameServer else { return .ok("name servers", "containers have one") }
+    guard !facts.hasNameServer else { return .ok("name servers", "one is configured") }
     return .warning(
       "name servers", "/etc/resolv.conf names none: containers resolve only the cluster's names",
       fix: "name one with --dns")

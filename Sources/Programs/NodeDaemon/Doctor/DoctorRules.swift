@@ -1,3 +1,5 @@
+import ClusterModel
+
 /// Turns the facts about a machine into checks.
 enum DoctorRules {
   static func checks(_ facts: DoctorFacts) -> [DoctorCheck] {
@@ -71,18 +73,9 @@ enum DoctorRules {
     guard cgroups.version > 0 else {
       return .failure("cgroups", "none are mounted on /sys/fs/cgroup", fix: "mount them; systemd does so at boot")
     }
-    let missing = ["cpu", "memory", "pids"].filter { !cgroups.controllers.contains($0) }
-    if missing.contains("memory") {
-      return .failure(
-        "cgroups", "v\(cgroups.version) without: \(missing.joined(separator: ", "))",
-        fix:
-          "add 'cgroup_enable=memory' to the kernel's command line (Raspberry Pi: /boot/firmware/cmdline.txt) and boot again"
-      )
-    }
-    guard missing.isEmpty else {
-      return .failure(
-        "cgroups", "v\(cgroups.version) without: \(missing.joined(separator: ", "))",
-        fix: "use a kernel that has these controllers")
+    guard cgroups.missing.isEmpty else {
+      return .warning(
+        "cgroups", "v\(cgroups.version); containers run without \(cgroups.missing.names)", fix: cgroups.missing.cure)
     }
     return .ok("cgroups", "v\(cgroups.version)\(cgroups.isHybrid ? " (hybrid)" : "") with cpu, memory, pids")
   }
@@ -122,16 +115,9 @@ enum DoctorRules {
   }
 
   private static func runtime(_ facts: DoctorFacts) -> DoctorCheck {
-    guard facts.runtimes.contains("runc") else {
-      guard facts.runtimes.contains("crun") else {
-        return .failure("runtime", "neither runc nor crun is installed", fix: "apt-get install runc")
-      }
-      return facts.cgroups.isHybrid
-        ? .failure(
-          "runtime", "only crun is installed, which does not work with hybrid cgroups", fix: "apt-get install runc")
-        : .ok("runtime", "crun")
-    }
-    return .ok("runtime", facts.runtimes.joined(separator: ", "))
+    facts.hasRunc
+      ? .ok("runtime", "runc")
+      : .failure("runtime", "runc is not installed, and Warren uses no other runtime", fix: "apt-get install runc")
   }
 
   private static func tools(_ facts: DoctorFacts) -> DoctorCheck {

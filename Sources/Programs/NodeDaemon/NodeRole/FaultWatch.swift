@@ -21,6 +21,7 @@ struct FaultWatch: Service {
   private let peers: @Sendable () async -> [MeshPeerStatus]?
   private let isFirewallClosed: @Sendable (_ hasPeers: Bool) async -> Bool
   private let serviceNames: @Sendable () async -> Set<String>
+  private let stoppedHelpers: @Sendable () async -> Set<String>
   /// Called after every check. Reports the faults to the cluster only if they have changed.
   private let report: @Sendable (NodeFaults) async -> Void
 
@@ -30,6 +31,7 @@ struct FaultWatch: Service {
     peers = { try? await worker.operations.listPeers() }
     isFirewallClosed = { await worker.firewall.isBlocked(hasPeers: $0) }
     serviceNames = { await worker.agent.serviceNames }
+    stoppedHelpers = { await worker.stoppedHelpers() }
     report = { await worker.agent.report($0) }
   }
 
@@ -41,6 +43,7 @@ struct FaultWatch: Service {
     peers = { [] }
     isFirewallClosed = { _ in false }
     serviceNames = { [] }
+    stoppedHelpers = { [] }
     report = { faults in
       if faults == store.view.node(id)?.faults ?? NodeFaults() { return }
       // A failed write is retried by the next check.
@@ -54,6 +57,7 @@ struct FaultWatch: Service {
       // The peers that were unreachable in the previous check. While this is nil, one failed check is enough to report
       // a peer. Otherwise a daemon restart would briefly clear the fault for a peer that is still unreachable.
       var suspects: Set<NodeID>?
+      var stopped: Set<String> = []
       while true {
         // A failed renewal is retried in the next round.
         try? await role.renewReserve()
@@ -74,6 +78,9 @@ struct FaultWatch: Service {
         faults.isFirewallClosed = await isFirewallClosed(statuses?.isEmpty == false)
         faults.dockerCopies = Self.dockerCopies(of: await serviceNames())
         faults.dashboardProblem = role.dashboardProblem
+        // A helper that has died is started again within seconds, so require two checks in a row here too.
+        let stoppedBefore = exchange(&stopped, with: await stoppedHelpers())
+        faults.failedHelpers = stopped.intersection(stoppedBefore).sorted()
         suspects = unreachable
         await report(faults)
       }

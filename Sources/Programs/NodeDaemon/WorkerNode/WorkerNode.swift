@@ -23,6 +23,7 @@ struct WorkerNode: Service {
   let session: NetworkSession
   let client: ContainerdClient
   let firewall: NodeFirewall
+  private let resolver: ResolverSupervisor
   private let recorder: UsageRecorder
   private let containerd: ContainerdDaemon
   private let containers: Containers
@@ -70,7 +71,7 @@ struct WorkerNode: Service {
     firewall = network.firewall
     await firewall.relayIPv6(with: try Self.ownProgram())
     let key = try MeshKey(dataDirectory: data)
-    let resolver = ResolverSupervisor(
+    resolver = ResolverSupervisor(
       program: try Self.ownProgram(), path: network.configuration.runPath("names"), servers: configuration.nameServers,
       logger: logger)
     let mesh = Mesh(configuration.meshSettings(key, managers: managers), logger: logger)
@@ -184,6 +185,12 @@ struct WorkerNode: Service {
           await agent.reportEngine()
         }
       })
+  }
+
+  /// The helper processes that are needed and do not run. The others have conditions of their own.
+  func stoppedHelpers() async -> Set<String> {
+    let helpers = ["DNS resolver": await resolver.isDown, "IPv6 relay": await firewall.isRelayDown]
+    return Set(helpers.filter(\.value).keys)
   }
 
   /// The checks that must pass for this node to run containers.

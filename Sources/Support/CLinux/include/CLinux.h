@@ -84,6 +84,9 @@ int clinux_drop_privileges(uint32_t id);
 /// Permanently drops the calling thread's capabilities, optionally except CAP_NET_BIND_SERVICE. Returns 0 or errno.
 int clinux_drop_capabilities(bool keeps_low_ports);
 
+/// Returns a descriptor that becomes readable when the process ends, with pidfd_open(2). Returns -1 on failure.
+int clinux_open_process(int pid);
+
 /// Duplicates another process's descriptor with pidfd_getfd(2). Returns -1 on failure.
 int clinux_take_descriptor(int pid, int descriptor);
 

@@ -21,7 +21,7 @@ extension NodeFacts {
     return NodeFacts(
       architecture: Platform.current.architecture,
       cgroupV2: isV2,
-      swapAccounting: swapAccounting(isV2: isV2),
+      missingControls: ResourceControl.missing(),
       hardLimits: hardLimits(fileText(daemon + "/limits") ?? "", mayRaise: mayRaise),
       capabilities: capabilities,
       minimumOOMScoreAdjust: mayRaise
@@ -121,13 +121,6 @@ extension NodeFacts {
     "Max nice priority": "RLIMIT_NICE",
     "Max realtime priority": "RLIMIT_RTPRIO", "Max realtime timeout": "RLIMIT_RTTIME",
   ]
-
-  private static func swapAccounting(isV2: Bool) -> Bool {
-    guard isV2 else { return access("/sys/fs/cgroup/memory/memory.memsw.limit_in_bytes", F_OK) == 0 }
-    // The root cgroup has no `memory.swap.max`, so look at its children.
-    let children = fileNames(in: "/sys/fs/cgroup")
-    return children.contains { access("/sys/fs/cgroup/\($0)/memory.swap.max", F_OK) == 0 }
-  }
 
   /// Finds an init program. It must be statically linked, because an image may lack this node's libraries.
   private static func initProgram() -> String? {

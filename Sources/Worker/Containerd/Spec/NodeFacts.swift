@@ -1,3 +1,4 @@
+import ClusterModel
 import OCI
 
 /// The node properties that a container's OCI spec depends on. They are read in advance, so `SpecBuilder` does no I/O.
@@ -6,8 +7,8 @@ struct NodeFacts: Sendable {
   var architecture: String
   /// Whether only the unified hierarchy (v2) is mounted.
   var cgroupV2: Bool
-  /// Whether the kernel counts swap per cgroup.
-  var swapAccounting: Bool
+  /// The limits that the kernel cannot enforce. They are left out of the spec, because the runtime would refuse it.
+  var missingControls: [ResourceControl] = []
   /// The highest hard limit containerd's children may set, by rlimit name (`RLIMIT_NOFILE`).
   var hardLimits: [String: UInt64]
   /// The capabilities that containerd can pass on to containers.

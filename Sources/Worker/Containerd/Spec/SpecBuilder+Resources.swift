@@ -27,28 +27,29 @@ extension SpecBuilder {
       .init(allow: true, type: $0.type, major: $0.major, minor: $0.minor, access: $0.access)
     }
     if options.isPrivileged { result.devices = [.init(allow: true)] }
-    result.pids = .init(limit: recipe.pidsLimit > 0 ? Int64(recipe.pidsLimit) : Self.defaultPidsLimit)
+    if has(.pids) { result.pids = .init(limit: recipe.pidsLimit > 0 ? Int64(recipe.pidsLimit) : Self.defaultPidsLimit) }
 
     let limit = recipe.limits.memoryBytes > 0 ? recipe.limits.memoryBytes : nil
     let reservation = recipe.reservations.memoryBytes > 0 ? recipe.reservations.memoryBytes : nil
-    if limit != nil || reservation != nil {
+    if has(.memory), limit != nil || reservation != nil {
       // Swap is off by default, so that exceeding the limit causes a reported out-of-memory kill instead of making the
       // machine thrash.
       let swap = limit.map { options.memorySwapBytes < 0 ? -1 : max($0, options.memorySwapBytes) }
-      result.memory = .init(limit: limit, reservation: reservation, swap: facts.swapAccounting ? swap : nil)
+      result.memory = .init(limit: limit, reservation: reservation, swap: has(.swap) ? swap : nil)
     }
 
     var cpu = RuntimeSpec.CPU()
-    if recipe.limits.nanoCPUs > 0 {
+    if has(.cpuQuota), recipe.limits.nanoCPUs > 0 {
       cpu.quota = max(Self.minimumQuota, Self.scaled(recipe.limits.nanoCPUs, by: Self.cpuPeriod))
       cpu.period = UInt64(Self.cpuPeriod)
     }
     // Each reserved core adds 100% to the default CPU weight, so a reservation never lowers a container's weight.
-    let reserved = min(recipe.reservations.nanoCPUs, Self.mostWeightedNanoCPUs)
-    if options.cpuShares > 0, facts.cgroupV2 {
-      result.unified = ["cpu.weight": "\(min(max(options.cpuShares * 100 / 1024, 1), 10_000))"]
-    } else if options.cpuShares > 0 {
-      cpu.shares = UInt64(options.cpuShares)
+    let reserved = has(.cpuWeight) ? min(recipe.reservations.nanoCPUs, Self.mostWeightedNanoCPUs) : 0
+    let shares = has(.cpuWeight) ? options.cpuShares : 0
+    if shares > 0, facts.cgroupV2 {
+      result.unified = ["cpu.weight": "\(min(max(shares * 100 / 1024, 1), 10_000))"]
+    } else if shares > 0 {
+      cpu.shares = UInt64(shares)
     } else if reserved > 0, facts.cgroupV2 {
       // Set the weight directly, because runtimes convert shares to a weight differently from version to version.
       result.unified = ["cpu.weight": "\(100 + Self.scaled(reserved, by: 100))"]
@@ -58,6 +59,8 @@ extension SpecBuilder {
     if cpu != .init() { result.cpu = cpu }
     return result
   }
+
+  private func has(_ control: ResourceControl) -> Bool { !facts.missingControls.contains(control) }
 
   private static func scaled(_ nanoCPUs: Int64, by factor: Int64) -> Int64 {
     let (product, overflow) = nanoCPUs.multipliedReportingOverflow(by: factor)

@@ -81,6 +81,9 @@ package actor ResolverSupervisor {
     channel.take()?.socket.shutDown()
   }
 
+  /// Whether containers need the resolver, and it does not run.
+  package var isDown: Bool { channel == nil && !containers.isEmpty }
+
   package func apply(_ update: RoutingUpdate) {
     if exchange(&range, with: update.range) != update.range { send(configuration) }
     var (updated, removed) = ([String: ZoneService](), [String]())

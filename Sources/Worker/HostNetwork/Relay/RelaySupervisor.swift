@@ -27,6 +27,9 @@ package struct RelaySupervisor: Sendable {
     usleep(1_500_000)
   }
 
+  /// Whether the relay has ports to serve, and does not run.
+  var isDown: Bool { !listed.isEmpty && !isRunning }
+
   private var listed: [RelayedPort] {
     KernelFile.text(file).split(separator: "\n").compactMap { RelayedPort(line: $0) }
   }

@@ -43,8 +43,18 @@ actor DockerEndpoint {
 
   private func serve(_ descriptor: CInt, with server: DockerServer) {
     serving = Task { [logger] in
-      do { try await server.run(on: descriptor) } catch {
-        logger.error("docker-api.failed", metadata: ["error": "\(error)"])
+      do { try await firstToEnd({ try await server.run(on: descriptor) }, { try await self.keep(descriptor) }) } catch {
+        if !Task.isCancelled { logger.error("docker-api.failed", metadata: ["error": "\(error)"]) }
+      }
+    }
+  }
+
+  /// Replaces the process that holds the socket if it dies. Otherwise the socket would end with this daemon.
+  private func keep(_ descriptor: CInt) async throws {
+    while true {
+      try await ContinuousClock().tick(every: .seconds(5))
+      do { try await socket.keep(descriptor) } catch  where !Task.isCancelled {
+        logger.warning("docker-api.socket-not-kept", metadata: ["error": "\(error)"])
       }
     }
   }

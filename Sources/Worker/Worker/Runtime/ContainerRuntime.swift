@@ -74,6 +74,8 @@ package struct CreatedContainer: Sendable, Hashable {
   /// The paths in the container at which anonymous volumes are mounted.
   package var anonymousVolumes: [String] = []
   package var exposedPorts: [String] = []
+  /// What the node cannot give this container, from `TaskStatus.containerWarnings`.
+  package var warnings: [String] = []
 
   package init(address: String, imageCheck: HealthCheck? = nil, imageDigest: String = "") {
     self.imageDigest = imageDigest
@@ -83,13 +85,16 @@ package struct CreatedContainer: Sendable, Hashable {
 }
 
 extension TaskStatus {
-  /// Copies from a new container the values that stay the same when the task restarts, such as the image digest.
+  /// Copies from a new container its warnings, and the values that stay the same when the task restarts, such as the
+  /// image digest.
   mutating func take(_ created: CreatedContainer) {
     (imageCheck, imageDigest) = (created.imageCheck, created.imageDigest)
     isImageLoaded = created.isImageLoaded
     (hasMountedVolumes, anonymousVolumes, exposedPorts) = (
       created.hasVolumes, created.anonymousVolumes, created.exposedPorts
     )
+    warnings = Array(
+      (created.warnings + warnings.filter { !Self.containerWarnings.contains($0) }).prefix(Self.mostWarnings))
   }
 }
 

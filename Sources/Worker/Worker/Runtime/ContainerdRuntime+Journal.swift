@@ -5,11 +5,14 @@ import Glibc
 extension ContainerdRuntime {
   /// Returns the fields for the task's entries in journald, or none if its output stays in its log files.
   func journalFields(of task: ClusterTask) -> [String] {
-    guard task.spec.container.options.logDriver ?? configuration.logDriver == .journald else { return [] }
-    if access(LogDriver.journalSocketPath, F_OK) != 0 {
-      configuration.warnings.add(TaskStatus.noJournalWarning, to: task.id)
-    }
-    return task.journalFields
+    task.spec.container.options.logDriver ?? configuration.logDriver == .journald ? task.journalFields : []
+  }
+
+  /// Returns a warning for each thing that the task asks for, and that this node lacks.
+  func warnings(about task: ClusterTask) -> [String] {
+    let lacksJournal = !journalFields(of: task).isEmpty && access(LogDriver.journalSocketPath, F_OK) != 0
+    let unenforced = ResourceControl.missing().filter { $0.isRequested(by: task.spec) }
+    return (lacksJournal ? [TaskStatus.noJournalWarning] : []) + unenforced.map(\.warning)
   }
 }
 

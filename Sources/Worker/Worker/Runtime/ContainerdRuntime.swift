@@ -93,6 +93,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     created.anonymousVolumes = inputs.volumes.filter(\.isAnonymous).map(\.target)
     created.exposedPorts = Array(
       image.config.exposedPorts.filter { ExposedPort($0) != nil }.prefix(ExposedPort.mostOfImage))
+    created.warnings = warnings(about: container.task)
     let recipe = try recipe(container, image, inputs, created)
     if let run = container.task.run, run.isAttached {
       let process = try await AttachedProcess(recipe, isLogged: !run.isRemovedAfterwards, in: containerStore)
@@ -188,6 +189,10 @@ package struct ContainerdRuntime: ContainerRuntime {
   }
 
   package func exit(of container: TaskContainer) async throws -> ExitStatus {
+    let keeper = Task { [id = container.id, task = container.task.id] in
+      try await containerStore.keepLogDriver(of: id) { configuration.warnings.add($0, to: task) }
+    }
+    defer { keeper.cancel() }
     let exit = try await containerStore.wait(container.id)
     await attachments.waitForDelivery(of: container.id)
     return exit

@@ -212,7 +212,12 @@ package struct TaskMachine: Sendable {
   /// Adds a warning to the status. Drops duplicates and limits the number of warnings, so that a container cannot cause
   /// endless writes on the managers.
   private mutating func warn(_ text: String) -> [Action] {
-    if record.status.warnings.contains(text) || record.status.warnings.count >= TaskStatus.mostWarnings { return [] }
+    if record.status.warnings.contains(text) { return [] }
+    if record.status.warnings.count >= TaskStatus.mostWarnings {
+      // A condition depends on a container's warning, so that warning replaces the newest one.
+      guard TaskStatus.containerWarnings.contains(text) else { return [] }
+      record.status.warnings.removeLast()
+    }
     record.status.warnings.append(text)
     return [.save, .report(record.status)]
   }

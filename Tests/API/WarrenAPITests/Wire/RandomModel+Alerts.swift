@@ -34,6 +34,7 @@ extension RandomModel {
     value.largestItems = texts().map { diskItem(named: $0) }
     value.disks = list { $0.diskFault() }
     value.isMeshDown = bool()
+    value.failedHelpers = texts()
     value.isFirewallClosed = bool()
     value.dockerCopies = texts()
     value.certificateExpiresAt = optional { $0.time() }

@@ -34,6 +34,15 @@ struct TakeoverComparisonTests {
         == ["Docker's shop-db-1 differs from the files in: \(key)"])
   }
 
+  @Test func `A limit that Docker discarded for lack of kernel support is no difference`() throws {
+    var docker = try FakeDockerServer().adding("db", host: #""Memory": 0, "MemorySwap": -1"#)
+    docker.server.discardedLimits = ["mem_limit"]
+    #expect(try docker.project("db: {image: 'box:1', mem_limit: 64m}").findings.differences == [])
+    #expect(
+      try docker.project("db: {image: 'box:1', mem_limit: 64m, pids_limit: 9}").findings.differences
+        == ["Docker's shop-db-1 differs from the files in: pids_limit"])
+  }
+
   @Test func `A takeover reports a different mount source and a manually connected network`() throws {
     let docker = try FakeDockerServer().adding("db", mounts: ["/srv/a:/conf:ro"], networks: ["shop_default", "web"])
     #expect(

@@ -10,9 +10,9 @@ import Testing
   private static let healthy = DoctorFacts(
     isRoot: true, kernel: "6.1.0", overlay: .works(), links: .works(), packetRules: .works(),
     namespaces: ["ipc", "mnt", "net", "pid", "uts", "user"],
-    hasSeccomp: true, cgroups: .init(version: 2, controllers: ["cpu", "memory", "pids", "io"]),
+    hasSeccomp: true, cgroups: .init(version: 2),
     containerd: .init(binary: "/usr/bin/containerd", socket: "/run/c.sock", answer: .works("1.6.20~ds1")),
-    runtimes: ["runc"],
+    hasRunc: true,
     tools: ["ip", "nft", "iptables", "conntrack", "nsenter", "setsid", "restic", "rsync", "lego", "keepalived"],
     forwards: true, hasBridge: true,
     subnetProblem: nil, sharesSubnetWithPodman: false, forwardFilters: [], hasNameServer: true,
@@ -45,6 +45,14 @@ import Testing
     #expect(DoctorRules.checks(Self.healthy).allSatisfy { $0.outcome == .ok && $0.fix.isEmpty })
   }
 
+  @Test func doctorPassesNoFirewallCheckIfItCannotReadTheRules() {
+    var facts = Self.healthy
+    facts.forwardFilters = nil
+    let problems = DoctorRules.checks(facts).filter { $0.outcome != .ok }
+    #expect(problems.map(\.name) == ["firewall", "cluster ports"])
+    #expect(problems.allSatisfy { $0.outcome == .warning && $0.fix.contains("as root") })
+  }
+
   struct Case: Sendable, CustomTestStringConvertible {
     let check: String
     let outcome: DoctorCheck.Outcome
@@ -68,18 +76,21 @@ import Testing
     Case("nftables", .failure, "numgen") { $0.packetRules = .fails("no such file") },
     Case("namespaces", .failure, "kernel") { $0.namespaces = ["ipc", "mnt", "pid", "uts"] },
     Case("seccomp", .failure, "CONFIG_SECCOMP_FILTER") { $0.hasSeccomp = false },
-    Case("cgroups", .failure, "cgroup_enable=memory") { $0.cgroups.controllers = ["cpu", "pids"] },
-    Case("cgroups", .failure, "controllers") { $0.cgroups.controllers = ["cpu", "memory"] },
-    Case("cgroups", .failure, "mount") { $0.cgroups = .init(version: 0, controllers: []) },
+    Case("cgroups", .warning, "cgroup_enable=memory") { $0.cgroups.missing = [.memory] },
+    Case("cgroups", .warning, "pids cgroup") { $0.cgroups.missing = [.pids] },
+    Case("cgroups", .warning, "swapaccount=1") { $0.cgroups.missing = [.swap] },
+    Case("cgroups", .warning, "CONFIG_CFS_BANDWIDTH") { $0.cgroups.missing = [.cpuQuota] },
+    Case("cgroups", .failure, "mount") { $0.cgroups = .init(version: 0) },
     Case("containerd", .failure, "apt-get install containerd") {
       $0.containerd = .init(binary: nil, socket: "/s", answer: .fails("does not exist"))
     },
     Case("containerd", .warning, "systemctl start") { $0.containerd.answer = .fails("does not exist") },
     Case("containerd", .failure, "1.6 or newer") { $0.containerd.answer = .works("1.4.13") },
-    Case("runtime", .failure, "apt-get install runc") { $0.runtimes = [] },
-    Case("runtime", .failure, "apt-get install runc") {
-      $0.runtimes = ["crun"]
-      $0.cgroups.isHybrid = true
+    Case("runtime", .failure, "apt-get install runc") { $0.hasRunc = false },
+    Case("mesh", .warning, "systemctl start warren") { facts in
+      facts.network = NetworkReport()
+      facts.network?.port = 51820
+      facts.hasMeshDevice = false
     },
     Case("WireGuard", .warning, "apt-get install wireguard-go") { $0.kernelWireGuard = .fails("Unknown device type") },
     Case("mesh", .warning, "ufw allow 51820/udp") {
@@ -140,7 +151,6 @@ import Testing
     Case("firewall", .warning, "iptables -I FORWARD -i warren0") {
       $0.forwardFilters = [ForwardFilter(table: "ip filter", chain: "FORWARD", interfaces: ["warren0"])]
     },
-    Case("firewall", .warning, "as root") { $0.forwardFilters = nil },
     Case("name servers", .warning, "--dns") { $0.hasNameServer = false },
     Case("standbys", .warning, "apt-get install rsync") { $0.tools.remove("rsync") },
     Case("certificates", .warning, "apt-get install lego") { $0.tools.remove("lego") },

@@ -9,4 +9,10 @@ import Testing
       program: "/opt/my warren/bin/warren", directory: "/var/lib/warren/logs/a&b", limits: LogLimits())
     #expect(uri == "binary:///opt/my%20warren/bin/warren?warren-log-driver=10000000,2,/var/lib/warren/logs/a%26b")
   }
+
+  @Test func aLogDriversSettingsAreReadFromItsURIAndAnAttachedRunHasNone() {
+    let uri = LogDriver.uri(program: "/warren", directory: "/a+b %", limits: LogLimits(), journalFields: ["TAG=ä&?"])
+    #expect(LogDriver.settings(in: uri) == "10000000,2,/a+b %\nTAG=ä&?")
+    #expect(LogDriver.settings(in: "/run/warren/exec/t-0/stdout") == nil)
+  }
 }

@@ -26,7 +26,7 @@ import Testing
   }
 
   static let facts = NodeFacts(
-    architecture: "amd64", cgroupV2: false, swapAccounting: true,
+    architecture: "amd64", cgroupV2: false,
     hardLimits: ["RLIMIT_NOFILE": 20000, "RLIMIT_NPROC": .max],
     capabilities: Set(CapabilitySet.all), minimumOOMScoreAdjust: -1000, initProgram: "/usr/bin/tini-static",
     devices: [
