@@ -93,7 +93,7 @@ struct LogDriverKeeper {
   }
 
   private static func awaitExit(of pid: Int32) async throws {
-    let process = clinux_take_descriptor(pid, 0)
+    let process = clinux_open_process(pid)
     // The process is gone already, or the kernel is older than 5.3. The caller looks for it again.
     guard process >= 0 else { return try await Task.sleep(for: .seconds(5)) }
     let (exits, exit) = AsyncStream<Never>.makeStream()
