@@ -111,7 +111,8 @@ package struct BackupRepository: Sendable {
   /// Checks the destination's cluster and volume repositories, and that each item's last good snapshot exists.
   /// - Returns: a failed result if the check fails, or if earlier damage has not been cleared by a full read.
   package func check(readingData: Bool) async throws -> BackupRecord {
-    let result = try await context.maintaining(destination) { try await check(reading: readingData ? .all : nil) }
+    var result = try await context.maintaining(destination) { try await check(reading: readingData ? .all : nil) }
+    if !readingData, result.warning.isEmpty { result.warning = "the files' data was not read; --read-data reads it" }
     return result.error.isEmpty ? context.store.view.damageResult(at: destination) ?? result : result
   }
 
