@@ -14,9 +14,6 @@ runs_images_from_docker() {
   has_image blog_app pulled && has_image blog_helper own && has_image blog_worker built && has_image notes_notes pulled
 }
 
-# server_prints SERVICE SCRIPT OUTPUT
-server_prints() { equal "$(home service exec "$1" -- sh -ec "$2" </dev/null | xargs)" "$3"; }
-
 # restore_first_backup NEW_VOLUME OPTIONS...
 restore_first_backup() {
   home backup restore gallery_photos --at "$(first_backup_time)" --timeout 2m --as "$@"
@@ -35,6 +32,7 @@ check_server_state() {
   for view in "${server_views[@]}" loaded_images snapshots server_conditions; do
     check "the node has the recorded $view" matches "server/$view" "view_$view" h2
   done
+  if has_histories; then check_recorded_histories; fi
   check "it plans no change for the update policies" holds '.changes // [] == []' deploy h2 /srv/feed --dry-run
   # shellcheck disable=SC2016 # for jq
   check "the registry's answer is the digest that has failed" \
@@ -92,6 +90,20 @@ docker_runs() {
   equal "$(dock inspect -f '{{.Name}} {{.HostConfig.RestartPolicy.Name}}' $(dock ps -q) | sort | xargs)" "$1"
 }
 
+# From 0.6.0 on, a takeover records where Docker had an image from.
+check_followed_images() {
+  if is_at_least 0.6.0; then
+    check "the images that Docker pulled follow the registry, and the others do not" \
+      holds 'INDEX(.service) | [.notes_notes, .blog_app, .blog_helper, .blog_worker] | all(.mayFollow | not)
+        and map(.state | ltrimstr("IMAGE_STATE_")) == ["CURRENT", "OUTDATED", "UNTRACKED", "UNTRACKED"]' \
+      home stack outdated
+  else
+    check "an image that its tag still has follows the registry, and the others are left to the owner" \
+      holds 'INDEX(.service) | .notes_notes.state == "IMAGE_STATE_CURRENT" and .blog_app.mayFollow
+        and .blog_helper.mayFollow and (.blog_worker.mayFollow | not)' home stack outdated
+  fi
+}
+
 check_finished_takeover() {
   local containers
   require "Docker starts with its recorded files" start_docker /srv/docker
@@ -100,9 +112,7 @@ check_finished_takeover() {
   check "which replaces no container" still_run h2 "$containers"
   check "an update is asked for the image that was built by hand" home stack update blog helper --timeout 2m
   check "and does not take the stranger's" has_image blog_helper own
-  check "an image that its tag still has follows the registry, and the others are left to the owner" \
-    holds 'INDEX(.service) | .notes_notes.state == "IMAGE_STATE_CURRENT" and .blog_app.mayFollow
-      and .blog_helper.mayFollow and (.blog_worker.mayFollow | not)' home stack outdated
+  check_followed_images
   check "the takeover is undone" with_docker home takeover --undo --all
   check "Docker runs its containers with their restart policies" \
     docker_runs '/blog-app-1 always /blog-helper-1 always /blog-worker-1 always /notes always'
@@ -122,7 +132,8 @@ check_loaded_image_is_copied() {
 
 # The store of the node has these objects as entries of its log. A backup has them as a snapshot.
 check_server_backup() {
-  local view
+  local view views=("${server_views[@]}")
+  if has_histories; then views+=("${history_views[@]}"); fi
   fleet_power_off h2
   fleet_power_off h1
   find "$(data_directory h1)" -mindepth 1 -delete
@@ -130,7 +141,7 @@ check_server_backup() {
   require "the server's backup is restored" \
     warren_on h1 cluster restore "$release/fixtures/server/backup" --node-id m1 --manager-only
   require "and starts" starts h1 start
-  for view in "${server_views[@]}"; do
+  for view in "${views[@]}"; do
     check "it has the recorded $view" matches "server/$view" "view_$view" h1
   done
 }
@@ -141,17 +152,19 @@ check_server() {
     echo "  SKIP  the server of ${release##*/} is not tested: its images are for amd64"
     return
   fi
-  server_up
+  home_up
   set_clock "$(cat "$release/fixtures/server/time")"
   unpack server/node "$(data_directory h2)"
   unpack server/srv "$(srv_directory h2)"
   unpack server/registry "$FLEET/registry"
   check_server_state
   if $checks_all; then
+    if has_histories; then check_histories; fi
     check_repaired_repository
     check_update_policies
     check_loaded_image_is_copied
     check_finished_takeover
+    if has_histories; then check_later_usage; fi
     check_server_backup
   fi
   fleet_down

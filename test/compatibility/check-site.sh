@@ -141,6 +141,6 @@ check_site() {
     check "and its alert was not sent again" alerted backup-damaged spare ''
   fi
   check "every metric exists, with its type and labels" eventually 20 still_offers site-metrics metric_names h1 9090
-  check_lost_site
+  if $checks_all; then check_lost_site; fi
   fleet_down
 }

@@ -7,9 +7,11 @@ is_at_least() { printf '%s\n' "$1" "${release##*/}" | sort -CV; }
 
 # set_clock SECONDS: sets the clock of `warren_on` and of daemons to this Unix time. It runs on from there.
 set_clock() {
-  clang -shared -fPIC -O2 -o "$MACHINE/clock-shift.so" "$E2E/clock-shift.c"
+  [ -e "$MACHINE/clock-shift.so" ] || clang -shared -fPIC -O2 -Wall -Wextra -Werror -o "$MACHINE/clock-shift.so" \
+    "$E2E/clock-shift.c" "$COMPATIBILITY/dashboard-clock.c"
   clock_shift=$(($1 - $(date +%s)))
 }
+# Replaces the function of fleet.sh.
 program_on() { echo env "LD_PRELOAD=$MACHINE/clock-shift.so" "CLOCK_SHIFT_SECONDS=$clock_shift" "$WARREN"; }
 # shellcheck disable=SC2046 # words
 warren_on() { on "$1" $(program_on "$1") "${@:2}"; }
@@ -30,7 +32,7 @@ mutation_threshold = 1000000
 TOML
   on "$1" setsid containerd --config "$MACHINE/containerd.toml" </dev/null >>"$log/containerd.out" 2>&1 &
   disown
-  eventually 30 on "$1" test -S /run/containerd/containerd.sock && c "$1" images import "$MACHINE/web.tar"
+  eventually 30 on "$1" test -S /run/containerd/containerd.sock && import_web_image "$1"
 }
 # Replaces the function of fleet.sh, which addresses a containerd that Warren started.
 c() { on "$1" ctr --namespace warren "${@:2}"; }
@@ -52,7 +54,7 @@ view_revisions() {
 # A manager describes its machine and its version again at each start.
 view_manager() {
   warren_on "$1" node inspect m1 -o json |
-    jq 'del(.meta.version, .meta.updatedAt) | .description |= del(.architecture, .kernel, .warrenVersion)'
+    jq 'del(.meta.version, .meta.updatedAt) | .description |= del(.architecture, .kernel, .warrenVersion, .bootId)'
 }
 view_cluster() { warren_on "$1" cluster info -o json | jq 'del(.commitIndex, .version)'; }
 view_contexts() { warren_on "$1" context list -o json; }

@@ -21,11 +21,13 @@ source "$E2E/fleet.sh"
 
 # The pid of a background job that must end with the script.
 background_job=''
+section_began=''
 
 finish() {
   local status=$?
   [ -z "$background_job" ] || kill "$background_job" 2>/dev/null || true
   fleet_down
+  end_section
   if [ $status != 0 ] && [ "$failed" = 0 ]; then
     echo "  FAIL  the script ended early with status $status"
     failed=1
@@ -37,10 +39,16 @@ finish() {
 trap finish EXIT
 trap 'exit 130' INT TERM
 
-# `check` calls this after the first failure.
+# Replaces the function of lib.sh. `check` calls it after the first failure.
 evidence() { tail -n 12 "$log"/*.log 2>/dev/null | cut -c 1-300 | sed 's/^/        | /' || true; }
 
-section() { printf '\n-- %s\n' "$*"; }
+# section TITLE: each section ends with the seconds that it took.
+section() {
+  end_section
+  printf '\n-- %s\n' "$*"
+  section_began=$SECONDS
+}
+end_section() { [ -z "$section_began" ] || echo "  took  $((SECONDS - section_began)) s"; }
 
 # require WHAT COMMAND...: like `check`, but ends the script on failure, because later checks depend on it.
 require() {

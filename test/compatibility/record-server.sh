@@ -51,9 +51,8 @@ create_server_updates() {
   require "the newer tags are announced" image_check feed_cache '.announced == ["1.1", "2.0"]'
 }
 
-has_placeholders() {
-  restic_alone "$(srv_directory h2)/backups/volumes" snapshots --json |
-    jq -e 'any(.[].tags[]; startswith("placeholders="))'
+has_damage_marks() {
+  restic_alone "$(srv_directory h2)/backups/volumes" snapshots --json | jq -e 'any(.hostname == "warren-damage")'
 }
 
 create_server_backups() {
@@ -70,7 +69,7 @@ create_server_backups() {
   require "that file is deleted, and a volume is emptied" \
     in_container gallery_app 'busybox rm /photos/lost /inbox/letter; echo later >/photos/new'
   require "a repair cannot heal the snapshot" says 'could not be healed' home backup repair local --yes
-  require "and leaves placeholders" has_placeholders
+  require "and marks it" has_damage_marks
   require "the snapshot is restored in part" refuses 1 'missing or incomplete' \
     home backup restore gallery_photos --at "$(first_backup_time)" --as rescued --partial
 }
@@ -88,7 +87,7 @@ record_server() {
   local view
   mkdir "$out"/{fixtures,expected}/server
   section "the server"
-  server_up
+  home_up
   hide_machine h2
   cp -r "$release"/files/server/* "$(srv_directory h2)"
   chmod -R u=rwX,go=rX "$(srv_directory h2)"
@@ -102,20 +101,24 @@ record_server() {
   require "its tag gets a second image" publish feed:1 two
   require "a stack with a GPU is deployed" deploy h2 /srv/gallery
   create_server_takeover
+  create_server_histories
   create_server_updates
   create_server_backups
 
   section "recording the server"
-  for view in "${server_views[@]}" loaded_images snapshots server_conditions; do
+  for view in "${server_views[@]}" "${history_views[@]}" trash loaded_images snapshots server_conditions; do
     require "$view" save "expected/server/$view.json" "view_$view" h2
   done
   require "backup" home cluster backup "$out/fixtures/server/backup"
   require "images" export_images
   require "the node stops" ends TERM h2
-  fleet_down
+  fleet_power_off h2
   pack server/node "$(data_directory h2)"
   pack server/srv "$(srv_directory h2)" --exclude ./bin --exclude backingFsBlockDev --exclude ./docker/buildkit
   pack server/images "$MACHINE/images"
   pack server/registry "$FLEET/registry"
-  echo $(($(date +%s) + clock_shift + 60)) >"$out/fixtures/server/time"
+  # More than five minutes, so that later usage is not added to a recorded period.
+  echo $(($(date +%s) + clock_shift + 360)) >"$out/fixtures/server/time"
+  record_usage
+  fleet_down
 }

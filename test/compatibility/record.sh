@@ -9,10 +9,14 @@ WARREN=$("$COMPATIBILITY/released-binary.sh" "$1")
 source "$COMPATIBILITY/harness.sh"
 # shellcheck source=test/compatibility/fixtures.sh
 source "$COMPATIBILITY/fixtures.sh"
+# shellcheck source=test/compatibility/images.sh
+source "$COMPATIBILITY/images.sh"
 # shellcheck source=test/compatibility/stacks.sh
 source "$COMPATIBILITY/stacks.sh"
 # shellcheck source=test/compatibility/access.sh
 source "$COMPATIBILITY/access.sh"
+# shellcheck source=test/compatibility/logins.sh
+source "$COMPATIBILITY/logins.sh"
 # shellcheck source=test/compatibility/takeover.sh
 source "$COMPATIBILITY/takeover.sh"
 # shellcheck source=test/compatibility/site.sh
@@ -23,6 +27,8 @@ source "$COMPATIBILITY/record-site.sh"
 source "$COMPATIBILITY/server.sh"
 # shellcheck source=test/compatibility/record-server.sh
 source "$COMPATIBILITY/record-server.sh"
+# shellcheck source=test/compatibility/histories.sh
+source "$COMPATIBILITY/histories.sh"
 # shellcheck source=test/compatibility/restored.sh
 source "$COMPATIBILITY/restored.sh"
 
@@ -107,6 +113,7 @@ require "commands" save surface/commands.txt "$COMPATIBILITY/surface.py" command
 require "API" save surface/api.txt "$COMPATIBILITY/surface.py" api "$MACHINE/api/proto"
 
 section "a cluster with state"
+require "the images are made" make_pinned_images
 fleet_up h1 h2 h3
 hide_machine h1 h2 h3
 for host in h1 h2; do mount_srv "$host" && copy_projects "$(srv_directory "$host")"; done
@@ -138,6 +145,7 @@ require "a stack is deployed on the worker" deploy h2 /srv/shop --context shop
 require "and one on the manager" deploy h1 /srv/notes
 require "their tasks write files" write_files
 record_roles
+record_login
 record_takeover
 
 # A change of membership forces a snapshot, and a peer makes the transport's metrics appear.
@@ -157,6 +165,7 @@ require "old containers have stopped" eventually 60 holds \
   'all(.desiredState == "DESIRED_STATE_RUNNING" or .status.state != "TASK_STATE_RUNNING")' m1 task list --all
 
 section "recording"
+record_invitation
 require "containers" save expected/containers.json view_containers
 require "process" save expected/process.json view_process "$(container_of web)"
 require "files" save expected/files.json view_files
@@ -167,13 +176,15 @@ done
 for file in "$release"/files/*.yaml; do
   require "${file##*/}" save "expected/$(basename "$file" .yaml).json" view_file h1 "$file"
 done
+require "the image from Docker" export_wiki_image "$out/expected"
 require "backup" m1 cluster backup "$out/fixtures/backup"
 require "the manager stops" ends TERM h1
 require "its log has a snapshot and later entries" has_snapshot_and_entries
 fleet_power_off h2
 pack manager "$(data_directory h1)"
 pack worker "$(data_directory h2)"
-pack srv "$(srv_directory h2)"
+pack srv "$(srv_directory h2)" --exclude ./bin
+pack images "$pinned_images"
 pack config "$XDG_CONFIG_HOME"
 echo $(($(date +%s) + clock_shift + 60)) >"$out/fixtures/time"
 fleet_down

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # run.sh BINARY [VERSION]: checks that BINARY opens what each release wrote and offers what each release offered.
-# Without a VERSION it opens the further clusters of the newest release only, and leaves out their slow checks.
+# Without a VERSION it checks the surface of each release and opens its manager, but runs only some of the clusters.
 # Uses only the files in releases/. Needs root.
 set -euo pipefail
 COMPATIBILITY=$(cd "$(dirname "$0")" && pwd)
@@ -9,10 +9,14 @@ WARREN=$(readlink -f "${1:?usage: run.sh BINARY [VERSION]}")
 source "$COMPATIBILITY/harness.sh"
 # shellcheck source=test/compatibility/fixtures.sh
 source "$COMPATIBILITY/fixtures.sh"
+# shellcheck source=test/compatibility/images.sh
+source "$COMPATIBILITY/images.sh"
 # shellcheck source=test/compatibility/stacks.sh
 source "$COMPATIBILITY/stacks.sh"
 # shellcheck source=test/compatibility/access.sh
 source "$COMPATIBILITY/access.sh"
+# shellcheck source=test/compatibility/logins.sh
+source "$COMPATIBILITY/logins.sh"
 # shellcheck source=test/compatibility/takeover.sh
 source "$COMPATIBILITY/takeover.sh"
 # shellcheck source=test/compatibility/site.sh
@@ -23,6 +27,8 @@ source "$COMPATIBILITY/check-site.sh"
 source "$COMPATIBILITY/server.sh"
 # shellcheck source=test/compatibility/check-server.sh
 source "$COMPATIBILITY/check-server.sh"
+# shellcheck source=test/compatibility/histories.sh
+source "$COMPATIBILITY/histories.sh"
 # shellcheck source=test/compatibility/restored.sh
 source "$COMPATIBILITY/restored.sh"
 
@@ -107,10 +113,16 @@ has_all_but() {
     warren_on h1 "$2" list
 }
 
+# surface_of KIND SOURCE: it is compared with every release, but listed only once.
+surface_of() {
+  local file=$MACHINE/$1.txt
+  [ -s "$file" ] || "$COMPATIBILITY/surface.py" "$@" >"$file" || return 1
+  cat "$file"
+}
+
 check_surface() {
-  check "every command, alias and flag exists" still_offers commands "$COMPATIBILITY/surface.py" commands "$WARREN"
-  check "every RPC, message, field and enum value exists" \
-    still_offers api "$COMPATIBILITY/surface.py" api "$ROOT/api/proto"
+  check "every command, alias and flag exists" still_offers commands surface_of commands "$WARREN"
+  check "every RPC, message, field and enum value exists" still_offers api surface_of api "$ROOT/api/proto"
 }
 
 check_offline_worker() {
@@ -129,7 +141,7 @@ check_offline_worker() {
 }
 
 check_manager() {
-  local view file
+  local view
   unpack manager "$(data_directory h1)"
   require "the manager starts" starts h1 start
   for view in services revisions tasks worker manager cluster "${later_views[@]}"; do
@@ -137,6 +149,10 @@ check_manager() {
   done
   if is_at_least 0.4.0; then check "its event log has the recorded events" matches events view_events h1; fi
   check "the manager keeps its settings" keeps_settings h1 manager
+}
+
+check_files() {
+  local file
   for file in "$release"/files/*.yaml; do
     check "every key in ${file##*/} has its recorded effect" matches "$(basename "$file" .yaml)" view_file h1 "$file"
   done
@@ -167,6 +183,7 @@ check_backup() {
   if has_stacks; then
     check "it plans no change for a stack" holds '.changes // [] == []' deploy h5 "$MACHINE/checkout/shop" --dry-run
   fi
+  if has_logins; then check_logins h5; fi
   fleet_power_off h5
 }
 
@@ -256,20 +273,8 @@ check_tokens_and_metrics() {
   check "every metric exists, with its type and labels" eventually 20 still_offers metrics metric_names h1 9191
 }
 
-checks_all=false
-[ -z "${2:-}" ] || checks_all=true
-# shellcheck disable=SC2206 # a pattern
-releases=("$COMPATIBILITY"/releases/${2:-*})
-for release in "${releases[@]}"; do
-  section "compatibility with ${release##*/}"
-  later_views=()
-  if has_stacks; then
-    later_views=("${stack_views[@]}")
-    rm -rf "$MACHINE/checkout"
-    copy_projects "$MACHINE/checkout"
-  fi
-  if is_at_least 0.4.0; then later_views+=("${access_views[@]}"); fi
-  check_surface
+check_first_cluster() {
+  local containers
   fleet_up h1 h2 h3 h4 h5
   fleet_cut h2
   fleet_cut h5
@@ -277,8 +282,10 @@ for release in "${releases[@]}"; do
   check_offline_worker
   containers=$(runs h2 || true)
   check_manager
+  check_files
   # The worker's retry delay passes during the next checks.
   fleet_heal h2
+  if has_logins; then check_logins h1; fi
   check_contexts
   check_backup
   check_reconnected_worker "$containers"
@@ -292,10 +299,46 @@ for release in "${releases[@]}"; do
     check_roles
     check_later_records
   fi
+  if has_logins && $checks_all; then check_login_acts; fi
   check_tokens_and_metrics
   fleet_down
-  [ "$release" = "${releases[-1]}" ] || continue
-  if has_site; then check_site; fi
-  if has_server; then check_server; fi
-  if has_restored && $checks_all; then check_restored; fi
+}
+
+check_manager_alone() {
+  fleet_up h1
+  set_clock "$(cat "$release/fixtures/time")"
+  check_manager
+  fleet_down
+}
+
+checks_all=false
+[ -z "${2:-}" ] || checks_all=true
+mapfile -t releases < <(printf '%s\n' "$COMPATIBILITY"/releases/* | sort -V)
+if $checks_all; then releases=("$COMPATIBILITY/releases/$2"); fi
+for release in "${releases[@]}"; do
+  section "compatibility with ${release##*/}"
+  later_views=()
+  if has_stacks; then
+    later_views=("${stack_views[@]}")
+    rm -rf "$MACHINE/checkout"
+    copy_projects "$MACHINE/checkout"
+  fi
+  if is_at_least 0.4.0; then later_views+=("${access_views[@]}"); fi
+  check_surface
+  if ! can_run_images; then
+    echo "  SKIP  only the manager of ${release##*/} is tested: the images of its clusters are for amd64"
+    check_manager_alone
+    continue
+  fi
+  if pins_images; then unpack images "$pinned_images"; fi
+  # The oldest release passes through every migration, and the newest has every kind of state.
+  case $release in
+    "${releases[0]}" | "${releases[-1]}") check_first_cluster ;;
+    *) check_manager_alone ;;
+  esac
 done
+release=${releases[-1]}
+can_run_images || exit 0
+if has_site; then check_site; fi
+if has_server; then check_server; fi
+if has_restored && $checks_all; then check_restored; fi

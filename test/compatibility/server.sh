@@ -20,15 +20,7 @@ registry=127.0.0.1:5000
 # shellcheck disable=SC2034 # the same
 lost_photo='the only copy'
 
-# install_programs HOST
-install_programs() {
-  local directory applet
-  directory=$(srv_directory "$1")/bin
-  install -D "$(command -v busybox)" "$directory/busybox"
-  for applet in sh cat sleep; do ln -s busybox "$directory/$applet"; done
-}
-
-server_up() {
+home_up() {
   local host
   fleet_up h1 h2
   for host in h1 h2; do mount_srv "$host" && install_programs "$host"; done
@@ -52,6 +44,9 @@ has_image() {
   equal "$(home service exec "$1" -- sh -c 'echo "$(cat /version) $VERSION"' </dev/null)" "$2 $2"
 }
 
+# server_prints SERVICE SCRIPT OUTPUT
+server_prints() { equal "$(home service exec "$1" -- sh -ec "$2" </dev/null | xargs)" "$3"; }
+
 # image_check SERVICE FILTER: the filter is true for the stored check of that service of the stack `feed`.
 image_check() { holds ".imageChecks[] | select(.service == \"$1\") | $2" home stack inspect feed; }
 
@@ -64,7 +59,8 @@ server_views=(specs digests image_checks history updates backups)
 view_digests() { view_services "$1" | jq 'map_values({revision, imageDigests} | del(.[] | nulls))'; }
 view_history() { warren_on "$1" stack history feed -o json; }
 view_updates() {
-  warren_on "$1" operation list -o json | jq 'map(select(.update or .restore.partial) | del(.meta)) | INDEX(.id)'
+  warren_on "$1" operation list -o json | jq 'map(select(.update or .restore.partial or .restore.rollback) | del(.meta))
+    | INDEX(.id)'
 }
 view_backups() {
   warren_on "$1" backup list -o json |

@@ -11,6 +11,7 @@ has_site() { [ -d "$release/files/site" ]; }
 
 floating_address=10.250.0.100
 # Not the default image, whose name changes with Traefik's version.
+# shellcheck disable=SC2034 # for images.sh and record-site.sh
 proxy_image=registry.invalid/traefik:site
 # The backup destination `local`. Each host has it as /srv.
 # From 0.4.0 on, /srv/spare is the damaged destination `spare`.
@@ -24,12 +25,6 @@ site_up() {
   for host in h1 h2 h3 h4; do mount_repository "$host"; done
 }
 mount_repository() { on "$1" mount --bind "$repository" /srv; }
-
-import_proxy_image() {
-  local archive
-  archive=$(traefik_image) && c "$1" images import "$archive" &&
-    c "$1" images tag "$(c "$1" images list -q | grep traefik)" "$proxy_image"
-}
 
 start_receiver() {
   on h1 setsid python3 "$E2E/alert-receiver.py" 8000 "$log/requests" </dev/null >>"$log/receiver.out" 2>&1 &

@@ -28,11 +28,10 @@ start_docker() {
 
 # The cluster has another web:demo, so the takeover gives Docker's a new name.
 run_wiki_in_docker() {
-  install -D "$(command -v busybox)" "$MACHINE/wiki/bin/busybox" &&
-    ln -s busybox "$MACHINE/wiki/bin/sh" && ln -s busybox "$MACHINE/wiki/bin/cat" &&
+  install_programs h2 && install -D -m 644 /dev/stdin "$MACHINE/wiki/version" <<<wiki &&
     tar -C "$MACHINE/wiki" -c . | dock import -c 'CMD ["/bin/busybox", "sleep", "1000000"]' - web:demo &&
     dock run -d --name wiki --restart always --stop-timeout 0 --network none -v wiki_articles:/articles \
-      -l com.docker.compose.project=wiki -l com.docker.compose.service=app web:demo &&
+      -v /srv/bin:/bin:ro -l com.docker.compose.project=wiki -l com.docker.compose.service=app web:demo &&
     dock exec wiki sh -c 'echo by-docker >/articles/first'
 }
 
@@ -53,12 +52,6 @@ record_takeover() {
   require "its takeover is killed during the deploy" kill_takeover
   require "Warren runs the project" eventually 60 holds '.tally.running == 1' m1 service inspect wiki_app
   require "and writes to its copy of the volume" in_container wiki_app 'echo by-warren >/articles/second'
-}
-
-# containerd's store is not in the fixtures, so web:demo stands in for the image that came from Docker.
-import_wiki_image() {
-  c h2 images tag docker.io/library/web:demo \
-    "$(jq -er .wiki_app.spec.task.container.image "$release/expected/services.json")"
 }
 
 refuses_plain_deploy() {

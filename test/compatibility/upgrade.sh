@@ -25,6 +25,7 @@ container_hosts=(h2 h3 h4 h5)
 # install_on HOST old|new: replaces the host's binary, as an administrator would.
 install_on() { mkdir -p "$MACHINE/bin/$1" && ln -f "$MACHINE/bin/warren-$2" "$MACHINE/bin/$1/warren"; }
 is_upgraded() { [ "$MACHINE/bin/$1/warren" -ef "$MACHINE/bin/warren-new" ]; }
+# Replaces the function of fleet.sh.
 program_on() { echo "$MACHINE/bin/$1/warren"; }
 old_cli() { on "$1" "$MACHINE/bin/warren-old" "${@:2}"; }
 new_cli() { on "$1" "$MACHINE/bin/warren-new" "${@:2}"; }
@@ -88,7 +89,7 @@ move_leadership_to() {
   return 1
 }
 
-containers() {
+all_containers() {
   local host
   for host in "${container_hosts[@]}"; do runs "$host" | sed "s/^/$host /" || return 1; done
 }
@@ -97,8 +98,8 @@ watched_tasks() {
   installed_cli h1 task list --all -o json | jq -c 'map(select(.serviceName | test("^web$|^shop_"))) | sort_by(.id)[]
     | [.id, .nodeId, .desiredState, .status.state, .status.attempt, .status.pid]'
 }
-remember_tasks() { containers >"$log/containers" && tasks_before=$(watched_tasks); }
-nothing_restarted() { lacks_nothing "$log/containers" <(containers) && equal "$(watched_tasks)" "$tasks_before"; }
+remember_tasks() { all_containers >"$log/containers" && tasks_before=$(watched_tasks); }
+nothing_restarted() { lacks_nothing "$log/containers" <(all_containers) && equal "$(watched_tasks)" "$tasks_before"; }
 
 # creates_probe CLI HOST NODE [OPTION]
 creates_probe() {
@@ -210,7 +211,7 @@ done
 for host in "${container_hosts[@]}"; do c "$host" images import "$MACHINE/web.tar" >/dev/null; done
 require "three managers vote" eventually 60 has_voters h1 3
 require "a service runs" old_cli h1 service create web --image web:demo --mode global --publish 8001:80 --timeout 2m
-require "four hosts run a container" equal "$(containers | cut -d ' ' -f 1 | xargs)" "${container_hosts[*]}"
+require "four hosts run a container" equal "$(all_containers | cut -d ' ' -f 1 | xargs)" "${container_hosts[*]}"
 before_upgrade
 remember_tasks
 : >"$log/acknowledged"
