@@ -13,10 +13,9 @@ scale=${2:-68} rate=${3:-300}
 PARTS=${PARTS:-database small} SERVICES=${SERVICES:-40} DAYS=${DAYS:-30}
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE
-for library in machine lib fleet probes databases; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+use single-machine fleet probes databases
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT
 
 quietly() { "$@" >"$MACHINE/out" 2>&1 || { cat "$MACHINE/out" >&2 && return 1; }; }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# cluster.sh WARREN BENCH [DOCKERD]: three managers and two workers, each on a machine of its own (test/e2e/fleet.sh) with real containerd.
+# cluster.sh WARREN BENCH [DOCKERD]: three managers and two workers, each on a machine of its own (test/e2e/lib/fleet.sh) with real containerd.
 # With DOCKERD, Docker Swarm does the same on the same machines, after Warren.
 # Needs root and "dependencies.sh bench"; for Swarm the docker command.
 # TRIALS (10) of each, of which medians are printed (and the 99th percentile, that is of so few the longest); PARTS chooses.
@@ -9,12 +9,10 @@ WARREN=$(readlink -f "$1") BENCH=$(readlink -f "$2") DOCKERD=${3:+$(readlink -f 
 TRIALS=${TRIALS:-10} PARTS=${PARTS:-idle present absent scale stack cli api kill cut term power placement} IDLE=${IDLE:-600}
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE
-# shellcheck source=test/e2e/machine.sh
-source "$E2E/machine.sh"
-# shellcheck source=test/e2e/lib.sh
-source "$E2E/lib.sh"
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+override ends other_than
+use single-machine fleet
 registry=
 trap 'fleet_down; [ -z "$registry" ] || kill "$registry"; rm -rf "$MACHINE"' EXIT
 MANAGERS="h1 h2 h3" WORKERS="h4 h5"

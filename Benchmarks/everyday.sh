@@ -12,10 +12,12 @@ few=${2:-4} many=${3:-40} idle_seconds=${IDLE_SECONDS:-60}
   { echo "error: FEW and MANY must be numbers of projects, and FEW the smaller one" >&2 && exit 2; }
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE
-for library in machine lib programs ../comparison/host ../../Benchmarks/compare; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+override eventually
+use single-machine programs comparison-host
+# shellcheck source=Benchmarks/compare.sh
+source "$BENCHMARKS/compare.sh"
 trap 'machine_power_off; [ -z "${CGROUP:-}" ] || machine_remove_cgroups; rm -rf "$MACHINE"' EXIT
 trap 'exit 130' INT TERM
 

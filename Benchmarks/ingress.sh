@@ -7,10 +7,9 @@ E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
 WARREN=$(readlink -f "$1")
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE API=h1
-for library in machine lib fleet probes programs ingress; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+use fleet probes programs ingress
 # shellcheck source=/dev/null
 source "$E2E/../../Benchmarks/compare.sh"
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT

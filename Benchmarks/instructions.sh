@@ -10,10 +10,10 @@ E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
 WARREN=$(readlink -f "${1:?usage: instructions.sh [--record] WARREN}")
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE API=h1
-for library in machine lib fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+override program_on
+use single-machine fleet probes
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT
 
 counted=(valgrind -q --fair-sched=yes --tool=callgrind "--callgrind-out-file=$MACHINE/counts")

@@ -11,10 +11,9 @@ E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
 WARREN=$(readlink -f "$1") IDLE=${IDLE:-$((${HISTORY:-0} ? 900 : 60))} PROFILE=${PROFILE:-lan} API=h1
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE API
-for library in machine lib fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+use fleet probes
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT
 hosts=(h1 h2 h3 h4)
 

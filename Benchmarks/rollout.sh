@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # rollout.sh WARREN [DOCKERD]: ten replicas on three workers are replaced, two at a time, start-first, while a client (requests.py) asks the
-# workers' published ports for something 200 times a second; each on a machine of its own (test/e2e/fleet.sh) with real containerd. With DOCKERD,
+# workers' published ports for something 200 times a second; each on a machine of its own (test/e2e/lib/fleet.sh) with real containerd. With DOCKERD,
 # Docker Swarm does the same on such machines, after Warren. Needs root; for Swarm skopeo, the docker command, and for its published ports a kernel
 # with IPVS: where that is missing, nothing is asked of Swarm.
 #
@@ -13,12 +13,9 @@ TRIALS=${TRIALS:-3} REPLICAS=${REPLICAS:-10} PARALLELISM=${PARALLELISM:-2} RATE=
 BENCHMARKS=$(cd "$(dirname "$0")" && pwd)
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE
-# shellcheck source=test/e2e/machine.sh
-source "$E2E/machine.sh"
-# shellcheck source=test/e2e/lib.sh
-source "$E2E/lib.sh"
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+use single-machine fleet
 client=
 trap '[ -z "$client" ] || kill "$client"; fleet_down; rm -rf "$MACHINE"' EXIT
 WORKERS="w1 w2 w3"

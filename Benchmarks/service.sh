@@ -1,16 +1,15 @@
 #!/usr/bin/env bash
 # service.sh BINARY BENCH: from `service create` to running and to the first HTTP answer, for 1 and 10 replicas, beside `ctr run -d` of the same
 # image in the same run; the API's create rate; start-up, idle memory, processor time and bytes written. Medians of ROUNDS (10), in a machine
-# made of namespaces (test/e2e/machine.sh), as root.
+# made of namespaces (test/e2e/lib/machine.sh), as root.
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
 WARREN=$(readlink -f "$1") BENCH=$(readlink -f "$2") ROUNDS=${ROUNDS:-10}
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE
-# shellcheck source=test/e2e/machine.sh
-source "$E2E/machine.sh"
-# shellcheck source=test/e2e/lib.sh
-source "$E2E/lib.sh"
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+use single-machine
 trap 'machine_power_off; machine_remove_cgroups; rm -rf "$MACHINE"' EXIT
 
 now_us() { date +%s%6N; }

@@ -14,10 +14,9 @@ WARREN=$(readlink -f "$1")
 mib=${2:-1024} seconds=${3:-180} parts=${*:4}
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE API=h1
-for library in machine lib fleet probes databases failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+use fleet probes databases failovers
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT
 
 quietly() { "$@" >"$MACHINE/out" 2>&1 || { cat "$MACHINE/out" >&2 && return 1; }; }

@@ -8,10 +8,10 @@ E2E=$(cd "$scripts/../test/e2e" && pwd)
 WARREN=$(readlink -f "${1:?usage: function-order.sh WARREN}")
 MACHINE=$(mktemp -d /tmp/warren-order.XXXXXX)
 export E2E WARREN MACHINE API=h1 LC_ALL=C
-for library in machine lib fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+override program_on
+use fleet probes
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT
 
 nm --defined-only --just-symbols "$WARREN" | sort -u >"$MACHINE/symbols"

@@ -68,7 +68,7 @@ lint_javascript() {
 }
 
 lint_scenarios() {
-  local durations=test/e2e/durations.txt scenarios=(test/e2e/scenarios/*.sh)
+  local durations=test/e2e/durations.txt scenarios=(test/e2e/scenarios/*/*.sh)
   if ! diff <(basename -s .sh "${scenarios[@]}" | sort) <(sed -E '/^#/d; s/^(\S+) +[0-9]+$/\1/; t; s/$/?/' $durations |
     sort); then
     echo "error: $durations needs one line 'NAME SECONDS' for each scenario; add those with <, remove those with >" >&2
@@ -83,7 +83,7 @@ lint_scenarios() {
   if files 'test/*.sh' ':!test/lima' | xargs -d '\n' grep -HnE \
     -e '(^ *|[{|&] |check "[^"]*" |eventually [0-9]+ )not[ (]' \
     -e "check .*(eval|sh -c) ['\"]! " -e '\(\) \{ ! [^&]*; \}$'; then
-    echo "error: a negated command also passes when it crashes; use an assertion of test/e2e/assertions.sh" >&2
+    echo "error: a negated command also passes when it crashes; use an assertion of test/e2e/lib/assertions.sh" >&2
     status=1
   fi
 }

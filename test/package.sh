@@ -4,8 +4,9 @@ set -euo pipefail
 binary=$(realpath "$1")
 cd "$(dirname "$0")/.."
 E2E=$PWD/test/e2e
-# shellcheck source=test/e2e/programs.sh
-source "$E2E/programs.sh"
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+use programs
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 scripts/dependencies.sh package

@@ -2,10 +2,10 @@
 # run.sh docker|record|BINARY [FILE...]: runs these cases, or all, on a new test host, as root. See README.md.
 set -euo pipefail
 E2E=$(realpath "$(dirname "$0")/../e2e")
-for library in machine lib programs ../comparison/host; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+override evidence
+use single-machine programs comparison-host
 
 mode=${1:-}
 builder=${BUILDER:-buildah}
@@ -52,4 +52,4 @@ if [[ $mode = warren && ${cases[*]} = */builds/* ]]; then
   "${builder}_start"
   load_images "$builder"
 fi
-compare "$mode" "${cases[@]}"
+compare_cases "$mode" "${cases[@]}"

@@ -4,7 +4,7 @@
 # scenarios_of test|test-all|soak: prints the names of the scenarios in that suite.
 scenarios_of() {
   local file suite
-  for file in "$E2E"/scenarios/*.sh; do
+  for file in "$E2E"/scenarios/*/*.sh; do
     suite=$(sed -n 's/^# suite: //p' "$file")
     [ "${suite:-test}" != "$1" ] || basename "$file" .sh
   done
@@ -59,7 +59,7 @@ run_queue() {
   while [ $((${#queue[@]} + ${#running[@]})) -gt 0 ]; do
     while [ ${#queue[@]} -gt 0 ] && [ ${#running[@]} -lt "$runners" ]; do
       name=${queue[0]} queue=("${queue[@]:1}")
-      limit=$(sed -n 's/^# time limit: //p' "$E2E/scenarios/$name.sh")
+      limit=$(sed -n 's/^# time limit: //p' "$(scenario_file "$name")")
       timeout --kill-after 60 "${limit:-$time_limit}" "$E2E/run.sh" "$WARREN" "$SEED" "$name" \
         </dev/null >"$outputs/$name.log" 2>&1 &
       running[$!]=$name started[$name]=$SECONDS

@@ -4,7 +4,7 @@
 # Runs end-to-end scenarios against BINARY on real containerd, as root. Each scenario gets its own machine made of
 # namespaces (machine.sh). SEED repeats the random choices of an earlier run; an empty SEED picks a new one.
 #
-# Without a SCENARIO it runs every file in scenarios/, except those that contain one of the lines
+# Without a SCENARIO it runs every scenarios/AREA/NAME.sh, except those that contain one of the lines
 #
 #   # suite: test-all
 #   # suite: soak
@@ -22,6 +22,12 @@ usage_error() {
   exit 2
 }
 
+# scenario_file NAME: prints its path. Names are unique across the areas.
+scenario_file() {
+  local files=("$E2E"/scenarios/*/"$1.sh")
+  [ -f "${files[0]}" ] && echo "${files[0]}"
+}
+
 suite="test"
 case ${1:-} in --test-all | --soak) suite=${1#--} && shift ;; esac
 [ $# -gt 0 ] || usage_error "usage: run.sh [--test-all|--soak] BINARY [SEED [SCENARIO...]]"
@@ -33,7 +39,7 @@ runners=${E2E_RUNNERS:-3}
 [[ $runners =~ ^[1-9][0-9]*$ ]] || usage_error "E2E_RUNNERS must be a positive number, not '$runners'"
 shift $(($# > 2 ? 2 : $#))
 for name in "$@"; do
-  [ -f "$E2E/scenarios/$name.sh" ] || usage_error "there is no scenario '$name' in $E2E/scenarios"
+  scenario_file "$name" >/dev/null || usage_error "there is no scenario '$name' in $E2E/scenarios"
 done
 if [ "$(id -u)" != 0 ]; then
   echo "error: these tests make namespaces and run containers; run them as root" >&2
@@ -51,10 +57,9 @@ fi
 scenario=$1
 MACHINE=$(mktemp -d /tmp/warren-e2e.XXXXXX)
 export E2E WARREN SEED MACHINE
-# shellcheck source=test/e2e/machine.sh
-source "$E2E/machine.sh"
-# shellcheck source=test/e2e/lib.sh
-source "$E2E/lib.sh"
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+use checks programs single-machine
 
 finish() {
   local status=$?
@@ -80,5 +85,5 @@ RANDOM=$((SEED % 32768))
 : >"$MACHINE/warren.log"
 machine_boot
 # shellcheck source=/dev/null
-source "$E2E/scenarios/$scenario.sh"
+source "$(scenario_file "$scenario")"
 machine_power_off

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# run.sh DIRECTORY SECONDS SEED...: three managers and two workers, each on a machine of its own (test/e2e/machine.sh), a sixth machine that joins
+# run.sh DIRECTORY SECONDS SEED...: three managers and two workers, each on a machine of its own (test/e2e/lib/machine.sh), a sixth machine that joins
 # and goes; for each seed, SECONDS of faults while clients call all managers; then an oracle judges what was seen (docs/testing/faults.md).
 # DIRECTORY has the built programs warren and warren-faults. What a failed run left is kept.
 #
@@ -22,14 +22,10 @@ fi
 MACHINE=$(mktemp -d /tmp/warren-faults.XXXXXX)
 RUN=$MACHINE
 export E2E WARREN MACHINE
-# shellcheck source=test/e2e/machine.sh
-source "$E2E/machine.sh"
-# shellcheck source=test/e2e/lib.sh
-source "$E2E/lib.sh"
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
-# shellcheck source=test/e2e/probes.sh
-source "$E2E/probes.sh"
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+override joins launches w
+use single-machine fleet probes
 log=$RUN/log
 
 finish() {

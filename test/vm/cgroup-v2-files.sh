@@ -5,8 +5,9 @@ set -euo pipefail
 binary=$(realpath "$1") tests=$(realpath "$2") files=$(realpath -m "$3")
 cd "$(dirname "$0")/../.."
 E2E=$PWD/test/e2e
-# shellcheck source=test/e2e/probes.sh
-source "$E2E/probes.sh"
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+use programs
 rm -rf "$files"
 mkdir -p "$files"/{bin,lib,checkout/.build/{debug,images}}
 

@@ -143,7 +143,7 @@ else
 fi
 if [[ ${steps[*]} == *cgroup-v2* ]]; then mv "$dir/cgroup-v2" "$work/files"; fi
 cp -R "$here/guest" "$work/files/test"
-cp "$root/test/e2e/assertions.sh" "$work/files/test/guest"
+cp "$root/test/e2e/lib/assertions.sh" "$work/files/test/guest"
 if [ $architecture = arm64 ]; then
   BUSYBOX=$base/busybox MACHINE_TYPE=aarch64 "$root/scripts/web-image.sh" "$work/files/web.tar"
 else

@@ -4,10 +4,9 @@
 set -euo pipefail
 images=${1:?usage: tutorial-images.sh DIRECTORY}
 E2E=$(realpath "$(dirname "$0")/../e2e")
-for library in programs probes ingress; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+use programs
 rm -rf "$images"
 mkdir -p "$images/root/bin"
 

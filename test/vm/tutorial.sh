@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Follows the part "One machine" of docs/start/tutorial.md, by the rules that test/e2e/scenarios/tutorial.sh describes.
+# Follows the part "One machine" of docs/start/tutorial.md, by the rules that test/e2e/scenarios/journeys/tutorial.sh describes.
 # The host, which the VM knows as "outside", stands in for Docker Hub and ntfy.
 outside_pids=()
 
@@ -20,11 +20,11 @@ start_outside() {
     >"$work/registry.yaml"
   : >"$work/requests"
   in_background registry docker-registry serve "$work/registry.yaml"
-  in_background receiver python3 "$root/test/e2e/alert-receiver.py" 8000 "$work/requests"
+  in_background receiver python3 "$root/test/e2e/helpers/alert-receiver.py" 8000 "$work/requests"
   await_url 127.0.0.1:5000/v2/ && await_url 127.0.0.1:8000/beat/ || return
   for archive in "$dir"/images/*.tar; do
     name=$(basename "$archive" .tar)
-    "$root/test/e2e/push-image.sh" "$archive" "library/${name%:*}" "${name#*:}" || return
+    "$root/test/e2e/helpers/push-image.sh" "$archive" "library/${name%:*}" "${name#*:}" || return
   done
 }
 

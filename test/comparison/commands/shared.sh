@@ -35,4 +35,4 @@ replaced() {
     compose ps --all --format '{{.Service}} {{.ID}}' | sort | comm -13 <(echo "$before") - | cut -d' ' -f1
 }
 
-push_image() { "$(dirname "${BASH_SOURCE[0]}")/../../e2e/push-image.sh" "$@"; }
+push_image() { "$(dirname "${BASH_SOURCE[0]}")/../../e2e/helpers/push-image.sh" "$@"; }

@@ -1,13 +1,12 @@
 # shellcheck shell=bash disable=SC2154
 # What the scenarios of status and alerts share.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 
 # start_receiver HOST [PORT KEY_AND_CERTIFICATE]
 start_receiver() {
   local port=${2:-8000}
-  on "$1" setsid python3 "$E2E/alert-receiver.py" "$port" "$log/requests" "${@:3}" \
+  on "$1" setsid python3 "$E2E/helpers/alert-receiver.py" "$port" "$log/requests" "${@:3}" \
     </dev/null >>"$log/receiver.out" 2>&1 &
   disown
   eventually 30 on "$1" bash -c ": </dev/tcp/127.0.0.1/$port"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Assertions for `check`. None is a plain negation, which a crash or a mistyped command would satisfy as well.
-# lib.sh sources this file, and test/vm copies it into the VM.
+# checks.sh loads this file, and test/vm copies it into the VM.
 
 equal() { [ "$1" = "$2" ] || { echo "expected '$2', got '$1'" && return 1; }; }
 

@@ -1,14 +1,13 @@
 # shellcheck shell=bash disable=SC2154
-# Servers for backups, on a host of the fleet. Source it after fleet.sh. They keep their files in $FLEET/s3 and
+# Servers for backups, on a host of the fleet. They keep their files in $FLEET/s3 and
 # $FLEET/sftp, which outlive any host. Starting one again serves the same files with the same keys.
-# shellcheck source=test/e2e/programs.sh
-source "$E2E/programs.sh"
+use fleet programs
 
 # backup_password: writes $FLEET/password.
 backup_password() { echo 'correct horse battery staple' >"$FLEET/password"; }
 
 # quick_repository DIRECTORY: an empty destination with that password, in which each run of restic saves half a second.
-quick_repository() { "$E2E/quick-repository.py" "$1" "$FLEET/password"; }
+quick_repository() { "$E2E/helpers/quick-repository.py" "$1" "$FLEET/password"; }
 
 # s3_up HOST: serves s3:http://HOST:9000/bucket, with the keys in $FLEET/s3.env.
 s3_up() {

@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
-# Headless Chromium on a host of the fleet, over WebDriver (https://www.w3.org/TR/webdriver2/). Needs fleet.sh.
+# Headless Chromium on a host of the fleet, over WebDriver (https://www.w3.org/TR/webdriver2/).
+use fleet
 
 # browser_up HOST: it ends with that host.
 browser_up() {

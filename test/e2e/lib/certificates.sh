@@ -1,9 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # What the scenarios about certificates share.
-for library in fleet probes programs ingress; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes programs ingress
 
 # site_up LIFETIME h1 [HOST...]: managers with the ingress, and the service web on h1 as app.example.com.
 # Pebble and the clients are on the host ca.

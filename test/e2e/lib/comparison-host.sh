@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Prepares a booted test host for Docker or Warren and runs cases on it. Needs machine.sh and lib.sh of test/e2e.
+# Prepares a booted test host for Docker or Warren and runs cases on it.
+use checks machine programs
 COMPARISON=$(realpath "$E2E/../comparison")
 
 # The caller's variables would reach Compose files, and could point a client at another daemon.
@@ -26,7 +27,6 @@ start_surroundings() {
   eventually 60 on_host curl -fsS outside.test:5000/v2/
 }
 
-# Needs programs.sh of test/e2e.
 unpack_docker() {
   local package root compose
   mkdir -p "$MACHINE"/{bin,.docker/cli-plugins}
@@ -97,8 +97,8 @@ run_cases() {
   done
 }
 
-# compare docker|record|warren FILE...: after start_surroundings.
-compare() {
+# compare_cases docker|record|warren FILE...: after start_surroundings.
+compare_cases() {
   local side=${1/record/docker} file together rebooting
   "${side}_start"
   load_images "$side"

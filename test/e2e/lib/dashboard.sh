@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# Uses the managers' dashboard with curl, from the host $API. Needs fleet.sh and probes.sh.
+# Uses the managers' dashboard with curl, from the host $API. Without $log/ca.pem, it needs `api` of probes.sh.
+use fleet
 
 # The manager whose dashboard is asked.
 dashboard_host=h1

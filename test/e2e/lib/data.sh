@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # What the scenarios about data share: the manager h1, the workers h2 and h3, and a laptop. Each has a /srv of its own
 # and a context. The image web:volume declares /www as a volume.
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 API=h1
 
 data_cluster_up() {

@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# PostgreSQL on a node whose volumes are on a chosen file system, with backups to a directory. Needs probes.sh.
+# PostgreSQL on a node whose volumes are on a chosen file system, with backups to a directory.
+use fleet probes programs
 
 # node_with_backups ext4|xfs SIZE [OPTIONS OF "backup add"...]: makes $API a cluster of one node.
 node_with_backups() {

@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# What the scenarios of standbys and failovers share. Needs fleet.sh and probes.sh.
+# What the scenarios of standbys and failovers share.
+use fleet probes programs
 
 has_standby() { standby_is "$1" ".state == \"ok\" and .nodeId == \"$2\""; }
 # copied_since VOLUME MILLISECONDS: its standby has all writes up to that time.

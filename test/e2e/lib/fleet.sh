@@ -8,6 +8,7 @@
 #   fleet_power_off h3; fleet_boot h3  the plug; the disk stays
 #   fleet_site 1 h2 h3       moves them behind a NAT router of their own
 #   fleet_down               removes everything
+use checks machine
 
 FLEET=$MACHINE/fleet
 # What daemons say: HOST.out and HOST.log.
@@ -110,11 +111,11 @@ on() (
   in_machine "$@"
 )
 
-# The words that begin a daemon's command line on a host; scenarios may have others.
-program_on() { echo "$WARREN"; }
+# The words that begin a daemon's command line on a host. A scenario may override it.
+program_on() { if [ -n "$programs_per_host" ]; then echo "$programs_per_host/$1/warren"; else echo "$WARREN"; fi; }
+programs_per_host=''
 # From now on each host runs its own copy, which a scenario can replace to upgrade that host.
-# shellcheck disable=SC2317 # launches calls it
-use_programs_per_host() { program_on() { echo "$FLEET/bin/$1/warren"; }; }
+use_programs_per_host() { programs_per_host=$FLEET/bin; }
 # launches HOST ARGUMENTS...: a daemon there.
 launches() {
   local host=$1

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # What the scenarios of a full disk share: hosts whose data directory is a small loop disk, and a container that keeps
 # filling it.
-# shellcheck source=test/e2e/alerts.sh
-source "$E2E/alerts.sh"
-# shellcheck source=test/e2e/probes.sh
-source "$E2E/probes.sh"
+use alerts probes
 API=h1
 
 # make_disk HOST SIZE MKFS...: makes and mounts it.

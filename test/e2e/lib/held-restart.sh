@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# Holds a daemon back in the middle of a restart, as a very busy machine would. Needs fleet.sh and probes.sh.
+# Holds a daemon back in the middle of a restart, as a very busy machine would.
+use fleet probes
 
 # hold_role_change HOST: a daemon that changes its role executes its own path again. A script at that path waits.
 hold_role_change() {

@@ -1,18 +1,15 @@
 # shellcheck shell=bash disable=SC2154
 # The ingress with the real Traefik, and Pebble and a DNS server on one of the test's hosts.
-# Needs fleet.sh, probes.sh and programs.sh.
+# The functions that ask a manager need `api` of probes.sh.
 #
 #   load_traefik h1 h2             under the name of the default image
 #   acme_up ca h1 [LIFETIME]       on the host ca, where every name resolves to h1
 #   enable_ingress [OPTIONS...]
 #   fetch ca h2 app.example.com [PATH [CURL-OPTIONS...]]
+use fleet programs
 
 # address_of HOST: an address is printed as it is.
 address_of() { cat "$FLEET/$FABRIC-$1/address" 2>/dev/null || echo "$1"; }
-
-traefik_name() {
-  sed -n 's/.*defaultImage = "\(.*\)"/\1/p' "$E2E/../../Sources/Model/ClusterModel/Ingress/IngressProxy.swift"
-}
 
 ipv6_of() { address_of "$1" | sed 's/.*\./fd00:250::/'; }
 # add_ipv6 HOST...: until they reboot.
@@ -20,23 +17,6 @@ add_ipv6() {
   local host
   for host in "$@"; do on "$host" ip address add "$(ipv6_of "$host")/64" dev eth0 nodad; done
 }
-
-# Prints the path of the image, which is built once.
-traefik_image() (
-  set -e
-  name=$(traefik_name)
-  traefik=$(program traefik3)
-  image=$(realpath -m "$E2E/../../.build/programs/${name/:/-}.tar")
-  exec 9>"$image.lock"
-  flock 9
-  if [ ! -f "$image" ]; then
-    # conda-forge's builds name the dynamic loader, although they link no library.
-    ldd /bin/sh | grep -o '/[^ ]*' | xargs cp --parents -t "${traefik%/*}"
-    "$E2E/../../scripts/oci-image.sh" "${traefik%/*}" "$image.new" "$name" '{"Entrypoint":["/traefik"]}' >&2
-    mv "$image.new" "$image"
-  fi
-  echo "$image"
-)
 
 # load_traefik HOST...: straight into containerd, since a debug build is slow to pass on 100 MB.
 load_traefik() {
@@ -106,7 +86,7 @@ ingress_host() {
 # echo_service NAME OPTIONS...: echo-server.sh on port 8000. It does not end its requests when it is stopped.
 echo_service() {
   service "$1" --stop-timeout 0s --readiness tcp://:8000 --readiness-start-period 60s "${@:2}" -- \
-    nc -ll -p 8000 -e sh -c "$(cat "$E2E/echo-server.sh")"
+    nc -ll -p 8000 -e sh -c "$(cat "$E2E/helpers/echo-server.sh")"
 }
 
 # start_requests FETCH-ARGUMENTS..., once or more, then stop_requests: there were some, and none failed.

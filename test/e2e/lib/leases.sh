@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # What the scenarios about leases share: the manager h1, and the service db on h2 with a standby of its volume on h3.
-# shellcheck source=/dev/null
-source "$E2E/data.sh"
+use data
 
 # lease_cluster_up OPTIONS-OF-DB...
 lease_cluster_up() {
@@ -15,9 +14,9 @@ add_worker() { joins "$1" && load_image "$1"; }
 standby() {
   local ready='.state == "ok"'
   [ "$1" = manual ] || ready=.autoReady
-  api volume update "${2:-rows}" --standby --every 5s --failover "$1" && eventually 90 standby_is "${2:-rows}" "$ready"
+  api volume update "${2:-rows}" --standby --every 5s --failover "$1" && sleep 0.5 &&
+    eventually 90 standby_is "${2:-rows}" "$ready"
 }
-standby_is() { sleep 0.5 && volume "$1" .standbyStatus | tee /dev/stderr | jq -e "$2"; }
 
 # fetches HOST ADDRESS
 fetches() { on "$1" curl -fsS --noproxy '*' -m "${3:-5}" "http://$2/"; }

@@ -35,7 +35,7 @@ machine_boot() {
       echo "$BASHPID" >"$group/cgroup.procs"
     done
     exec setsid unshare --mount --uts --ipc --pid --net --cgroup --propagation private --fork --kill-child \
-      bash "$E2E/machine-init.sh" </dev/null >>"$MACHINE/init.log" 2>&1
+      bash "$E2E/helpers/machine-init.sh" </dev/null >>"$MACHINE/init.log" 2>&1
   ) &
   MACHINE_OUTER=$!
   disown "$MACHINE_OUTER"

@@ -1,9 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # For the scenarios network-*.
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
-# shellcheck source=test/e2e/probes.sh
-source "$E2E/probes.sh"
+use fleet probes
 API=h1
 
 # gets HOST ADDRESS [CURL-OPTIONS...]
@@ -14,14 +11,14 @@ is_refused() { refuses 7 connect "$@"; }
 
 # serves_connections PLACE...: a place is `on HOST` or `inside HOST SERVICE`.
 serves_connections() {
-  "$@" python3 "$E2E/connections.py" serve </dev/null >/dev/null 2>&1 &
+  "$@" python3 "$E2E/helpers/connections.py" serve </dev/null >/dev/null 2>&1 &
   disown
   eventually 30 "$@" sh -c 'ss -ltn | grep :7000'
 }
 
 # connects NAME HOST PORT PLACE...: a client that waits until `answer NAME`.
 connects() {
-  "${@:4}" python3 "$E2E/connections.py" wait "$2" "$3" "$log/$1.trigger" </dev/null >"$log/$1.client" 2>&1 &
+  "${@:4}" python3 "$E2E/helpers/connections.py" wait "$2" "$3" "$log/$1.trigger" </dev/null >"$log/$1.client" 2>&1 &
   disown
   connection_is "$1" connected
 }

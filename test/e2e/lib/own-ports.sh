@@ -1,9 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # For the scenarios in which tasks publish the ports of Warren itself.
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
-# shellcheck source=test/e2e/probes.sh
-source "$E2E/probes.sh"
+use fleet probes
 API=h1
 
 token() { api cluster join-token "$1" -o json | jq -r .token; }

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # The servers of the random operator's owner (random-operator/owner.py). Each has one small disk for Warren, containerd
 # and /srv, and its own door to one registry. Docker starts at each boot of a server on which it is installed.
-for library in data full-disk backup-servers registry programs ../comparison/host; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data full-disk backup-servers registry programs comparison-host
 
 # The owner runs in the fabric's namespace, so it reaches the servers as their clients do.
 owner_fleet_up() { fleet_up h1 h2 h3 && ip -n "$FABRIC" address add 10.250.0.1/24 dev br0; }

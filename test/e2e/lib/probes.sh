@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
-# Looks at the cluster network from inside tasks, with the host's own programs. Needs fleet.sh. The scenario sets API to
-# a host whose manager answers, and names each node like its host.
+# Looks at the cluster network from inside tasks, with the host's own programs. The scenario sets API to a host whose
+# manager answers, and names each node like its host.
+use fleet
 
 api() { w "$API" "$@"; }
 
@@ -60,7 +61,7 @@ has_path() {
 # start_load HOST SERVICE URL RATE, then stop_load: no request may have failed.
 start_load() {
   rm -f "$log/stop-load"
-  inside "$1" "$2" python3 "$E2E/load.py" "$3" "$4" "$log/stop-load" >"$log/load.out" 2>&1 &
+  inside "$1" "$2" python3 "$E2E/helpers/load.py" "$3" "$4" "$log/stop-load" >"$log/load.out" 2>&1 &
   load_pid=$!
   eventually 20 grep -q started "$log/load.out"
 }
@@ -70,15 +71,6 @@ stop_load() {
   wait "$load_pid" || status=$?
   cat "$log/load.out"
   return $status
-}
-
-# debian_image KIND: prints the path of that image of scripts/debian-image.sh, which is built once.
-debian_image() {
-  local script=$E2E/../../scripts/debian-image.sh file
-  file=$(realpath -m "$E2E/../../.build/images/$1.tar")
-  mkdir -p "${file%/*}"
-  # shellcheck disable=SC2016 # for the inner shell
-  flock "$file.lock" sh -c '[ "$2" -nt "$0" ] || "$0" "$1" "$2" >&2' "$script" "$1" "$file" && echo "$file"
 }
 
 # run SERVICE SCRIPT: in one of its containers.

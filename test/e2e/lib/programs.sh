@@ -42,3 +42,33 @@ program() (
 )
 
 can_get_traefik() { [ -x "$E2E/../../.build/programs/traefik3/bin/traefik" ] || command -v micromamba >/dev/null; }
+
+traefik_name() {
+  sed -n 's/.*defaultImage = "\(.*\)"/\1/p' "$E2E/../../Sources/Model/ClusterModel/Ingress/IngressProxy.swift"
+}
+
+# Prints the path of the image, which is built once.
+traefik_image() (
+  set -e
+  name=$(traefik_name)
+  traefik=$(program traefik3)
+  image=$(realpath -m "$E2E/../../.build/programs/${name/:/-}.tar")
+  exec 9>"$image.lock"
+  flock 9
+  if [ ! -f "$image" ]; then
+    # conda-forge's builds name the dynamic loader, although they link no library.
+    ldd /bin/sh | grep -o '/[^ ]*' | xargs cp --parents -t "${traefik%/*}"
+    "$E2E/../../scripts/oci-image.sh" "${traefik%/*}" "$image.new" "$name" '{"Entrypoint":["/traefik"]}' >&2
+    mv "$image.new" "$image"
+  fi
+  echo "$image"
+)
+
+# debian_image KIND: prints the path of that image of scripts/debian-image.sh, which is built once.
+debian_image() {
+  local script=$E2E/../../scripts/debian-image.sh file
+  file=$(realpath -m "$E2E/../../.build/images/$1.tar")
+  mkdir -p "${file%/*}"
+  # shellcheck disable=SC2016 # for the inner shell
+  flock "$file.lock" sh -c '[ "$2" -nt "$0" ] || "$0" "$1" "$2" >&2' "$script" "$1" "$file" && echo "$file"
+}

@@ -1,5 +1,7 @@
 # shellcheck shell=bash disable=SC2154
-# A real registry on the loopback address of one test host, for the scenarios about updates. Needs data.sh.
+# A real registry on the loopback address of one test host, for the scenarios about updates.
+# runs_version also needs probes.sh.
+use fleet
 
 # registry_up HOST
 registry_up() {
@@ -18,7 +20,7 @@ registry_down() { on "$REGISTRY_HOST" kill "$(<"$FLEET/registry.pid")"; }
 release() {
   on "$REGISTRY_HOST" env "VERSION=$3" "SCRIPT=${4:-}" \
     CONFIG='.Env += ["VERSION=" + env.VERSION] | if env.SCRIPT == "" then . else .Cmd = ["sh", "-c", env.SCRIPT] end' \
-    "$E2E/push-image.sh" "$1" "${2%:*}" "${2#*:}"
+    "$E2E/helpers/push-image.sh" "$1" "${2%:*}" "${2#*:}"
 }
 # runs_version SERVICE VERSION
 runs_version() { prints "$1" "echo \$VERSION" "$2"; }

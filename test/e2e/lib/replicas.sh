@@ -2,8 +2,7 @@
 # The service db on h2 writes to the volumes rows and sums, whose standby is on h3. The volumes of both hosts are on
 # loop devices, so that a power cut loses what was not synced.
 machine_power_off
-# shellcheck source=/dev/null
-source "$E2E/data.sh"
+use data
 volumes=/var/lib/warren/volumes
 
 mount_disk() { on "$1" mount -o loop,X-mount.mkdir "$FLEET/$1.img" $volumes; }

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # Makes fleet machines look like fresh Debian servers: a real sshd, dpkg and apt on their own copy of the system, and a
-# stand-in for systemd. The user "me" has sudo. Needs fleet.sh and programs.sh, and a machine named laptop.
+# stand-in for systemd. The user "me" has sudo. The fleet needs a machine named laptop.
+use fleet programs
 
 keys=$MACHINE/keys
 
@@ -18,11 +19,11 @@ server() {
       -o "lowerdir=/$directory,upperdir=$layers/$directory/upper,workdir=$layers/$directory/work" || return 1
   done
   on "$1" mount --bind "$FLEET/hosts" /etc/hosts
-  on "$1" bash -es "$E2E" "$keys" "$sudo" <<'END' || return 1
+  on "$1" bash -es "$E2E/helpers/systemctl.py" "$keys" "$sudo" <<'END' || return 1
 mount -t tmpfs tmpfs /var/lib/apt
 rm -rf /etc/apt/sources.list /etc/apt/sources.list.d /usr/sbin/policy-rc.d /var/lib/dpkg/triggers/File
 mkdir -p /var/lib/apt/lists/partial /run/sshd /run/systemd/system /etc/ssh /etc/sudoers.d /usr/libexec /home/me
-install "$1/systemctl.py" /usr/bin/systemctl
+install "$1" /usr/bin/systemctl
 echo '#!/bin/sh
 exec systemctl "$@"' | install /dev/stdin /usr/bin/deb-systemd-invoke
 cp -r "${3%/bin/sudo}/libexec/sudo" /usr/libexec && install -m 4755 "$3" /usr/bin/sudo

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # For the scenarios that take a project over from a real Docker on the test machine.
-for library in programs ../comparison/host; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use programs comparison-host
 PROJECT=$MACHINE/shop
 mkdir -p "$PROJECT" "$MACHINE/bin"
 

@@ -131,7 +131,7 @@ class Service(Expectation):
             config["Volumes"] = {"/stores/image": {}}
         hosts.shell(
             f"$E2E/../../scripts/oci-image.sh {root} {root}.tar {self.name} '{json.dumps(config)}'; "
-            f"on h1 $E2E/push-image.sh {root}.tar {self.name}"
+            f"on h1 $E2E/helpers/push-image.sh {root}.tar {self.name}"
         )
 
     def compose_entry(self) -> dict[str, Any]:

@@ -58,7 +58,7 @@ class Hosts:
 
     def shell(self, script: str) -> str:
         """Runs the script with the functions of the library, and returns its output."""
-        prelude = f'set -e; for library in machine lib {self.library}; do source "$E2E/$library.sh"; done; '
+        prelude = f'set -e; source "$E2E/lib/use.sh"; use {self.library}; '
         # Not a pipe, which the daemons that it starts would hold open.
         with tempfile.TemporaryFile("w+") as output:
             status = subprocess.call(["bash", "-c", prelude + script], stdout=output, stderr=output)

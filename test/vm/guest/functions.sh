@@ -2,7 +2,7 @@
 # functions.sh FUNCTION ARGUMENT...: the part of the VM test that runs in the VM. A function fails with a message.
 set -euo pipefail
 state=/var/lib/vm-test
-# shellcheck source=test/e2e/assertions.sh
+# shellcheck source=test/e2e/lib/assertions.sh
 source "$(dirname "$0")/assertions.sh"
 
 # eventually COMMAND...: repeats the command until it succeeds. The deadline only ends a test that would hang.

@@ -1,10 +1,10 @@
 # shellcheck shell=bash disable=SC2154
 # The arm64 VM joins the cluster of an amd64 host, which is made of namespaces. Each stored format crosses between them.
 E2E=$root/test/e2e MACHINE=$work/warren-amd64-$$
-# shellcheck source=test/e2e/machine.sh
-source "$E2E/machine.sh"
-# shellcheck source=test/e2e/assertions.sh
-source "$E2E/assertions.sh"
+# shellcheck source=test/e2e/lib/machine.sh
+source "$E2E/lib/machine.sh"
+# shellcheck source=test/e2e/lib/assertions.sh
+source "$E2E/lib/assertions.sh"
 amd() { in_machine "$warren" "$@"; }
 soon() {
   local deadline=$((SECONDS + 300))
@@ -34,8 +34,8 @@ start_amd64_cluster() {
 image=127.0.0.1:5000/web
 push_images() {
   local type=application/vnd.oci.image.index.v1+json
-  "$root/scripts/web-image.sh" "$MACHINE/web.tar" && in_machine "$E2E/push-image.sh" "$MACHINE/web.tar" web amd64 &&
-    in_machine "$E2E/push-image.sh" "$work/files/web.tar" web arm64 || return 1
+  "$root/scripts/web-image.sh" "$MACHINE/web.tar" && in_machine "$E2E/helpers/push-image.sh" "$MACHINE/web.tar" web amd64 &&
+    in_machine "$E2E/helpers/push-image.sh" "$work/files/web.tar" web arm64 || return 1
   for archive in "$MACHINE/web.tar" "$work/files/web.tar"; do tar -xOf "$archive" index.json; done |
     jq -s "{schemaVersion: 2, mediaType: \"$type\", manifests: map(.manifests[0])}" |
     in_machine curl -fsS --noproxy '*' -X PUT -H "Content-Type: $type" --data-binary @- \

@@ -4,4 +4,4 @@
 # Twenty backups under load on each file system.
 : "${BACKUP_ROUNDS:=20}"
 # shellcheck source=/dev/null
-source "$E2E/scenarios/backup-consistency.sh"
+source "$E2E/scenarios/backups/backup-consistency.sh"

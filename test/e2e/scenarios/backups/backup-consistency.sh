@@ -3,10 +3,7 @@
 # PostgreSQL under pgbench and SQLite with mmap are backed up under load, BACKUP_ROUNDS times on ext4 and on XFS.
 # PostgreSQL has its tables and its WAL on different volumes, so both must be of the same moment.
 machine_power_off
-for library in fleet probes databases; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes databases
 
 lite() { run_in "$1" sqlite3 -cmd '.timeout 30000' /more/bank.db "$2"; }
 create_databases() {

@@ -3,10 +3,7 @@
 # Files of a repository are lost or damaged, in a directory, on SFTP and on S3, with the packaged and the current
 # restic.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1 store
 backup_password
 check "a cluster" starts h1 cluster init --node-id h1

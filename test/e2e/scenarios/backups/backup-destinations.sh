@@ -3,10 +3,7 @@
 # An append-only REST server with a private authority, a slow destination, and e-mail. Then the machine is lost with
 # the project's files and its only image.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1 new store
 for host in h1 new; do mount_srv $host; done
 backup_password
@@ -53,7 +50,7 @@ wait $slow || true
 
 mail="smtp://store:2525?from=warren@example.com&to=me@example.com"
 check "alert add warns of a server that does not answer" says 'does not answer' api alert add mail "$mail"
-check "a mail server" server_up store 2525 python3 "$E2E/mail-receiver.py" 2525 "$log/mail"
+check "a mail server" server_up store 2525 python3 "$E2E/helpers/mail-receiver.py" 2525 "$log/mail"
 check "gets an alert" api alert test mail
 check "as a message" grep -F "me@example.com | [mail] WARNING: this is a test of Warren's alerts | " "$log/mail"
 check "a password" tell api alert add secure "${mail/store/me:secret@store}"

@@ -2,10 +2,7 @@
 # suite: test-all
 # PostgreSQL is backed up to S3 while it serves. Its hosts are destroyed, and two commands bring it back on a new one.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1 h2 new store
 repository=s3:http://store:9000/bucket
 credentials=(--password-file "$FLEET/password" --env-file "$FLEET/s3.env")
@@ -18,8 +15,8 @@ for host in h1 h2 new; do
   mount_srv $host
   server_up $host 5000 docker-registry serve "$FLEET/registry.yaml"
 done
-on h1 "$E2E/push-image.sh" "$(debian_image postgres)" postgres
-on h1 "$E2E/push-image.sh" "$MACHINE/web.tar" web
+on h1 "$E2E/helpers/push-image.sh" "$(debian_image postgres)" postgres
+on h1 "$E2E/helpers/push-image.sh" "$MACHINE/web.tar" web
 backup_password
 check "an S3 server" s3_up store
 check "a manager" starts h1 cluster init --node-id h1

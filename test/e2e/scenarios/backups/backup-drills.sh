@@ -3,10 +3,7 @@
 # PostgreSQL is backed up to S3, and a byte there is flipped. With no command typed an alert arrives; `repair` heals it,
 # and a drill proves it with a query. Drills also survive a crash, and run on a schedule.
 machine_power_off
-for library in alerts data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use alerts data backup-servers
 fleet_up h1 store
 mount_srv h1
 backup_password

@@ -2,5 +2,5 @@
 # suite: test-all
 # The faults of backups, with the current restic.
 RESTIC=current
-# shellcheck source=test/e2e/backup-faults.sh
-source "$E2E/backup-faults.sh"
+# shellcheck source=/dev/null
+source "$E2E/scenarios/backups/backup-faults-packaged.sh"

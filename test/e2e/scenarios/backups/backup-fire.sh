@@ -3,10 +3,7 @@
 # Both machines are lost, and one byte of one small file is wrong in all backups of PostgreSQL. The operator follows
 # only Warren's advice, and gets every row back.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1 h2 new
 repository=$FLEET/repository
 sql() { api service exec --timeout 30s db -- psql -U postgres -qAtc "$1" </dev/null; }

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # Two sites with one host name share a repository. Removing stale locks harms no running backup and no other process.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 repository=$FLEET/repository
 
 site_up() {

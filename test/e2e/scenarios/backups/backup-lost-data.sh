@@ -2,10 +2,7 @@
 # suite: test-all
 # After `cluster restore --from`, no task starts on empty data, and a worker that returns keeps its data.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1 h2 h3
 for host in h1 h2 h3; do mount_srv $host; done
 backup_password

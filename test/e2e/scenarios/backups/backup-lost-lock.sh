@@ -3,10 +3,7 @@
 # An operator removes the lock of a running backup, and prunes its data. That backup fails, and the next one is whole.
 # The lock of another node vanishes while restic reads it.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 volumes=$FLEET/repository/volumes
 by_hand() { restic --no-cache --password-file "$FLEET/password" -r "$volumes" "$@"; }
 stop_after_first_pack() {

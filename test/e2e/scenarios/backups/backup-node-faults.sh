@@ -2,10 +2,7 @@
 # suite: test-all
 # Faults of the node that makes backups: a wrong byte in its kept copy, a sparse file, and a power cut during a prune.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1
 backup_password
 add() {

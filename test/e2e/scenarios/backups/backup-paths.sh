@@ -2,10 +2,7 @@
 # suite: test-all
 # Paths whose backup must fail: one contains the repository, one has lost an inner disk, and one was replaced.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1
 API=h1
 site=$FLEET/site

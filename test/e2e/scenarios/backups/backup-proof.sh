@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # `status` lists what is not protected. Damage to a backup is found unattended and healed, and a drill proves it.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1
 mount_srv h1
 backup_password

@@ -5,4 +5,4 @@
 : "${DAMAGE_SEEDS:=200}"
 : "${DAMAGE_HOSTS:=4}"
 # shellcheck source=/dev/null
-source "$E2E/scenarios/backup-property.sh"
+source "$E2E/scenarios/backups/backup-property.sh"

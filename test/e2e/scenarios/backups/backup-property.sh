@@ -4,10 +4,7 @@
 # and each backup that is called saved restores whole.
 # Each seed runs with the packaged and with the current restic. See damage-property.py.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 : "${DAMAGE_SEEDS:=12}"
 # Several hosts for each version, because restic 0.14 waits a minute for a missing file.
 : "${DAMAGE_HOSTS:=2}"
@@ -26,7 +23,7 @@ for host in "${hosts[@]}"; do
 done
 for host in "${hosts[@]}"; do
   # shellcheck disable=SC2046 # words
-  on "$host" "$E2E/damage-property.py" "$WARREN" "$(on "$host" sh -c 'echo /var/lib/warren/volumes/*/data')" \
+  on "$host" "$E2E/helpers/damage-property.py" "$WARREN" "$(on "$host" sh -c 'echo /var/lib/warren/volumes/*/data')" \
     "$FLEET/$host.repository" "$FLEET/password" \
     $(seq $((SEED + ${host:3} - 1)) "$DAMAGE_HOSTS" $((SEED + DAMAGE_SEEDS - 1))) >"$log/$host.seeds" 2>&1 &
   pids[$host]=$!

@@ -2,10 +2,7 @@
 # suite: test-all
 # A restore that fails or is interrupted loses nothing, and leaves the service running.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
-# shellcheck source=test/e2e/backup-servers.sh
-source "$E2E/backup-servers.sh"
+use data backup-servers
 check "a cluster with two workers" data_cluster_up
 check "an S3 server" s3_up laptop
 backup_password

@@ -2,8 +2,7 @@
 # suite: test-all
 # `backup restore` of each kind of data: in place, after its deletion, and after the loss of its node.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
+use data
 check "a cluster with two workers" data_cluster_up
 echo 'a long password for the test' >"$FLEET/password"
 kinds=(named anonymous relative absolute)

@@ -3,10 +3,7 @@
 # Data takes 37 % of an ext4 disk, and so does the copy that its backups keep. A restore gets that room; a drill takes
 # none that the node would miss.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1
 backup_password
 truncate -s 300M "$FLEET/h1.img" && mkfs.ext4 -q -m 0 "$FLEET/h1.img"

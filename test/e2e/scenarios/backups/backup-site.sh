@@ -2,10 +2,7 @@
 # suite: test-all
 # Backups over SFTP from a worker: what `backup add` refuses, methods, pruning, and a site without managers.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1 h2 nas
 for host in h1 h2; do mount_srv $host; done
 backup_password

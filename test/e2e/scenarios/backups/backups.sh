@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # A stack is backed up to a directory while it writes, and restored.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1
 mount_srv h1
 backup_password

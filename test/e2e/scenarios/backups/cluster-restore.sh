@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A cluster is backed up over SFTP and destroyed. `cluster restore --from` brings it back on a new host, with its data.
 machine_power_off
-for library in data backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data backup-servers
 fleet_up h1 new nas
 for host in h1 new; do
   mount_srv $host

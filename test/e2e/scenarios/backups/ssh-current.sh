@@ -3,7 +3,7 @@
 # A backup and a restore over SFTP with the current OpenSSH client, and its errors.
 ssh_version=current
 # shellcheck source=/dev/null
-source "$E2E/scenarios/cluster-restore.sh"
+source "$E2E/scenarios/backups/cluster-restore.sh"
 echo "        $(on new ssh -V 2>&1)"
 
 add() { api backup add other "${destination[0]}/other" "${destination[@]:1}" "$@"; }

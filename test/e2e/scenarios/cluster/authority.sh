@@ -2,8 +2,7 @@
 # suite: test-all
 # The cluster's authority is replaced while everything runs: docs/operations/replace-authority.md.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 fleet_up h1 h2 h3
 check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --node-down 4s
 worker_token=$(w h1 cluster join-token worker -q) manager_token=$(w h1 cluster join-token manager -q)

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Machines whose clock is wrong: refused while certificates would not be valid in time, in one line, and as if they had never come.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+override program_on
+use fleet
 fleet_up h1 h2 h3 h4 h5
 check "a clock that can be set wrong" clang -shared -fPIC -O2 -o "$log/clock-shift.so" "$E2E/clock-shift.c"
 seconds=0

@@ -3,8 +3,7 @@
 # time limit: 3600
 # What release 0.2.0 has deployed gets its records at the upgrade, and nothing moves. The first run builds that release.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
+use data
 current=$WARREN
 WARREN=$("$E2E/../compatibility/released-binary.sh" 0.2.0)
 check "a cluster of 0.2.0" data_cluster_up

@@ -3,10 +3,7 @@
 # What only a real node shows of a deployer's limits: links in mounted paths, a first deploy that was made on the node,
 # and a context that expires or is revoked during a stream.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 laptop
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1

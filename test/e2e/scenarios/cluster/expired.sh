@@ -1,18 +1,18 @@
 # shellcheck shell=bash
 # Machines that were off for months, with clocks that are ahead: docs/operations/expired-certificates.md.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+override program_on
+use fleet
 fleet_up h1 h2 h3 h4 h5
 check "a clock that can be set ahead" clang -shared -fPIC -O2 -o "$log/clock-shift.so" "$E2E/clock-shift.c"
 days=0
 # So many days later.
 program_on() { echo env "LD_PRELOAD=$log/clock-shift.so" "CLOCK_SHIFT_SECONDS=$((days * 86400))" "$WARREN"; }
 # Containers' first processes: what containerd knows is not asked, its clock may be another.
-runs() { on "$1" ps -eo pid=,comm= | awk '$2 ~ /httpd|busybox|web/ { print $1 }' | sort; }
+web_pids() { on "$1" ps -eo pid=,comm= | awk '$2 ~ /httpd|busybox|web/ { print $1 }' | sort; }
 has_containers() { [ -n "$before" ]; }
 # What ran before runs on, whatever else does.
-untouched() { equal "$(runs h4 | grep -c -xF "$before")" "$(wc -l <<<"$before")"; }
+untouched() { equal "$(web_pids h4 | grep -c -xF "$before")" "$(wc -l <<<"$before")"; }
 logged() { grep -q "$2" "$log/$1.log" || { tail -3 "$log/$1.log"; return 1; }; }
 
 check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
@@ -24,7 +24,7 @@ for n in 4 5; do
 done
 check "three vote" eventually 20 voters_are h1 3
 check "a service" w h1 service create web --image web:demo --replicas 2 --stop-timeout 1s --timeout 120s
-before=$(runs h4)
+before=$(web_pids h4)
 check "whose containers are seen" has_containers
 for host in h1 h2 h3 h4 h5; do ends TERM $host; done
 
@@ -62,7 +62,7 @@ check "so that it is removed" w h1 node remove w5
 worker_token=$(w h1 cluster join-token worker -q)
 check "it joins again, under its name" starts h5 worker start --manager h1:8080 --token "$worker_token" --node-id w5 --cni-subnet 10.99.0.0/24
 check "and is there" eventually 30 node_state_is h1 w5 ready
-nothing_runs() { equal "$(runs h5)" ""; }
+nothing_runs() { equal "$(web_pids h5)" ""; }
 check "a person gets another context" w h1 context export "$log/context"
 check "what was left of it is removed" eventually 30 nothing_runs
 check "the service is whole" replicas_are h1 web 2/2

@@ -3,8 +3,7 @@
 # Three managers and a worker, each on a machine of its own: joining, answering on any manager, losing the leader by a kill and by a silent cut,
 # losing all managers at once; and that the worker's containers never notice.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 fleet_up h1 h2 h3 h4
 # The host of the manager that leads, as the host given first sees it.
 leading_host() { leader_id "$1" | sed 's/^m/h/'; }

@@ -1,8 +1,7 @@
 # shellcheck shell=bash
 # Managers and workers on hosts with only IPv4, only IPv6, and both.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 
 # forms_cluster ADDRESS...: of h1 and h2 as managers and h3 as a worker, by name. h1's metrics answer at each ADDRESS.
 forms_cluster() {

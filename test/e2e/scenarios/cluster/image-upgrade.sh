@@ -3,10 +3,7 @@
 # time limit: 3600
 # Loaded images with an upgraded manager and workers of 0.2.0. The first run builds that release.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2 h3
 API=h1
 current=$WARREN

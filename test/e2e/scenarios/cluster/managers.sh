@@ -2,8 +2,7 @@
 # suite: test-all
 # Three managers, the first of which runs containers, too, and two workers: what workers and containers notice of managers that come and go.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 fleet_up h1 h2 h3 h4 h5
 as_before() { equal "$(workers_run)" "$before"; }
 # another_leads HOST OLD

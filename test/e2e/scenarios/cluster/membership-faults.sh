@@ -3,10 +3,7 @@
 # A join, a promotion, a demotion and a departure fail at each of their steps, beside one, two and three managers.
 # Once the fault is over, the cluster takes a write.
 machine_power_off
-for library in fleet probes programs servers held-restart; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes servers held-restart
 fleet_up h1 h2 h3 h4
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only

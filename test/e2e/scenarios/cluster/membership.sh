@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # Nodes that become managers, cease to be ones, leave and are removed, alive and dead; and that containers notice nothing of it but where they go.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 fleet_up h1 h2 h3 h4
 # is_declined TEXT HOST ARGUMENTS...: the command is refused in one line, and changes nothing.
 is_declined() {

@@ -2,8 +2,8 @@
 # suite: test-all
 # A manager that disagrees with the others: about the time, about the leader, and about the cluster after a recovery.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+override program_on
+use fleet
 fleet_up h1 h2 h3 h4
 check "a clock that can be set wrong" clang -shared -fPIC -O2 -o "$log/clock-shift.so" "$E2E/clock-shift.c"
 for n in 1 2 3 4; do echo 0 >"$log/clock-h$n"; done

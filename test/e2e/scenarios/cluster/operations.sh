@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # Stored operations on three managers and two workers: they finish although the client and the leader are killed.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2 h3 h4 h5
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A change of role restarts a node's daemon. The node keeps its tasks while that takes longer than --node-down.
 machine_power_off
-for library in fleet probes held-restart; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes held-restart
 fleet_up h1 h2
 API=h1
 check "a manager" starts h1 cluster init --node-id h1 --node-down 4s

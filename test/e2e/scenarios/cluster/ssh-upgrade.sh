@@ -2,10 +2,7 @@
 # suite: test-all
 # `cluster upgrade` moves a cluster of 0.3.0 under load, through a machine that drops out. `node add` follows.
 machine_power_off
-for library in fleet probes programs servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes servers
 old=$("$E2E/../compatibility/released-binary.sh" 0.3.0)
 "$E2E/../../scripts/package.sh" "$old" "$MACHINE/old" >/dev/null
 fleet_up h1 h2 h3 h4 laptop
@@ -25,10 +22,10 @@ check "and an application" on h1 warren stack deploy -c "$MACHINE/compose.yaml" 
 check "with a standby that fails over by itself" on h1 warren volume update shop_data --standby --failover auto
 is_ready() { laptop volume inspect shop_data -o json | jq -e .standbyStatus.autoReady; }
 check "which gets ready" eventually 120 is_ready
-containers() { laptop task list -o json | jq -r '.[].status | "\(.containerId) \(.pid)"' | sort; }
+container_pids() { laptop task list -o json | jq -r '.[].status | "\(.containerId) \(.pid)"' | sort; }
 versions() { laptop node list -o json | jq -r '[.[].description.warrenVersion] | unique | join(" ")'; }
-before=$(containers)
-on laptop python3 "$E2E/load.py" http://h1:8088/ 20 "$log/stop-load" >"$log/load.out" 2>&1 &
+before=$(container_pids)
+on laptop python3 "$E2E/helpers/load.py" http://h1:8088/ 20 "$log/stop-load" >"$log/load.out" 2>&1 &
 load_pid=$!
 
 upgrade() { laptop cluster upgrade --yes; }
@@ -43,7 +40,7 @@ for host in h1 h2 h3; do on $host iptables -F INPUT; done
 check "the same command goes on" eventually 60 says 'Every node runs' upgrade
 check "every node has the new version" equal "$(versions)" "$("$WARREN" --version | cut -d' ' -f2)"
 check "no request has failed" stop_load
-check "no container has restarted" equal "$(containers)" "$before"
+check "no container has restarted" equal "$(container_pids)" "$before"
 check "no standby has failed over" \
   equal "$(laptop volume inspect shop_data -o json | jq .standbyStatus.lastFailover)" null
 check "the backup is there" ls "$MACHINE"/laptop/.config/warren/*.backup

@@ -3,10 +3,7 @@
 # time limit: 3600
 # A node of 0.5.0 stops working at about 100 containers, and recovers by the upgrade. The first run builds that release.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1
 API=h1
 current=$WARREN

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # A CI job with a deployer's context, a viewer, and the audit log. The clients call a manager that does not lead.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2 laptop
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1

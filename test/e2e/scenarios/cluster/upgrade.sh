@@ -1,8 +1,7 @@
 # shellcheck shell=bash
 # Three managers and a worker get another binary, one after the other, while services are being made: docs/operations/upgrade.md.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 fleet_up h1 h2 h3 h4
 # What is installed on each machine, and what comes: two files, as it would be.
 for file in old new; do install -D -m 755 "$WARREN" "$FLEET/bin/$file"; done

@@ -3,4 +3,4 @@
 # Three kills each during a promotion and a demotion.
 : "${PROMOTION_ROUNDS:=3}"
 # shellcheck source=/dev/null
-source "$E2E/scenarios/upheaval.sh"
+source "$E2E/scenarios/cluster/upheaval.sh"

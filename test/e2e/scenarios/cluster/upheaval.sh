@@ -2,8 +2,7 @@
 # suite: test-all
 # Daemons killed in the middle of becoming something else: joining, promoted, demoted, leaving. The same command, or a start, goes on from there.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 fleet_up h1 h2 h3 h4
 members() { equal "$(w h1 cluster info | grep -c 'Suffrage:')" "$1"; }
 gone() { equal "$(w h1 node list -q | grep -c "^$1$")" 0; }

@@ -2,8 +2,7 @@
 # shellcheck disable=SC2016,SC2034
 # One manager and two machines that are only workers: joining, resuming, losing the manager, a network or the power, and draining.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 fleet_up h1 h2 h3
 
 manager() { starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off; }

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # Warren does not guess which data is meant, and no drain or second stack parts a service from it.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
+use data
 check "a cluster with two workers" data_cluster_up
 
 echo "  -- a path with content on two nodes"

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # The state is restored while the node to which data has gone since is off. Each wait is ended as Warren advises.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
+use data
 check "a cluster with two workers" data_cluster_up
 
 compose h2:shop "$(svc db /srv/db:/d)"

@@ -2,8 +2,7 @@
 # suite: test-all
 # A service returns to data that it has left on another node, and each refusal's advice is followed.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
+use data
 check "a cluster with two workers" data_cluster_up
 
 # follow PATTERN COMMAND...: runs the warren command that the refusal of COMMAND quotes.

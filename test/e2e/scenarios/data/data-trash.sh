@@ -2,8 +2,7 @@
 # suite: test-all
 # Rule 2 of docs/design/data.md, nothing is gone at once: the trash, what is never deleted, and archives.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
+use data
 check "a cluster with two workers" data_cluster_up
 files=$MACHINE/files
 mkdir "$files"

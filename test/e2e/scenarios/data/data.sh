@@ -2,8 +2,7 @@
 # suite: test-all
 # Rule 1 of docs/design/data.md, same name, same data: deploys from several machines and checkouts.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
+use data
 check "a cluster with two workers" data_cluster_up
 
 echo "  -- an absolute path"

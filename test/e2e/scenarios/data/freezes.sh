@@ -2,10 +2,7 @@
 # suite: test-all
 # The freeze behind `volume export` and backups: one moment, its limit, health checks, and a daemon that dies in it.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1
 API=h1
 volumes=/var/lib/warren/volumes

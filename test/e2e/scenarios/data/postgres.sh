@@ -2,10 +2,7 @@
 # suite: test-all
 # PostgreSQL with a named volume, through the faults of durability.sh.
 machine_power_off
-for library in fleet probes durability; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes durability
 
 sql() { api service exec --timeout 10s db -- psql -U postgres -qAtc "$1"; }
 create_database() {

@@ -2,10 +2,7 @@
 # suite: test-all
 # A writer that syncs numbered records to a volume, through the faults of durability.sh.
 machine_power_off
-for library in fleet probes durability; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes durability
 
 create_database() {
   load_image h2 h3 && api service create db --image web:demo --mount data:/data --stop-timeout 0s --update-monitor 0s --restart-delay 200ms &&

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016
 # Volumes on three hosts: what they start with, what pins a task, export and import, and removal.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
-# shellcheck source=test/e2e/probes.sh
-source "$E2E/probes.sh"
+use fleet probes
 fleet_up h1 h2 h3
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only --node-down 4s

@@ -3,10 +3,7 @@
 # A container without limits takes all memory of its machine, and another forks without end. Looking, stopping and
 # deleting work.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1
 API=h1
 # limit CONTROLLER FILE_OF_V1 FILE_OF_V2 VALUE: for the whole machine.

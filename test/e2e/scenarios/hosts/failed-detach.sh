@@ -2,10 +2,7 @@
 # suite: test-all
 # A worker that joins with --detach and then gets no session says why, and leaves nothing behind.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # Three managers whose disks are all full: one has no inodes left, and one is XFS.
-# shellcheck source=test/e2e/full-disk.sh
-source "$E2E/full-disk.sh"
+use full-disk
 fleet_up h1 h2 h3
 check "a disk with few inodes" make_disk h1 200M mkfs.ext4 -N 2000
 check "one with XFS" make_disk h2 320M mkfs.xfs

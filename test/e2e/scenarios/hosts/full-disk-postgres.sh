@@ -2,8 +2,7 @@
 # suite: test-all
 # A container fills the disk beside PostgreSQL, and the machine loses power. Only commands that Warren prints lead back
 # to a healthy cluster with every acknowledged row.
-# shellcheck source=test/e2e/full-disk.sh
-source "$E2E/full-disk.sh"
+use full-disk
 fleet_up h1
 check "a small disk" make_disk h1 900M mkfs.ext4
 check "a receiver listens" start_receiver h1

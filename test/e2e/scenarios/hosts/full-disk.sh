@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # A container fills the only disk and keeps writing. Looking, stopping and deleting work, and Warren's advice ends it.
-# shellcheck source=test/e2e/full-disk.sh
-source "$E2E/full-disk.sh"
+use full-disk
 fleet_up h1
 check "a small disk" make_disk h1 150M mkfs.ext4
 check "a receiver listens" start_receiver h1

@@ -2,8 +2,7 @@
 # suite: test-all
 # A patch day: three managers reboot in turn under load, without a drain, and each kind of data stays where it was.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
+use data
 VOLUME=/www "$E2E/../../scripts/web-image.sh" "$MACHINE/volume.tar" web:volume
 hosts=(h1 h2 h3)
 fleet_up "${hosts[@]}"
@@ -45,7 +44,7 @@ check "a service of three replicas" \
 # begin_load HOST: requests to that node's port, until stop_load.
 begin_load() {
   rm -f "$log/stop-load"
-  on "$1" python3 "$E2E/load.py" "http://$1:8088/" 10 "$log/stop-load" >"$log/load.out" 2>&1 &
+  on "$1" python3 "$E2E/helpers/load.py" "http://$1:8088/" 10 "$log/stop-load" >"$log/load.out" 2>&1 &
   load_pid=$!
 }
 declare -A waiting=([h1]=shop_db [h2]=expected [h3]=named)

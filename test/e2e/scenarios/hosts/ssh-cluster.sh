@@ -1,10 +1,8 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # From SSH access to an application on three machines, through a blocked port and a machine that drops out.
 machine_power_off
-for library in fleet probes programs servers held-restart; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+override api
+use fleet probes servers held-restart
 fleet_up h1 h2 h3 laptop
 for host in h1 h2 h3; do check "$host is a fresh server" server $host; done
 laptop_up
@@ -74,8 +72,8 @@ check "a login that hangs obeys --timeout" refuses 6 'the login timed out' \
 check "and the next manager is tried" says app_web laptop service list --manager ssh://me@h3,ssh://me@h1 --timeout 6s
 on h3 sed -i /sleep/d /home/me/.bashrc
 
-containers() { for host in h1 h2 h3; do on $host pgrep -x busybox; done; }
-before=$(containers)
+container_pids() { for host in h1 h2 h3; do on $host pgrep -x busybox; done; }
+before=$(container_pids)
 api() { laptop "$@"; }
 leader=$(api cluster info -o json | jq -r .leaderId)
 hold_unit_restart "$leader"
@@ -87,7 +85,7 @@ check "whose successor waits for a slow restart" is_awaited "$leader" 16
 release_restart "$leader"
 upgrade_succeeds() { wait $upgrade && grep 'Every node runs' "$log/upgrade" || ! cat "$log/upgrade"; }
 check "it restarts each daemon in turn" upgrade_succeeds
-check "and no container" equal "$(containers)" "$before"
+check "and no container" equal "$(container_pids)" "$before"
 check "the leader is no longer waited for" restart_is_over "$leader"
 write_foreign_context() { sed 's/"cluster" *: *"/&x/' "$MACHINE/laptop/.config/warren/contexts/prod.json" >"$1" && chmod 600 "$1"; }
 write_foreign_context "$MACHINE/laptop/.config/warren/contexts/other.json"

@@ -3,10 +3,7 @@
 # Servers as they are rented: behind a one-to-one NAT, with fish, ufw, a password for sudo, and an apt that is busy.
 # h1 and h2 are at the provider. The worker h3 is elsewhere, and is switched off during an upgrade.
 machine_power_off
-for library in fleet probes programs servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes servers
 fleet_up h1 h2 h3 laptop
 fleet_site 1 h1 h2
 for n in 1 2; do
@@ -37,7 +34,7 @@ ufw logging off && ufw allow 22/tcp && ufw --force enable
 END
 done
 # typed PASSWORD ARGUMENT...: the client, on a terminal.
-typed() { on laptop "$E2E/terminal.py" "$1" env "PATH=$MACHINE/laptop/bin" "HOME=$MACHINE/laptop" "$WARREN" "${@:2}"; }
+typed() { on laptop "$E2E/helpers/terminal.py" "$1" env "PATH=$MACHINE/laptop/bin" "HOME=$MACHINE/laptop" "$WARREN" "${@:2}"; }
 # detached ARGUMENT...: the client, with no terminal.
 detached() { on laptop setsid --wait env "PATH=$MACHINE/laptop/bin" "HOME=$MACHINE/laptop" "$WARREN" "$@" </dev/null; }
 create=(cluster create prod me@first me@second --yes --open-firewall)

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
 # The holder of the floating address is half gone, and the clients reach the two hosts that serve.
-# shellcheck source=test/e2e/floating-address.sh
-source "$E2E/floating-address.sh"
-# shellcheck source=test/e2e/failovers.sh
-source "$E2E/failovers.sh"
+use floating-address failovers
 lan_up h1 h2 h3
 add_ipv6 h1 h2 h3 ca
 check "a cluster begins" starts h1 cluster init --node-id h1

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # suite: test-all
 # The floating address moves when its holder fails or leaves, and only then.
-# shellcheck source=test/e2e/floating-address.sh
-source "$E2E/floating-address.sh"
+use floating-address
 lan_up h1 h2 h3
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 for host in h2 h3; do check "$host joins" joins "$host"; done

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # suite: test-all
 # Setting, changing and removing the floating address, and what Warren says when it cannot work.
-# shellcheck source=test/e2e/floating-address.sh
-source "$E2E/floating-address.sh"
+use floating-address
 lan_up h1 h2 h3
 fleet_site 1 h3
 on h2 sh -c 'ip link set eth0 down && ip link set eth0 name enx001122334455 up'
@@ -48,7 +47,7 @@ check "without the option it stays" says "Address: $FLOATING" enable_ingress
 
 echo "  -- an update of the proxy"
 rm -f "$log/stop-load"
-on ca python3 "$E2E/load.py" "http://$FLOATING/.well-known/warren/health" 10 "$log/stop-load" >"$log/load.out" 2>&1 &
+on ca python3 "$E2E/helpers/load.py" "http://$FLOATING/.well-known/warren/health" 10 "$log/stop-load" >"$log/load.out" 2>&1 &
 # shellcheck disable=SC2034 # for stop_load
 load_pid=$!
 check "it succeeds" api service update warren-ingress_proxy --force

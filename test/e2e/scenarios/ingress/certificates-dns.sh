@@ -1,12 +1,11 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A wildcard certificate is ordered through a DNS provider and renewed, and another is imported. It needs no Traefik.
 machine_power_off
-# shellcheck source=test/e2e/certificates.sh
-source "$E2E/certificates.sh"
+use certificates
 fleet_up h1 ca
 API=h1
 check "Pebble runs" acme_up ca h1
-on ca python3 "$E2E/dns_provider.py" 8056 "http://$(address_of ca):8055" s3cret >"$log/provider.log" 2>&1 &
+on ca python3 "$E2E/helpers/dns_provider.py" 8056 "http://$(address_of ca):8055" s3cret >"$log/provider.log" 2>&1 &
 disown
 check "a cluster begins" starts h1 cluster init --node-id h1
 check "the ingress is enabled, with no image for its proxy" enable_ingress --image localhost/absent:1 --detach

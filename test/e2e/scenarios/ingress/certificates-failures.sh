@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # What a failed order reports, its limits, and a DNS provider with Debian's lego and a newer one.
-# shellcheck source=/dev/null
-source "$E2E/certificates.sh"
+use certificates
 site_up 7776000 h1
 dns_control set-servfail '{"host": "bad.example.com"}'
 check "DNS is named as the cause" refuses 1 'DNS has no usable address' api certificate add bad.example.com
@@ -46,7 +45,7 @@ on h1 umount /usr/bin/lego
 check "the order follows its installation" eventually 60 is_trusted h1 later.example.com
 
 echo "  -- a DNS provider"
-on ca python3 "$E2E/dns_provider.py" 8056 "http://$(address_of ca):8055" RIGHTSECRET >"$log/provider.log" 2>&1 &
+on ca python3 "$E2E/helpers/dns_provider.py" 8056 "http://$(address_of ca):8055" RIGHTSECRET >"$log/provider.log" 2>&1 &
 disown
 eventually 30 on ca bash -c ': </dev/tcp/127.0.0.1/8056'
 variables() { printf 'HTTPREQ_%s\n' ENDPOINT=http://ca:8056 USERNAME=me "PASSWORD=$1 # a comment"; }

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # Certificates of one's own, in the forms that OpenSSL writes.
-# shellcheck source=/dev/null
-source "$E2E/certificates.sh"
+use certificates
 site_up 7776000 h1
 own=$log/own
 sign() { openssl req -x509 -key "$own.key" -subj /CN=own -addext "subjectAltName=DNS:$1" -out "$own.crt" "${@:2}"; }

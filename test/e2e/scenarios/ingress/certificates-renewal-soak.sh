@@ -3,4 +3,4 @@
 # Three renewals in a row under load.
 : "${RENEWAL_ROUNDS:=3}"
 # shellcheck source=/dev/null
-source "$E2E/scenarios/certificates-renewal.sh"
+source "$E2E/scenarios/ingress/certificates-renewal.sh"

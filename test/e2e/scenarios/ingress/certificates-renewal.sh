@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # Renewals under load, with certificates that live for 90 seconds.
-# shellcheck source=/dev/null
-source "$E2E/certificates.sh"
+use certificates
 site_up 90 h1 h2
 check "h2 serves it" eventually 60 fetch ca h2 app.example.com
 loads=()

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # Orders through any node, a leader that is killed during an order, and a restore.
-# shellcheck source=/dev/null
-source "$E2E/certificates.sh"
+use certificates
 site_up 7776000 h1 h2 h3
 first=$(serial h1 app.example.com)
 for host in h2 h3; do

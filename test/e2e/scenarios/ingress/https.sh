@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # The ingress at a floating address serves a name with a certificate from an ACME server, also after a power cut.
-# shellcheck source=test/e2e/floating-address.sh
-source "$E2E/floating-address.sh"
+use floating-address
 # Debian has neither Traefik nor micromamba. CI must not pass without this scenario.
 if [ -z "${CI:-}" ] && ! can_get_traefik; then
   echo "  SKIP  the ingress and the floating address are not tested: install micromamba, which gets Traefik"

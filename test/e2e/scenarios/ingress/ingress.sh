@@ -2,10 +2,7 @@
 # suite: test-all
 # The ingress commands, https and labels, with the real Traefik.
 machine_power_off
-for library in fleet probes programs ingress; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes ingress
 fleet_up h1 h2 ca
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1

@@ -3,10 +3,7 @@
 # The examples of docs/guides/own-traefik.md with the real Traefik and an ACME server; Traefik's other providers;
 # Prometheus; the Docker CLI.
 machine_power_off
-for library in fleet probes programs; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2 h3
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only

@@ -2,8 +2,7 @@
 # suite: test-all
 # The guides' own examples, on a manager and two workers: each command that a page shows prints what the page says (page.py).
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 fleet_up h1 edge-1 edge-2
 guides=$E2E/../../docs/guides
 # page WHAT PAGE ARGUMENTS...: on the manager's machine, where "warren" is the binary.

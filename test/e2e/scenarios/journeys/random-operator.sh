@@ -4,8 +4,7 @@
 # A seeded operator takes random steps, and a judge looks after each. docs/testing/random-operator.md has the profiles
 # and the variables. Each run has new machines, and the seeds count up from SEED.
 machine_power_off
-# shellcheck source=test/e2e/owner.sh
-source "$E2E/owner.sh"
+use owner
 export FLEET FABRIC PYTHONDONTWRITEBYTECODE=1
 check "the judges fail on wrong results" python3 -m unittest discover -s "$E2E/random-operator"
 

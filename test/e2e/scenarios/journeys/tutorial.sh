@@ -10,10 +10,7 @@
 #
 # The host "outside" stands in for the internet: it is Docker Hub, with images made from Debian's packages, and ntfy.
 machine_power_off
-for library in alerts probes programs servers ingress; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use alerts probes servers ingress
 fleet_up server1 server2 server3 outside
 steps=$MACHINE/steps
 mkdir "$steps"
@@ -26,7 +23,7 @@ busybox_image() {
   "$E2E/../../scripts/oci-image.sh" "$root" "$root.tar" busybox '{"Env":["PATH=/bin"],"Cmd":["sh"]}' && echo "$root.tar"
 }
 # publish ARCHIVE NAME:TAG
-publish() { on outside "$E2E/push-image.sh" "$1" "library/${2%:*}" "${2#*:}"; }
+publish() { on outside "$E2E/helpers/push-image.sh" "$1" "library/${2%:*}" "${2#*:}"; }
 docker_hub() {
   echo "{version: 0.1, storage: {filesystem: {rootdirectory: $FLEET/registry}}, http: {addr: ':5000'}}" \
     >"$FLEET/registry.yaml"
@@ -63,8 +60,8 @@ typed() {
 without_details() {
   sed -E 's/\b[a-z0-9]{20}\b|\b[0-9a-f]{8}\b/ID/g; s/[0-9.]+ ?(ms|s|m|[KMG]i?B|B)\b|[0-9]+/N/g; s/ +/ /g'
 }
-# prints STEP: its block succeeds, and prints what the page shows.
-prints() {
+# matches_page STEP: its block succeeds, and prints what the page shows.
+matches_page() {
   local script status=0 expected=0
   ! grep -qs ^✗ "$1.text" || expected=1
   script=$(sed -e 's|https://ntfy.sh/YOUR-TOPIC|http://outside:8000/ntfy|' \
@@ -109,7 +106,7 @@ for file in "$steps"/[0-9]*; do
     *.sh)
       patience=0
       [ ! -e "$step.repeat" ] || patience=180
-      check "$(grep -m1 -v '^ ' <(tac "$file"))" eventually $patience prints "$step"
+      check "$(grep -m1 -v '^ ' <(tac "$file"))" eventually $patience matches_page "$step"
       ;;
   esac
 done

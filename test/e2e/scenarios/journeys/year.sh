@@ -4,8 +4,7 @@
 # A year's work on three managers, week by week. Nothing may grow between the second quarter and the last.
 # Only h3 is rebooted, so that a leak of memory on the others adds up. YEAR_WEEKS (52) shortens the year.
 weeks=${YEAR_WEEKS:-52}
-# shellcheck source=/dev/null
-source "$E2E/certificates.sh"
+use certificates
 site_up 90 h1 h2 h3
 
 project=$MACHINE/app

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # suite: test-all
 # Bad input, receivers that fail, the proxy, silences, and alerts after a new authority and a restore.
-# shellcheck source=test/e2e/alerts.sh
-source "$E2E/alerts.sh"
+override program_on
+use alerts
 fleet_up h1 h2
 check "a receiver listens" start_receiver h2
 for port in 8443 8444; do

@@ -1,8 +1,7 @@
 # shellcheck shell=bash
 # A container begins to crash after a good deploy, and recovers: two messages in each format, with the leader killed in
 # between.
-# shellcheck source=test/e2e/alerts.sh
-source "$E2E/alerts.sh"
+use alerts
 fleet_up h1 h2 h3 h4
 check "a receiver listens" start_receiver h4
 check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only

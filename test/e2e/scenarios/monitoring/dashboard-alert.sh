@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # In Chromium, at a phone's width and a desktop's: an invited user follows an alert to a crash, and rolls its stack back.
-for library in alerts probes browser dashboard; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use alerts probes browser dashboard
 API=h1
 fleet_up h1
 check "a receiver listens" start_receiver h1
@@ -14,7 +11,7 @@ check "an alert" api alert add json http://h1:8000/json/ --after 0s
 # Browsers reach the dashboard through a proxy on another port, which has a certificate of its own.
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=h1 -keyout "$log/proxy.pem" \
   -out "$log/proxy.pem" 2>/dev/null
-on h1 setsid python3 "$E2E/tls-proxy.py" 8443 24780 "$log/proxy.pem" </dev/null >/dev/null 2>&1 &
+on h1 setsid python3 "$E2E/helpers/tls-proxy.py" 8443 24780 "$log/proxy.pem" </dev/null >/dev/null 2>&1 &
 disown
 check "and the dashboard" api dashboard enable --listen 127.0.0.1:24780 --url https://h1:8443
 

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # The dashboard that a manager serves: a link logs in once, the process has no right of its own, and a revocation ends it.
 machine_power_off
-for library in fleet probes dashboard; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes dashboard
 API=h1
 fleet_up h1
 check "a cluster begins" starts h1 cluster init --node-id h1

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # One login on three managers, through a broken ingress, a lost leader, an upgrade, a stopped containerd and a full disk.
-for library in full-disk dashboard; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use full-disk dashboard
 fleet_up h1 h2 h3
 use_programs_per_host
 mkdir -p "$FLEET"/bin/{h1,h2,h3}

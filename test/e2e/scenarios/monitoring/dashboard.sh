@@ -2,10 +2,7 @@
 # suite: test-all
 # The dashboard in Chromium, through a context, against three managers and two workers.
 machine_power_off
-for library in fleet probes browser; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes browser
 fleet_up h1 h2 h3 h4 h5
 fleet_site 1 h4
 fleet_site 2 h5

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # What happened last night: a real journald, logs and statistics for the Docker CLI, and events after a power cut.
 machine_power_off
-for library in fleet probes programs; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1
 API=h1
 # It keeps its files in the machine's /run, and does not read the kernel's log.

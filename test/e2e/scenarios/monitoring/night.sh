@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # A night with a deploy, a leak, a crash, full CPU and a power cut. `status` and the commands that it names find each.
 machine_power_off
-for library in data alerts; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data alerts
 fleet_up h1
 mount_srv h1
 check "a cluster" starts h1 cluster init --node-id h1

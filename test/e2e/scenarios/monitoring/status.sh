@@ -1,8 +1,7 @@
 # shellcheck shell=bash
 # suite: test-all
 # Real faults as `warren status` and /metrics show them, and the heartbeat with and without a quorum.
-# shellcheck source=test/e2e/alerts.sh
-source "$E2E/alerts.sh"
+use alerts
 fleet_up h1 h2 h3
 check "a receiver listens" start_receiver h1
 check "a cluster begins" starts h1 cluster init --node-id m1 --cni-subnet 10.99.0.0/24

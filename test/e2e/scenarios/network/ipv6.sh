@@ -4,10 +4,7 @@
 # Whatever keeps a client out on IPv4 keeps it out on IPv6, also after an upgrade from release 0.4.0.
 # The first run builds that release.
 machine_power_off
-for library in network-faults ingress; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use network-faults ingress
 fleet_up h1 h2 laptop
 add_ipv6 h1 h2 laptop
 current=$WARREN

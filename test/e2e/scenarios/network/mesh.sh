@@ -2,10 +2,7 @@
 # Five hosts. A client calls a service by name 200 times a second through everything that may happen, and no request fails.
 
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
-# shellcheck source=test/e2e/probes.sh
-source "$E2E/probes.sh"
+use fleet probes
 fleet_up h1 h2 h3 h4 h5
 API=h2
 

@@ -3,10 +3,7 @@
 # The cluster network on two hosts: addresses, names, virtual IPs, isolation and mesh ports.
 
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
-# shellcheck source=test/e2e/probes.sh
-source "$E2E/probes.sh"
+use fleet probes
 fleet_up h1 h2 h3
 API=h1
 

@@ -2,10 +2,7 @@
 # The mesh through NAT: a manager that only relays, two workers at one site and one at another.
 
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
-# shellcheck source=test/e2e/probes.sh
-source "$E2E/probes.sh"
+use fleet probes
 fleet_up h1 h2 h3 h4
 API=h1
 fleet_site 1 h2 h3

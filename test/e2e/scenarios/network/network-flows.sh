@@ -2,8 +2,7 @@
 # suite: test-all
 # Open connections across a flush of the rules, and a port with many UDP flows.
 machine_power_off
-# shellcheck source=test/e2e/network-faults.sh
-source "$E2E/network-faults.sh"
+use network-faults
 fleet_up h1 laptop
 
 check "a cluster begins" starts h1 cluster init --node-id h1

@@ -2,8 +2,8 @@
 # suite: test-all
 # One machine: published ports are held, and deleted links come back.
 machine_power_off
-# shellcheck source=test/e2e/network-faults.sh
-source "$E2E/network-faults.sh"
+override program_on
+use network-faults
 fleet_up h1 laptop
 
 program_on() { echo "prlimit --nofile=1024: $WARREN"; }

@@ -2,8 +2,7 @@
 # suite: test-all
 # Three hosts: internal tasks, the node as a client, deleted mesh links, and dead tasks and nodes without a manager.
 machine_power_off
-# shellcheck source=test/e2e/network-faults.sh
-source "$E2E/network-faults.sh"
+use network-faults
 fleet_up h1 h2 h3
 
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only

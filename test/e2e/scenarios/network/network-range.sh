@@ -2,8 +2,7 @@
 # suite: test-all
 # A company's network behind the default gateway has addresses of the cluster's range.
 machine_power_off
-# shellcheck source=test/e2e/network-faults.sh
-source "$E2E/network-faults.sh"
+use network-faults
 fleet_up h1 h2 h3 gateway
 
 for address in 10.73.0.53 10.200.0.9 10.168.2.53 10.168.1.53 10.169.0.7 10.175.0.255; do

@@ -2,8 +2,7 @@
 # suite: test-all
 # Tasks publish Warren's own ports in a cluster: firewalls, NAT, joins, restarts and reboots.
 machine_power_off
-# shellcheck source=test/e2e/own-ports.sh
-source "$E2E/own-ports.sh"
+use own-ports
 fleet_up h1 h2 h3 h4 h5
 fleet_site 1 h5
 

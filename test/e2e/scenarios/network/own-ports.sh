@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # One machine with default settings: tasks publish the ports of the API, Raft, metrics and the mesh.
 machine_power_off
-# shellcheck source=test/e2e/own-ports.sh
-source "$E2E/own-ports.sh"
+use own-ports
 fleet_up h1 laptop
 
 check "a cluster begins" starts h1 cluster init --node-id h1

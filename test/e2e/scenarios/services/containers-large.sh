@@ -3,4 +3,4 @@
 # The same with a dump that is larger than all buffers on its way.
 dump_megabytes=100
 # shellcheck source=/dev/null
-source "$E2E/scenarios/containers.sh"
+source "$E2E/scenarios/services/containers.sh"

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2094,SC2154
 # cp, top, signals and the streams of exec, through a follower to a worker.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2 h3
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 check "a follower joins" starts h2 manager join --leader h1:8080 --node-id h2 --manager-only \
@@ -24,26 +21,26 @@ check "a service runs" service app --user 1000:1000 --mount data:/data --mount "
 copy() { api service cp "$@"; }
 in_app() { api service exec --plain app -- busybox "$@"; }
 piped() { api service exec -i app -- sh -c "$1"; }
-# prints TEXT COMMAND...
-prints() { local output && output=$("${@:2}") && equal "$output" "$1"; }
+# outputs TEXT COMMAND...
+outputs() { local output && output=$("${@:2}") && equal "$output" "$1"; }
 
 check "a directory is copied into a volume" copy -a "$files/site" app:/data
-check "-a gives it to the container's user" prints 1000:1000 in_app stat -c %u:%g /data/site/sub/page
+check "-a gives it to the container's user" outputs 1000:1000 in_app stat -c %u:%g /data/site/sub/page
 check "it is copied back" copy app:/data/site "$files/back"
 check "unchanged" diff -r "$files/site" "$files/back"
 check "an archive is read from standard input" copy - app:/data < <(tar -C "$files/site" -cz sub)
-check "and written to standard output" prints page tar -xO < <(copy app:/data/sub -)
+check "and written to standard output" outputs page tar -xO < <(copy app:/data/sub -)
 check "one that is cut off fails" refuses 2 "cut off" copy - app:/data < <(tar -C "$files" -c dump | head -c 99999)
 check "a read-only mount refuses" refuses 1 read-only copy "$files/dump" app:/site
 check "so does a full disk" refuses 1 "disk is full" copy "$files/dump" app:/small
 check "and a file that is a mount" refuses 1 "is a mount" copy "$files/dump" app:/page
-check "neither leaves a part" prints "" in_app find /small /data -maxdepth 1 -type f
+check "neither leaves a part" outputs "" in_app find /small /data -maxdepth 1 -type f
 check "a missing local file is named" refuses 3 "on this machine" copy "$files/missing" app:/data
 in_app ln -s "$files/dump" /small/link
 check "a link does not lead to the node" refuses 3 "no such file" copy -L app:/small/link "$files/leak"
 
 users() { api service top app -o json | jq -r '.[] | select(.command == "sleep 600").user'; }
-check "top lists a child process" prints 1000 users
+check "top lists a child process" outputs 1000 users
 check "a signal is sent" api service kill --signal HUP app
 check "and arrives" eventually 10 says reloaded api service logs app
 check "an unknown one is refused" refuses 2 "unknown signal" api service kill --signal NOPE app
@@ -57,10 +54,10 @@ check "exec warns of input that it drops" says "add -i" api service exec app -- 
 check "the service stops" api service stop app
 check "its volume is written" copy "$files/site/sub/page" app:/data/restored
 check "and its own files" copy "$files/site/sub/page" app:/restored
-check "and they are read" prints page tar -xO < <(copy app:/restored -)
+check "and they are read" outputs page tar -xO < <(copy app:/restored -)
 check "read-only holds" refuses 1 read-only copy "$files/site/sub/page" app:/site
-check "no container is left" prints "" c h3 containers list -q
+check "no container is left" outputs "" c h3 containers list -q
 check "it starts" api service start app
-check "with both files" prints $'page\npage' in_app cat /data/restored /restored
+check "with both files" outputs $'page\npage' in_app cat /data/restored /restored
 rm -r "$files"
 unset dump_megabytes

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # suite: test-all
 # Real Docker and Warren give a container the same CDI device.
-for library in takeover cdi; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use takeover cdi
 cdi_file 1 | on_host sh -c "$INSTALL_GPU"
 unpack_docker
 check "Docker" docker_start

@@ -2,10 +2,8 @@
 # The three ways to ask for a GPU get a made-up one, on the only node that has it.
 # An image goes only to nodes of its architecture.
 machine_power_off
-for library in data cdi; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+override program_on
+use data cdi
 fleet_up h1 h2 h3
 mount_srv h1
 check "a cluster" starts h1 cluster init --node-id h1

@@ -1,22 +1,19 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # `warren docker` as manuals and cron jobs use it: networks, shared volumes, tags, `run --rm -d` and the prunes.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 docker() { api docker "$@" </dev/null; }
-prints() { equal "$(docker "${@:2}" | xargs)" "$1"; }
+docker_prints() { equal "$(docker "${@:2}" | xargs)" "$1"; }
 is_gone() { refuses 3 "$1" api service inspect "$1"; }
 
 echo "  -- images"
 check "tag names an image" docker tag web:demo box:1
 digest=$(docker inspect -f '{{.Id}}' web:demo)
-check "which keeps its digest" prints "box@$digest" inspect -f '{{index .RepoDigests 0}}' box:1
+check "which keeps its digest" docker_prints "box@$digest" inspect -f '{{index .RepoDigests 0}}' box:1
 check "tag refuses a missing image" refuses 1 'No such image' docker tag nothing:1 box:2
 
 echo "  -- networks"
@@ -27,7 +24,7 @@ docker network create back >/dev/null
 check "run takes a network's id, and --rm with -d" docker run --rm -d --name web -h inner --init -p 8090:80 -v /data \
   --net "$(docker network ls -qf name=front)" --health-cmd 'echo ok' --health-start-interval 200ms box:1
 check "-h has set the host name" eventually 10 says inner on h1 curl -fsS -m 2 127.0.0.1:8090/cgi-bin/whoami
-check "port shows the network's address" prints '80/tcp -> 127.0.0.1:8090' port web
+check "port shows the network's address" docker_prints '80/tcp -> 127.0.0.1:8090' port web
 check "port refuses another one" refuses 1 'does not publish 81/tcp' docker port web 81
 check "top lists the server" says httpd docker top web
 check "the Docker API has the container's name" says '"Name":"/web"' \
@@ -40,7 +37,7 @@ check "leaves it in one network" equal "$(docker inspect web | jq -c '.[0].Netwo
 
 echo "  -- shared volumes"
 check "--volumes-from writes to an anonymous volume" docker run --rm --volumes-from web box:1 sh -c 'echo one >/data/file'
-check "which its owner reads" prints one exec web cat /data/file
+check "which its owner reads" docker_prints one exec web cat /data/file
 check "with :ro it cannot write" refuses 1 Read-only docker run --rm --volumes-from web:ro box:1 sh -c 'echo >/data/file'
 cat >"$MACHINE/compose.yaml" <<'END'
 services:
@@ -53,7 +50,7 @@ compose() { on h1 env "$1" "$WARREN" docker compose -p shop -f "$MACHINE/compose
 check "volumes_from refuses an anonymous volume" refuses 1 'mount one named volume' compose DATA= up -d
 check "and takes a named one" compose DATA=data: up -d
 docker exec shop-db-1 sh -c 'echo two >/data/file; echo three >/scratch/file'
-check "which both services see" prints two exec shop-reader-1 cat /data/file
+check "which both services see" docker_prints two exec shop-reader-1 cat /data/file
 
 echo "  -- removal"
 check "stop removes a container of --rm" docker stop web
@@ -70,14 +67,14 @@ check "a prune asks first" refuses 1 'not confirmed' docker system prune -a
 check "and refuses a filter that it cannot apply" refuses 1 'nothing was removed' \
   docker system prune -af --filter 'label!=keep'
 check "until keeps a new container" docker container prune -f --filter until=1h
-check "which is still there" prints exited inspect -f '{{.State.Status}}' old
+check "which is still there" docker_prints exited inspect -f '{{.State.Status}}' old
 check "the leader has removed the one of --rm" eventually 20 is_gone brief
-check "image prune without -a removes nothing" prints 'Total reclaimed space: 0B' image prune -f
+check "image prune without -a removes nothing" docker_prints 'Total reclaimed space: 0B' image prune -f
 check "system prune runs as from cron" says 'untagged: spare:1' docker system prune -af --volumes
 check "the exited container is gone" is_gone old
-check "and so are the unused networks" prints 'default shop_default' network ls --format '{{.Name}}'
-check "volume prune -a takes only the unused volume" prints 'Deleted Volumes: unused Total reclaimed space: 0B' \
+check "and so are the unused networks" docker_prints 'default shop_default' network ls --format '{{.Name}}'
+check "volume prune -a takes only the unused volume" docker_prints 'Deleted Volumes: unused Total reclaimed space: 0B' \
   volume prune -af
 check "which is in the trash" says unused api volume list --deleted
 check "the stopped stack starts again" docker start shop-db-1
-check "with all its data" prints 'two three' exec shop-db-1 cat /data/file /scratch/file
+check "with all its data" docker_prints 'two three' exec shop-db-1 cat /data/file /scratch/file

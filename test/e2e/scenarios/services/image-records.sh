@@ -2,10 +2,7 @@
 # suite: test-all
 # Nodes copy an image from each other only as an administrator has loaded it.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2 h3
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1 --node-down 2m

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # One-off commands on another node than their client, and a job that is started by hand.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1
@@ -13,13 +10,13 @@ check "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --t
 check "a service has data there" service web --constraint node.id==h2 --mount data:/data --env A=1
 api service exec web -- sh -c 'echo kept >/data/file' </dev/null
 
-run() { api service run --rm "$@"; }
+one_off() { api service run --rm "$@"; }
 has_runs() { equal "$(api service ps "$1" --all -o json | jq -r '.[] | select(.run) | .status.state[11:]' | xargs)" "$2"; }
 check "a run has its data, overrides and status" refuses 7 'kept 1 2 /data 5' \
-  run -e B=2 -w /data -u 5 --entrypoint 'sh -c' web 'echo $(cat file) $A $B $PWD $(busybox id -u); exit 7' </dev/null
+  one_off -e B=2 -w /data -u 5 --entrypoint 'sh -c' web 'echo $(cat file) $A $B $PWD $(busybox id -u); exit 7' </dev/null
 head -c 3000000 /dev/urandom >"$log/bytes"
-check "bytes pass unchanged" equal "$(run web cat <"$log/bytes" | cksum)" "$(cksum <"$log/bytes")"
-check "a missing program gives 127" refuses 127 nothing run web nothing </dev/null
+check "bytes pass unchanged" equal "$(one_off web cat <"$log/bytes" | cksum)" "$(cksum <"$log/bytes")"
+check "a missing program gives 127" refuses 127 nothing one_off web nothing </dev/null
 check "it gets a terminal" refuses 3 /dev/pts/0 \
   on h1 script -qec "$WARREN service run --rm web sh -c 'busybox tty; exit 3'" /dev/null </dev/null
 check "nothing is kept" has_runs web ""

@@ -3,4 +3,4 @@
 # time limit: 7200
 container_count=500
 # shellcheck source=/dev/null
-source "$E2E/scenarios/many-containers.sh"
+source "$E2E/scenarios/services/many-containers.sh"

@@ -4,10 +4,8 @@
 # One node runs many containers, half of them with a command as their health check. Its daemon has the kernel's default
 # limit of open files.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+override program_on
+use fleet probes
 fleet_up h1
 API=h1
 count=${container_count:-150}

@@ -3,8 +3,7 @@
 # Secrets, configs and registry logins on three managers and two workers: use, rotation, rollback, a power cut without
 # managers, and a restore from a backup.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 fleet_up h1 h2 h3 h4 h5
 
 # put KIND VERB NAME VALUE [OPTION...]

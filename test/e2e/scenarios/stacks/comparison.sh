@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # Compose files behave as they were recorded to behave under Docker Compose. See test/comparison/README.md.
-# shellcheck source=/dev/null
-source "$E2E/../comparison/host.sh"
+use comparison-host
 start_surroundings
 # One case of each topic. "make test-all PARTS=compose" runs all of them.
 cases=(
@@ -10,4 +9,4 @@ cases=(
   volumes-filled
 )
 cases=("${cases[@]/#/$COMPARISON/cases/}")
-compare warren "${cases[@]/%/.txt}"
+compare_cases warren "${cases[@]/%/.txt}"

@@ -2,10 +2,7 @@
 # suite: test-all
 # One Compose file on one machine with default settings: PostgreSQL with a slow init script and a check of its own name,
 # an init container, a web application on 8080 and Prometheus on 9090.
-for library in probes ../comparison/host; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use comparison-host
 start_surroundings
 check "a cluster begins" warren_start
 for kind in postgres app prometheus; do check "the image $kind is loaded" warren_load "$(debian_image $kind)"; done

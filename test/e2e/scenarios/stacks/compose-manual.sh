@@ -3,10 +3,7 @@
 # A product's manual with "warren" for "docker", on two nodes: install a web application with PostgreSQL, create its
 # administrator, dump and restore, copy a file out, stop and start, and upgrade.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2
 API=h1
 site=$FLEET/wiki root=$FLEET/image
@@ -38,7 +35,7 @@ release() {
   echo "$1" >"$root/app/version"
   "$E2E/../../scripts/oci-image.sh" "$root" "$FLEET/wiki.tar" wiki:1 \
     '{"Cmd":["busybox","httpd","-f","-p","80","-h","/app"],"Env":["PATH=/usr/lib/postgresql/15/bin:/usr/bin:/bin"]}' &&
-    on h1 "$E2E/push-image.sh" "$FLEET/wiki.tar" wiki
+    on h1 "$E2E/helpers/push-image.sh" "$FLEET/wiki.tar" wiki
 }
 echo PASSWORD=s3cret >"$site/.env"
 cat >"$site/compose.yaml" <<'END'
@@ -60,7 +57,7 @@ services:
 volumes:
   data:
 END
-check "the registry has PostgreSQL" on h1 "$E2E/push-image.sh" "$(debian_image postgres)" postgres
+check "the registry has PostgreSQL" on h1 "$E2E/helpers/push-image.sh" "$(debian_image postgres)" postgres
 check "and the application" release v1
 check "a cluster begins" starts h1 cluster init --node-id h1
 token=$(api cluster join-token worker -q)

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # What a stack's deploy reports, and what a task keeps through a mistyped tag, a crash and a reboot.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1
@@ -16,8 +13,6 @@ deploy() {
     "${IMAGE:-web:demo}" "$2" >"$MACHINE/$1.yaml"
   on h1 timeout 120 "$WARREN" stack deploy -c "$MACHINE/$1.yaml" "$1" "${@:3}"
 }
-run() { api service exec db_app -- sh -c "$1" </dev/null; }
-prints() { equal "$(run "$1" | xargs)" "$2"; }
 layers() { equal "$(c h1 snapshots list | grep -c Active)" "$1"; }
 # meanwhile NAME COMMAND..., then finished NAME: these deploys mostly wait.
 declare -A pids
@@ -58,9 +53,9 @@ check "the task names it" eventually 10 says 'refused POST /images/create' api s
 check "and so does an event" says 'refused POST /images/create' api events -o json
 
 echo "  -- the container's files"
-run 'echo kept >/own'
+run db_app 'echo kept >/own'
 on h1 kill -9 "$(running db_app '.[0].status.pid')"
-restarted() { equal "$(running db_app '.[0].status.attempt')" "$1" && prints 'cat /own /hooks' 'kept hook'; }
+restarted() { equal "$(running db_app '.[0].status.attempt')" "$1" && prints_words db_app 'cat /own /hooks' 'kept hook'; }
 check "survive a crash" eventually 30 restarted 1
 fleet_power_off h1
 fleet_boot h1
@@ -73,7 +68,7 @@ check "and the container runs on" restarted 2
 "$E2E/../../scripts/web-image.sh" "$MACHINE/next.tar" web:next
 api image load "$MACHINE/next.tar" >/dev/null
 IMAGE=web:next check "with the image the same deploy succeeds" deploy db "$db"
-check "the new task starts from the image" prints 'cat /own 2>/dev/null; cat /hooks' hook
+check "the new task starts from the image" prints_words db_app 'cat /own 2>/dev/null; cat /hooks' hook
 check "and the old files are removed" eventually 10 layers 1
 "$E2E/../../scripts/web-image.sh" "$MACHINE/next.tar" web:next '{"Test":["NONE"]}'
 api image load "$MACHINE/next.tar" >/dev/null

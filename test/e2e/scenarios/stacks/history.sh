@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # A stack's history on one host: a failed migration, rollbacks of a job and of the stack, and a secret that is shared.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1

@@ -3,10 +3,7 @@
 # time limit: 3600
 # One stack of 120 services: on one server, and from a laptop through a follower, with its tasks on a worker.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2 h3 laptop
 API=h1
 count=${service_count:-120}

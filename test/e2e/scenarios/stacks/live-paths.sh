@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A small read-only path shows later edits on the node where it was deployed, and is a copy on the others.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1
@@ -29,8 +26,7 @@ for host in h1 h2; do
 END
 done
 deploy() { api stack deploy -c "$project/compose.yaml" --timeout 2m; }
-run() { api service exec "site_$1" -- sh -c "$2" </dev/null; }
-sees() { equal "$(run "$1" 'cat /certs/cert /conf' | xargs)" "$2"; }
+sees() { equal "$(run "site_$1" 'cat /certs/cert /conf' | xargs)" "$2"; }
 renew() { echo "$1" >"$project/certs/new" && mv "$project/certs/new" "$project/certs/cert"; }
 
 check "the deploy says where a path is a copy" says 'is mounted on node h1; to others it is sent as a copy' deploy
@@ -40,7 +36,7 @@ check "and keeps the task" equal "$(running site_h1 '.[0].id')" "$task"
 renew renewed
 echo two >"$project/conf"
 check "the task on this node sees the edits" sees h1 "renewed two"
-check "and cannot write" says 'Read-only' run h1 'echo >/certs/cert; true'
+check "and cannot write" says 'Read-only' run site_h1 'echo >/certs/cert; true'
 check "the other has its copy" sees h2 "issued one"
 check "until the next deploy" deploy
 check "which sends the edits" sees h2 "renewed two"

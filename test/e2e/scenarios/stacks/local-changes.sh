@@ -2,10 +2,7 @@
 # suite: test-all
 # Deploys from a machine that runs no tasks: what changed there is sent, and what the cluster changed is not lost.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2 h3
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
@@ -21,8 +18,6 @@ services:
   web: {image: "web:demo", stop_grace_period: 0s, volumes: ["./src:/code", "./app.conf:/etc/app.conf"]}
 END
 deploy() { on h1 env -C "$project" "$WARREN" stack deploy --timeout 2m "$@"; }
-run() { api service exec app_web -- sh -c "$1" </dev/null; }
-prints() { equal "$(run "$1" | xargs)" "$2"; }
 task() { running app_web '.[].id'; }
 
 check "the first deploy copies the files" deploy
@@ -30,29 +25,29 @@ volume=$(api volume list -o json | jq -r '.[] | select(.origin.path == "./src") 
 first=$(task)
 echo two >"$project/src/main"
 rm "$project/src/old"
-run 'echo cluster >/code/notes'
+run app_web 'echo cluster >/code/notes'
 check "a dry run says what would be sent" says 'would send main to' deploy --dry-run
-check "and sends nothing" prints 'cat /code/main' one
+check "and sends nothing" prints_words app_web 'cat /code/main' one
 check "a removed file is said to stay" says "removed here stay in volume $volume: old" deploy
-check "the change arrives, and the cluster's stays" prints 'cat /code/main /code/notes /code/old' "two cluster one"
+check "the change arrives, and the cluster's stays" prints_words app_web 'cat /code/main /code/notes /code/old' "two cluster one"
 check "without a restart" equal "$(task)" "$first"
 
 echo two >"$project/app.conf"
 check "a file that is mounted by itself is sent" deploy
-check "and shows its new content" prints 'cat /etc/app.conf' two
+check "and shows its new content" prints_words app_web 'cat /etc/app.conf' two
 
 check "h3 joins" starts h3 worker start --manager h1:8080 --node-id h3 --token "$token"
 check "the volume moves" api volume move "$volume" --to h3
 echo three | tee "$project/src/main" >"$project/src/notes"
 check "a conflict is named, with the way out" says ': notes; to send them, deploy with --use-local ./src' deploy
-check "and the other change arrives after the move" prints 'cat /code/main /code/notes' "three cluster"
+check "and the other change arrives after the move" prints_words app_web 'cat /code/main /code/notes' "three cluster"
 
 mv "$project/src" "$project/away"
 check "a fresh checkout warns of nothing" equal "$(deploy 2>&1 | grep -c 'warning\|error\|removed')" 0
 mv "$project/away" "$project/src"
 check "a path that the file lacks is refused" refuses 2 'not a relative path' deploy --use-local ./away
 id=$(deploy --use-local ./src 2>&1 | sed -n 's/.*warren volume undelete //p')
-check "--use-local wins" prints 'cat /code/notes; ls /code' "three main notes"
+check "--use-local wins" prints_words app_web 'cat /code/notes; ls /code' "three main notes"
 check "the cluster's version comes back from the trash" api volume undelete "$id"
 check "with its content" equal "$(api volume export "$volume-replaced" - | tar -xO ./notes)" cluster
 

@@ -3,10 +3,8 @@
 # time limit: 7200
 # One node has 100 stacks, each with two volumes, a path and a site on the ingress.
 machine_power_off
-for library in data backup-servers registry programs ingress; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+override program_on
+use data backup-servers registry ingress
 fleet_up h1
 mount_srv h1
 backup_password

@@ -2,8 +2,7 @@
 # A relative path is a directory of the checkout on a node, and a copy when it is deployed from a laptop. Either way it
 # keeps its data.
 machine_power_off
-# shellcheck source=test/e2e/data.sh
-source "$E2E/data.sh"
+use data
 check "a cluster with two workers" data_cluster_up
 
 echo "  -- a relative path on a node"

@@ -2,10 +2,7 @@
 # suite: test-all
 # A real application from one Compose file, on five hosts: nginx, two web replicas, a migration, PostgreSQL and Redis.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2 h3 h4 h5
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only

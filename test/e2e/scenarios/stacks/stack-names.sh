@@ -2,10 +2,7 @@
 # suite: test-all
 # A stack on two hosts: own names, names of unhealthy services, fixed addresses, port ranges, and buildah's network.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 h2 h3
 # shellcheck disable=SC2034 # for probes.sh
 API=h3

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A volume with `failover: auto` loses its node in a power cut. Its service returns on the standby with no command.
 machine_power_off
-for library in data failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data failovers
 fleet_up h1 h2 h3
 mount_srv h1
 check "a manager" starts h1 cluster init --node-id h1 --manager-only

@@ -2,10 +2,7 @@
 # suite: test-all
 # A node that is heard, but whose containerd hangs or that the mesh does not reach, loses its volume to the standby.
 machine_power_off
-for library in data failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data failovers
 fleet_up h1 h2 h3 h4
 check "a manager" starts h1 cluster init --node-id h1 --manager-only
 for host in h2 h3 h4; do

@@ -3,4 +3,4 @@
 # Each of the three hosts in turn loses power.
 : "${POWER_CUTS:=3}"
 # shellcheck source=/dev/null
-source "$E2E/scenarios/high-availability.sh"
+source "$E2E/scenarios/standbys/high-availability.sh"

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # examples/guestbook on three hosts, behind HTTPS at a floating address. POWER_CUTS of them (1) lose power in turn.
-for library in alerts floating-address failovers backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use alerts floating-address failovers backup-servers
 lan_up h1 h2 h3
 site() { fetch ca "$FLOATING" app.example.com / "$@"; }
 

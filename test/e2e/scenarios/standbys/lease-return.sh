@@ -2,8 +2,7 @@
 # suite: test-all
 # A node that returns after a failover never starts its old task. Manual failover, which has no fence, is the hard case.
 machine_power_off
-# shellcheck source=/dev/null
-source "$E2E/leases.sh"
+use leases
 check "a cluster" lease_cluster_up
 check "with a standby" standby manual
 fleet_cut h2

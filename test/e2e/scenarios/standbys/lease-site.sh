@@ -2,8 +2,7 @@
 # suite: test-all
 # What must neither stop a writer nor fail it over: a short pause, a restart, and the loss of one grantor.
 machine_power_off
-# shellcheck source=/dev/null
-source "$E2E/leases.sh"
+use leases
 check "a cluster" lease_cluster_up
 check "with automatic failover" standby auto
 before=$(servers)

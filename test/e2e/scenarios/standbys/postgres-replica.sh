@@ -3,10 +3,7 @@
 # examples/postgres-replica loses the primary's node while a client commits, and later that of the replica. The
 # commands are those of docs/operations/postgres-replica.md.
 machine_power_off
-for library in fleet probes databases failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes databases failovers
 API=h2
 fleet_up h1 h2 h3
 check "three managers run" three_managers

@@ -3,4 +3,4 @@
 # Ten power cuts of a standby's node at random steps of a copy.
 : "${REPLICA_ROUNDS:=10}"
 # shellcheck source=/dev/null
-source "$E2E/scenarios/replica-crashes.sh"
+source "$E2E/scenarios/standbys/replica-crashes.sh"

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # suite: test-all
 # A standby is one whole copy after a kill, a power cut or a stall on either side, and then catches up.
-# shellcheck source=/dev/null
-source "$E2E/replicas.sh"
+use replicas
 check "a cluster with a service" replicas_up ext4
 check "it has data" write_version
 slow_link

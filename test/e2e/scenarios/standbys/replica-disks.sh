@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # What a standby costs, and copies with a firewall, with no manager, and with full or missing disks.
-# shellcheck source=/dev/null
-source "$E2E/replicas.sh"
+use replicas
 check "a cluster with a service" replicas_up xfs
 check "it has data" write_version
 check "a service publishes the peers' port" create other --constraint node.id==h3 --publish 477:80

@@ -2,10 +2,7 @@
 # suite: test-all
 # A primary with `failover: auto` changes its role. A slow restart causes no failover, and a failed one does.
 machine_power_off
-for library in data failovers held-restart; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data failovers held-restart
 fleet_up h1 h2 h3 h4 h5
 mount_srv h1
 check "a manager" starts h1 cluster init --node-id h1 --manager-only

@@ -3,10 +3,7 @@
 # A move, and a standby's first copy, begin in the middle of one slow write. Its ctime is old by then, and its end
 # changes no timestamp. All of its bytes must arrive.
 machine_power_off
-for library in data failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data failovers
 volumes=/var/lib/warren/volumes
 
 # throttle SERVICE read|write: limits its container to 1 MiB a second on the disk of the volumes.

@@ -4,4 +4,4 @@
 # Twenty failovers under load.
 : "${FAILOVER_ROUNDS:=20}"
 # shellcheck source=/dev/null
-source "$E2E/scenarios/standby-faults.sh"
+source "$E2E/scenarios/standbys/standby-faults.sh"

@@ -3,10 +3,7 @@
 # PostgreSQL under pgbench loses its node FAILOVER_ROUNDS times, by a power cut or a partition at a random moment. Its
 # tables and its WAL are on different volumes, so both must be of the same moment.
 machine_power_off
-for library in fleet probes databases failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes databases failovers
 API=h1
 
 create_database() {

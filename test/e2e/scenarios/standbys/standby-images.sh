@@ -2,8 +2,7 @@
 # suite: test-all
 # A standby's node pulls the image beforehand, so a failover needs no registry. The standby follows replaced data.
 machine_power_off
-# shellcheck source=/dev/null
-source "$E2E/data.sh"
+use data
 fleet_up h1 h2
 has_image() { api image list --node h1 -o json | jq -e 'any(.reference | test("5000/app"))'; }
 # Each host serves the same storage on its own loopback.
@@ -18,7 +17,7 @@ for host in h1 h2; do
 done
 check "a manager" starts h1 cluster init --node-id h1 --node-down 5s
 check "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
-check "a registry" eventually 20 on h1 "$E2E/push-image.sh" "$MACHINE/web.tar" app
+check "a registry" eventually 20 on h1 "$E2E/helpers/push-image.sh" "$MACHINE/web.tar" app
 api volume create rows --node h2 >/dev/null
 check "a volume without data may ask for a standby" api volume update rows --standby --every 2s
 export IMAGE=127.0.0.1:5000/app

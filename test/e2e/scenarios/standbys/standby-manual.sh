@@ -2,10 +2,7 @@
 # suite: test-all
 # A stack with a volume, a directory and a file fails over by command. Nothing afterwards returns to the old data.
 machine_power_off
-for library in data failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data failovers
 write() { run shop_db "for file in /v/marker /d/marker /f; do echo $1 >\$file; done"; }
 # holds NODE TEXT
 holds() { runs_on shop_db "$1" && prints shop_db 'echo $(cat /v/marker /d/marker /f)' "$2 $2 $2"; }

@@ -2,10 +2,7 @@
 # suite: test-all
 # The way that a move's data takes, and what has to follow a failover: backups, pins, sidecars and dependants.
 machine_power_off
-for library in data failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data failovers
 received_by_leader() { on h1 ip -j -s link show eth0 | jq '.[0].stats64.rx.bytes'; }
 is_after() { [ "$(date +%s)" -gt "$(date +%s -d "$1")" ]; }
 check "a cluster begins" data_cluster_up

@@ -2,10 +2,7 @@
 # suite: test-all
 # Standbys are declared, refused, placed, shown and replaced.
 machine_power_off
-for library in data browser; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data browser
 fleet_up h1 h2 h3
 mount_srv h1
 becomes() { eventually 90 standby_is "$@"; }

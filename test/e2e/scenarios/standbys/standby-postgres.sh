@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
 # The example of docs/guides/high-availability.md: PostgreSQL loses its node, and answers on another with no command.
-for library in alerts probes databases failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use alerts probes databases failovers
 API=h1
 fleet_up h1 h2 h3
 check "three managers run" three_managers

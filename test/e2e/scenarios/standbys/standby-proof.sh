@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # A copy that rsync damages or skips is not accepted. `volume verify` finds a byte that has changed below the file
 # system, at each stage, and repairs it. After a switchover only the differences are sent.
-for library in replicas failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use replicas failovers
 check "a cluster with a service" replicas_up ext4
 check "it has data" run db 'echo one >/rows/row && busybox head -c 8000000 /dev/urandom >/rows/table'
 check "a standby says what room it needs" tell api volume update rows --standby --every 1s

@@ -2,10 +2,7 @@
 # suite: test-all
 # A standby's copies give way to the application. The old copy outlasts a drain of its node, and a limit on the
 # bandwidth holds. A volume's directory that is replaced on its node does not empty the standby.
-for library in replicas failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use replicas failovers
 check "a cluster with a service" replicas_up ext4 h4
 check "it has data" run db 'echo kept >/rows/marker && busybox head -c 90000000 /dev/urandom >/rows/table'
 check "and a standby" add_standby

@@ -2,10 +2,7 @@
 # suite: test-all
 # A node sends a last copy when it shuts down, so the automatic failover that follows loses nothing.
 machine_power_off
-for library in fleet probes failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes failovers
 API=h1
 
 fleet_up h1 h2 h3

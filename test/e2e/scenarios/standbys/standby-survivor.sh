@@ -3,10 +3,7 @@
 # Two machines, with the data on the only manager. After its loss the other goes on with the standby, as the guide
 # about high availability says.
 machine_power_off
-for library in data failovers backup-servers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data failovers backup-servers
 fleet_up h1 h2
 backup_password
 check "a cluster" starts h1 cluster init --node-id h1

@@ -2,10 +2,7 @@
 # suite: test-all
 # With the oldest supported rsync, files that now end in zeros reach the standby whole, and holes stay holes.
 machine_power_off
-for library in data failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data failovers
 rsync=$("$E2E/../../scripts/debian-package.sh" rsync bookworm)
 digests='cd /d && busybox md5sum *'
 

@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A volume gets a standby on a second host, and a switchover loses nothing.
 machine_power_off
-for library in fleet probes failovers; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes failovers
 API=h1
 
 fleet_up h1 h2

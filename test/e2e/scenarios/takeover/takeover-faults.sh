@@ -2,10 +2,7 @@
 # suite: test-all
 # A Compose project with PostgreSQL, an anonymous volume and a built image moves from a current Docker, after attempts
 # that fail, are interrupted and are killed. It keeps every row, and is the only copy after a reboot.
-for library in takeover probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use takeover
 start_surroundings
 unpack_docker
 check "Docker runs" docker_start

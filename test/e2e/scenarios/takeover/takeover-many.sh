@@ -2,8 +2,7 @@
 # suite: soak
 # time limit: 7200
 # A server with 40 projects of three services moves from a real Docker.
-# shellcheck source=/dev/null
-source "$E2E/takeover.sh"
+use takeover
 count=${project_count:-40}
 start_surroundings
 unpack_docker

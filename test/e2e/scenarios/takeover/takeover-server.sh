@@ -3,10 +3,7 @@
 # A whole server moves from Docker while a client writes: nginx, two applications with PostgreSQL, a shared volume, an
 # unhealthy and a stopped service, and a plain container. After every failure, interruption, success and way back, the
 # database that serves has each row that the client was told is stored.
-for library in takeover probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use takeover
 start_surroundings
 unpack_docker
 check "Docker runs" docker_start

@@ -2,10 +2,7 @@
 # suite: test-all
 # A server whose containers rely on Docker's addresses, on Compose 1, on a home directory, on devices and on Docker's own
 # directory moves to Warren by following the dry run's advice. Then Docker is removed, and the machine reboots.
-for library in takeover cdi; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use takeover cdi
 start_surroundings
 unpack_docker
 # Stand-ins for NVIDIA's toolkit, with which Docker needs no CDI file.

@@ -3,8 +3,7 @@
 # time limit: 3600
 # Images that Docker has pulled get their updates after a takeover, also one by 0.5.0, and a local build never does.
 # The first run builds that release.
-# shellcheck source=/dev/null
-source "$E2E/takeover.sh"
+use takeover
 registry=127.0.0.1:5000
 current=$WARREN
 released=$("$E2E/../compatibility/released-binary.sh" 0.5.0)
@@ -20,7 +19,7 @@ publish() {
   echo "$2" >"$root/version"
   "$E2E/../../scripts/oci-image.sh" "$root" "$MACHINE/image.tar" "$1" \
     "{\"Env\": [\"PATH=/bin\", \"VERSION=$2\"], \"Cmd\": [\"sleep\", \"100000\"], \"Labels\": {\"name\": \"$1\"}}" &&
-    on_host "$E2E/push-image.sh" "$MACHINE/image.tar" "$1"
+    on_host "$E2E/helpers/push-image.sh" "$MACHINE/image.tar" "$1"
 }
 # build NAME: a local image, whose name a stranger owns in the registry.
 build() {

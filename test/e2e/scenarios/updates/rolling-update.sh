@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # Rolling updates in both orders and a rollback, under load: each version is served, and no request fails.
 machine_power_off
-for library in fleet probes; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use fleet probes
 fleet_up h1 client
 API=h1
 check "a cluster begins" starts h1 cluster init --node-id h1
@@ -19,7 +16,7 @@ both_serve() {
 }
 check "both serve" eventually 30 both_serve 1
 
-on client python3 "$E2E/load.py" http://h1:8088/version 50 "$log/stop-load" >"$log/load.out" 2>&1 &
+on client python3 "$E2E/helpers/load.py" http://h1:8088/version 50 "$log/stop-load" >"$log/load.out" 2>&1 &
 load_pid=$!
 check "a client sends 50 requests a second" eventually 30 grep -q started "$log/load.out"
 check "an update" api service update web --env-add V=2 --timeout 2m

@@ -3,10 +3,7 @@
 # Updates of stacks as home servers have them: slow migrations, no checks, services that cannot be isolated, a media
 # library, and a small disk.
 machine_power_off
-for library in data full-disk backup-servers registry; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use data full-disk backup-servers registry
 fleet_up h1
 mount_srv h1
 check "a small disk" make_disk h1 400M mkfs.ext4
@@ -14,20 +11,20 @@ check "a cluster" starts h1 cluster init --node-id h1
 check "a registry" registry_up h1
 # image NAME VERSION [MIGRATION]
 image() { release "$MACHINE/web.tar" "$1:latest" "$2" "${3:-:}; exec httpd -f -p 80 -h /www"; }
-# service NAME [KEYS]: it runs the image of its name.
-service() { echo "  $1: {image: '127.0.0.1:5000/$1', stop_grace_period: 0s, restart: always${2:+, $2}}"; }
+# compose_service NAME [KEYS]: it runs the image of its name.
+compose_service() { echo "  $1: {image: '127.0.0.1:5000/$1', stop_grace_period: 0s, restart: always${2:+, $2}}"; }
 # stack NAME LINE...
 stack() { compose "h1:$1" "${@:2}" && api compose -f "/srv/$1/compose.yaml" up -d --wait; }
 
 echo "  -- one judge"
 image slow one
 check "an application with a strict check" stack slow \
-  "$(service slow 'healthcheck: {test: wget -qO- 127.0.0.1, interval: 2s, retries: 2}')"
+  "$(compose_service slow 'healthcheck: {test: wget -qO- 127.0.0.1, interval: 2s, retries: 2}')"
 image slow two 'sleep 20'
 check "survives a migration that outlasts the check" api stack update slow
 check "and runs it" runs_version slow_slow two
 image bare one
-check "one without a check" stack bare "$(service bare 'volumes: [/srv/bare/data:/data],
+check "one without a check" stack bare "$(compose_service bare 'volumes: [/srv/bare/data:/data],
   x-warren: {backup: {verify: cat /data/marker}}')"
 mark bare_bare /data rows
 image bare late 'sleep 15; busybox rm /data/marker'
@@ -42,10 +39,10 @@ for name in db agent caller; do image $name one; done
 # The tunnel ends unless it reaches something that a copy does not have.
 connects='sleep 1; wget -qO- agent || exit 1'
 image tunnel one "$connects"
-check "a stack" stack mixed "$(service db 'networks: {fixed: {ipv4_address: 172.29.0.5}}')" \
-  "$(service agent 'volumes: [/var/run/docker.sock:/var/run/docker.sock]')" \
-  "$(service tunnel 'depends_on: [agent]')" \
-  "$(service caller 'environment: {DB: 172.29.0.5:80}, networks: [fixed]')" \
+check "a stack" stack mixed "$(compose_service db 'networks: {fixed: {ipv4_address: 172.29.0.5}}')" \
+  "$(compose_service agent 'volumes: [/var/run/docker.sock:/var/run/docker.sock]')" \
+  "$(compose_service tunnel 'depends_on: [agent]')" \
+  "$(compose_service caller 'environment: {DB: 172.29.0.5:80}, networks: [fixed]')" \
   'networks: {fixed: {ipam: {config: [{subnet: 172.29.0.0/24}]}}}'
 image db two
 image agent two
@@ -65,7 +62,7 @@ image media one
 put h1 films/marker film
 put h1 media/settings.json old
 head -c 500M /dev/zero >"$(disk h1)/srv/films/film"
-check "a stack" stack media "$(service media 'volumes: [config:/config, /srv/media/settings.json:/settings.json, ./empty:/empty,
+check "a stack" stack media "$(compose_service media 'volumes: [config:/config, /srv/media/settings.json:/settings.json, ./empty:/empty,
   {type: bind, source: /srv/films, target: /films, x-warren: {backup: false}}]')" \
   "  seed: {image: 127.0.0.1:5000/db, restart: 'no', command: [sh, -c, 'echo seeded >/config/marker'],
     volumes: [config:/config]}" 'volumes: {config: {}}'
@@ -91,7 +88,7 @@ check "it finishes all the same" eventually 90 state 'one later old film'
 
 echo "  -- an old image that refuses the new data"
 image cloud one '[ ! -e /data/new ] || exit 1'
-check "a stack" stack cloud "$(service cloud 'volumes: [/srv/cloud/data:/data]')"
+check "a stack" stack cloud "$(compose_service cloud 'volumes: [/srv/cloud/data:/data]')"
 image cloud broken 'echo >/data/new; exit 1'
 check "the rollback fails too" refuses 1 'was rolled back, but then' api stack update cloud --no-rehearsal
 image cloud fixed
@@ -102,7 +99,7 @@ check "and the old image runs on it" runs_version cloud_cloud one
 
 echo "  -- the disk"
 image busy one 'while sleep 0.02; do echo row >>/data/$((n += 1)) || echo failed; done & :'
-check "a stack that keeps writing" stack busy "$(service busy 'volumes: [rows:/data]')" 'volumes: {rows: {}}'
+check "a stack that keeps writing" stack busy "$(compose_service busy 'volumes: [rows:/data]')" 'volumes: {rows: {}}'
 image busy filler 'busybox dd if=/dev/zero of=/data/blob bs=64k'
 check "an image that fills the disk is stopped" refuses 1 'down to its reserve' api stack update busy
 check "no live write has failed" lacks failed api service logs busy_busy
@@ -111,7 +108,7 @@ quick_repository "$FLEET/repository"
 check "a destination" api backup add local "$FLEET/repository" --password-file "$FLEET/password" \
   --schedule '0 0 29 2 *' --keep 1
 image large one
-check "a stack" stack large "$(service large 'volumes: [rows:/data], x-warren: {backup: {live: true}}')" \
+check "a stack" stack large "$(compose_service large 'volumes: [rows:/data], x-warren: {backup: {live: true}}')" \
   'volumes: {rows: {}}'
 check "with half of the disk" run large_large 'echo rows >/data/marker; busybox dd if=/dev/zero of=/data/blob bs=1M count=150'
 image large wrecker 'echo wrecked >/data/marker; busybox rm -f /data/blob; exit 1'

@@ -3,10 +3,7 @@
 # A schedule follows the tag of a real PostgreSQL: to a good image, to a later major version, and to one that drops a
 # table. Only the first reaches the live database.
 machine_power_off
-for library in alerts data backup-servers registry; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use alerts data backup-servers registry
 fleet_up h1
 mount_srv h1
 postgres=$(debian_image postgres)

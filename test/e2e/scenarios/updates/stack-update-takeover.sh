@@ -2,10 +2,8 @@
 # suite: test-all
 # PostgreSQL in an absolute path is taken over from Docker, without any backup. A schedule takes a slow migration. The
 # next image wrecks a table only when it is live, and the printed command brings back the image and every row.
-for library in probes takeover registry; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+override api on
+use probes takeover registry
 on() { on_host "${@:2}"; }
 api() { on_host "$WARREN" "$@"; }
 REGISTRY_HOST=machine

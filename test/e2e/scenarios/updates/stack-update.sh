@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # Tags move to good and bad images. Only a good one reaches the live data, and the way back from a bad deploy works.
 machine_power_off
-for library in alerts data backup-servers registry; do
-  # shellcheck source=/dev/null
-  source "$E2E/$library.sh"
-done
+use alerts data backup-servers registry
 fleet_up h1 h2
 mount_srv h1
 check "a manager" starts h1 cluster init --node-id h1 --manager-only

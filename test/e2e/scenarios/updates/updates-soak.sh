@@ -3,4 +3,4 @@
 # Three kills of the leader at random moments of an update.
 : "${UPDATE_ROUNDS:=3}"
 # shellcheck source=/dev/null
-source "$E2E/scenarios/updates.sh"
+source "$E2E/scenarios/updates/updates.sh"

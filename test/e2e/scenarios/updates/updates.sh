@@ -4,8 +4,7 @@
 # Rolling updates on three managers and two workers: good and bad ones, a rollback, and the leader killed at a
 # random moment of a rollout.
 machine_power_off
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+use fleet
 fleet_up h1 h2 h3 h4 h5
 # Any moment of a rollout that takes about that long.
 moment() { sleep "$((RANDOM % 4)).$(printf '%03d' $((RANDOM % 1000)))"; }
