@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # run.sh [--test-all|--soak] BINARY [SEED [SCENARIO...]]
 #
-# Runs end-to-end scenarios against BINARY on real containerd, as root. Each scenario gets its own machine made of
-# namespaces (machine.sh). SEED repeats the random choices of an earlier run; an empty SEED picks a new one.
+# Runs end-to-end scenarios against BINARY on real containerd, as root. Each scenario boots its own machines, made of
+# namespaces (lib/machine.sh). SEED repeats the random choices of an earlier run; an empty SEED picks a new one.
 #
 # Without a SCENARIO it runs every scenarios/AREA/NAME.sh, except those that contain one of the lines
 #
@@ -82,8 +82,5 @@ trap 'exit 130' INT TERM
 "$E2E/../../scripts/web-image.sh" "$MACHINE/web.tar"
 printf '\n-- %s (seed %s)\n' "$scenario" "$SEED"
 RANDOM=$((SEED % 32768))
-: >"$MACHINE/warren.log"
-machine_boot
 # shellcheck source=/dev/null
 source "$(scenario_file "$scenario")"
-machine_power_off

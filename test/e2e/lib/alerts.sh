@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2154
 # What the scenarios of status and alerts share.
-machine_power_off
 use fleet
 
 # start_receiver HOST [PORT KEY_AND_CERTIFICATE]

@@ -6,7 +6,6 @@ use fleet probes programs ingress
 # Pebble and the clients are on the host ca.
 site_up() {
   local host
-  machine_power_off
   fleet_up "${@:2}" ca
   API=h1
   check "a cluster begins" starts h1 cluster init --node-id h1

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # The floating address with the real keepalived and Traefik. The client is the host ca.
-machine_power_off
 use fleet probes programs ingress
 API=h1
 FLOATING=10.250.0.50

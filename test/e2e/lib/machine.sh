@@ -2,7 +2,7 @@
 # A machine made of namespaces: its own processes, mounts, network, host name and cgroups, a /run that is empty at each boot and a disk that
 # is not. Power-off kills its first process, and with it everything that runs in it, at once.
 #
-# Used by run.sh after setting MACHINE (a scratch directory).
+# The caller sets MACHINE to a scratch directory.
 
 # shellcheck source=scripts/cgroups.sh
 source "$E2E/../../scripts/cgroups.sh"
@@ -51,6 +51,7 @@ machine_boot() {
 
 # in_machine COMMAND...: runs it there; its working directory is /.
 in_machine() (
+  [ -n "${MACHINE_PID:-}" ] || { echo "error: the test machine is not booted, so it cannot run: $1" >&2 && exit 1; }
   # nsenter changes no cgroup. With systemd's mount option nsdelegate, runc cannot move a process that is outside the
   # machine's cgroup namespace into a container's cgroup.
   if cgroup_is_v2; then echo "$BASHPID" >"$cgroup_root/$CGROUP/$cgroup_leaf/cgroup.procs" || exit; fi

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # The service db on h2 writes to the volumes rows and sums, whose standby is on h3. The volumes of both hosts are on
 # loop devices, so that a power cut loses what was not synced.
-machine_power_off
 use data
 volumes=/var/lib/warren/volumes
 

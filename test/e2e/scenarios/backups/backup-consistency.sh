@@ -2,7 +2,6 @@
 # suite: test-all
 # PostgreSQL under pgbench and SQLite with mmap are backed up under load, BACKUP_ROUNDS times on ext4 and on XFS.
 # PostgreSQL has its tables and its WAL on different volumes, so both must be of the same moment.
-machine_power_off
 use fleet probes databases
 
 lite() { run_in "$1" sqlite3 -cmd '.timeout 30000' /more/bank.db "$2"; }

@@ -2,7 +2,6 @@
 # suite: test-all
 # Files of a repository are lost or damaged, in a directory, on SFTP and on S3, with the packaged and the current
 # restic.
-machine_power_off
 use data backup-servers
 fleet_up h1 store
 backup_password

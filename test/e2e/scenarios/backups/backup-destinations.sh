@@ -2,7 +2,6 @@
 # suite: test-all
 # An append-only REST server with a private authority, a slow destination, and e-mail. Then the machine is lost with
 # the project's files and its only image.
-machine_power_off
 use data backup-servers
 fleet_up h1 new store
 for host in h1 new; do mount_srv $host; done

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # PostgreSQL is backed up to S3 while it serves. Its hosts are destroyed, and two commands bring it back on a new one.
-machine_power_off
 use data backup-servers
 fleet_up h1 h2 new store
 repository=s3:http://store:9000/bucket

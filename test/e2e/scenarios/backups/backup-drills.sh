@@ -2,7 +2,6 @@
 # suite: test-all
 # PostgreSQL is backed up to S3, and a byte there is flipped. With no command typed an alert arrives; `repair` heals it,
 # and a drill proves it with a query. Drills also survive a crash, and run on a schedule.
-machine_power_off
 use alerts data backup-servers
 fleet_up h1 store
 mount_srv h1

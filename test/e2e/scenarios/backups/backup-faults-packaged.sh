@@ -2,7 +2,6 @@
 # suite: test-all
 # Each fault of a backup gives its reason, harms no earlier backup and leaves the service running.
 # It uses the packaged restic, unless RESTIC is "current".
-machine_power_off
 use data backup-servers
 fleet_up h1 nas
 mount_srv h1

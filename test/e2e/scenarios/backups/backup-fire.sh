@@ -2,7 +2,6 @@
 # suite: test-all
 # Both machines are lost, and one byte of one small file is wrong in all backups of PostgreSQL. The operator follows
 # only Warren's advice, and gets every row back.
-machine_power_off
 use data backup-servers
 fleet_up h1 h2 new
 repository=$FLEET/repository

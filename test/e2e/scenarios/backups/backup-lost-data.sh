@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # After `cluster restore --from`, no task starts on empty data, and a worker that returns keeps its data.
-machine_power_off
 use data backup-servers
 fleet_up h1 h2 h3
 for host in h1 h2 h3; do mount_srv $host; done

@@ -2,7 +2,6 @@
 # suite: test-all
 # An operator removes the lock of a running backup, and prunes its data. That backup fails, and the next one is whole.
 # The lock of another node vanishes while restic reads it.
-machine_power_off
 use data backup-servers
 volumes=$FLEET/repository/volumes
 by_hand() { restic --no-cache --password-file "$FLEET/password" -r "$volumes" "$@"; }

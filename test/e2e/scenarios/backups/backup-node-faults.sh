@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # Faults of the node that makes backups: a wrong byte in its kept copy, a sparse file, and a power cut during a prune.
-machine_power_off
 use data backup-servers
 fleet_up h1
 backup_password

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
 # Paths whose backup must fail: one contains the repository, one has lost an inner disk, and one was replaced.
-machine_power_off
 use fleet probes
 fleet_up h1
 API=h1

@@ -2,7 +2,6 @@
 # suite: test-all
 # The placeholders of a repair by 0.5.0 are found and removed, with and without their marks. A partial restore needs
 # none in the repository, with the packaged and with the current restic.
-machine_power_off
 use data backup-servers
 current=$WARREN
 WARREN=$("$E2E/../compatibility/released-binary.sh" 0.5.0)

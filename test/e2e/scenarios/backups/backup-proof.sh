@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # `status` lists what is not protected. Damage to a backup is found unattended and healed, and a drill proves it.
-machine_power_off
 use data backup-servers
 fleet_up h1
 mount_srv h1

@@ -3,7 +3,6 @@
 # A random file of a repository is damaged. After Warren's advice, plain restic restores all that it did before,
 # and each backup that is called saved restores whole.
 # Each seed runs with the packaged and with the current restic. See damage-property.py.
-machine_power_off
 use data backup-servers
 : "${DAMAGE_SEEDS:=12}"
 # Several hosts for each version, because restic 0.14 waits a minute for a missing file.

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # A restore that fails or is interrupted loses nothing, and leaves the service running.
-machine_power_off
 use data backup-servers
 check "a cluster with two workers" data_cluster_up
 check "an S3 server" s3_up laptop

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # `backup restore` of each kind of data: in place, after its deletion, and after the loss of its node.
-machine_power_off
 use data
 check "a cluster with two workers" data_cluster_up
 echo 'a long password for the test' >"$FLEET/password"

@@ -2,7 +2,6 @@
 # suite: test-all
 # Data takes 37 % of an ext4 disk, and so does the copy that its backups keep. A restore gets that room; a drill takes
 # none that the node would miss.
-machine_power_off
 use data backup-servers
 fleet_up h1
 backup_password

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # Backups over SFTP from a worker: what `backup add` refuses, methods, pruning, and a site without managers.
-machine_power_off
 use data backup-servers
 fleet_up h1 h2 nas
 for host in h1 h2; do mount_srv $host; done

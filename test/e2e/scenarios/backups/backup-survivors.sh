@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # Restores when only some machines are lost: first the manager, then a worker whose task has failed over.
-machine_power_off
 use data
 check "a cluster with two workers" data_cluster_up
 echo 'a long password for the test' >"$FLEET/password"

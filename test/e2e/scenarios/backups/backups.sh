@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # A stack is backed up to a directory while it writes, and restored.
-machine_power_off
 use data backup-servers
 fleet_up h1
 mount_srv h1

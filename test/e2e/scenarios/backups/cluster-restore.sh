@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A cluster is backed up over SFTP and destroyed. `cluster restore --from` brings it back on a new host, with its data.
-machine_power_off
 use data backup-servers
 fleet_up h1 new nas
 for host in h1 new; do

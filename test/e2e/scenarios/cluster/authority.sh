@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # suite: test-all
 # The cluster's authority is replaced while everything runs: docs/operations/replace-authority.md.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3
 check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --node-down 4s

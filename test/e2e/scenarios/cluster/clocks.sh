@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 # Machines whose clock is wrong: refused while certificates would not be valid in time, in one line, and as if they had never come.
-machine_power_off
 override program_on
 use fleet
 fleet_up h1 h2 h3 h4 h5

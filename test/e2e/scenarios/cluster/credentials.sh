@@ -2,7 +2,6 @@
 # suite: test-all
 # The credentials of a volume, from release 0.2.0 through an upgrade, a change of password and a reboot with no manager.
 # A tmpfs accepts any device and shows it in /proc/mounts, which tells what the node has mounted it with.
-machine_power_off
 use fleet probes
 released=$("$E2E/../compatibility/released-binary.sh" 0.2.0)
 fleet_up h1 h2

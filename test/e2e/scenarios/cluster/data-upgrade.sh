@@ -2,7 +2,6 @@
 # suite: test-all
 # time limit: 3600
 # What release 0.2.0 has deployed gets its records at the upgrade, and nothing moves. The first run builds that release.
-machine_power_off
 use data
 current=$WARREN
 WARREN=$("$E2E/../compatibility/released-binary.sh" 0.2.0)

@@ -2,7 +2,6 @@
 # suite: test-all
 # What only a real node shows of a deployer's limits: links in mounted paths, a first deploy that was made on the node,
 # and a context that expires or is revoked during a stream.
-machine_power_off
 use fleet probes
 fleet_up h1 laptop
 API=h1

@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 # Machines that were off for months, with clocks that are ahead: docs/operations/expired-certificates.md.
-machine_power_off
 override program_on
 use fleet
 fleet_up h1 h2 h3 h4 h5

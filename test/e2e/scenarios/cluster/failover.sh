@@ -2,7 +2,6 @@
 # shellcheck disable=SC2034
 # Three managers and a worker, each on a machine of its own: joining, answering on any manager, losing the leader by a kill and by a silent cut,
 # losing all managers at once; and that the worker's containers never notice.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3 h4
 # The host of the manager that leads, as the host given first sees it.

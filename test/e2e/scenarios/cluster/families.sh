@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 # Managers and workers on hosts with only IPv4, only IPv6, and both.
-machine_power_off
 use fleet
 
 # forms_cluster ADDRESS...: of h1 and h2 as managers and h3 as a worker, by name. h1's metrics answer at each ADDRESS.

@@ -2,7 +2,6 @@
 # suite: test-all
 # time limit: 3600
 # Loaded images with an upgraded manager and workers of 0.2.0. The first run builds that release.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

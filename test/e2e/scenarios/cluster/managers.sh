@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # suite: test-all
 # Three managers, the first of which runs containers, too, and two workers: what workers and containers notice of managers that come and go.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3 h4 h5
 as_before() { equal "$(workers_run)" "$before"; }

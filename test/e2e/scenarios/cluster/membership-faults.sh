@@ -2,7 +2,6 @@
 # suite: test-all
 # A join, a promotion, a demotion and a departure fail at each of their steps, beside one, two and three managers.
 # Once the fault is over, the cluster takes a write.
-machine_power_off
 use fleet probes servers held-restart
 fleet_up h1 h2 h3 h4
 API=h1

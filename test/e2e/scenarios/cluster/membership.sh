@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2154
 # Nodes that become managers, cease to be ones, leave and are removed, alive and dead; and that containers notice nothing of it but where they go.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3 h4
 # is_declined TEXT HOST ARGUMENTS...: the command is refused in one line, and changes nothing.

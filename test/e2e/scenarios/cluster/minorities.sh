@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # suite: test-all
 # A manager that disagrees with the others: about the time, about the leader, and about the cluster after a recovery.
-machine_power_off
 override program_on
 use fleet
 fleet_up h1 h2 h3 h4

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # Stored operations on three managers and two workers: they finish although the client and the leader are killed.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3 h4 h5
 API=h1

@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # Three managers and two workers: a backup under load, all managers burnt, the cluster restored on a new machine with another name; then most
 # managers lost for ever, the survivor recovered with a new address, and those of before that come back. What runs on the workers never notices.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3 h4 h5 h6 h7
 # fails_in_one_line PATTERN COMMAND...: says so in one line, and exits with an error.

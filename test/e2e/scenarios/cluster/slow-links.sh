@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # A slow link, a long one and a pause delay work, and cost no session.
-machine_power_off
 use fleet probes
 fleet_up h1 h2
 API=h1

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # `cluster upgrade` moves a cluster of 0.3.0 under load, through a machine that drops out. `node add` follows.
-machine_power_off
 use fleet probes servers
 old=$("$E2E/../compatibility/released-binary.sh" 0.3.0)
 "$E2E/../../scripts/package.sh" "$old" "$MACHINE/old" >/dev/null

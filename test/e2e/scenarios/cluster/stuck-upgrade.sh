@@ -2,7 +2,6 @@
 # suite: test-all
 # time limit: 3600
 # A node of 0.5.0 stops working at about 100 containers, and recovers by the upgrade. The first run builds that release.
-machine_power_off
 use fleet probes
 fleet_up h1
 API=h1

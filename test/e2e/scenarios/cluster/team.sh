@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # A CI job with a deployer's context, a viewer, and the audit log. The clients call a manager that does not lead.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 laptop
 API=h1

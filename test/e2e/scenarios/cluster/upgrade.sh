@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 # Three managers and a worker get another binary, one after the other, while services are being made: docs/operations/upgrade.md.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3 h4
 # What is installed on each machine, and what comes: two files, as it would be.

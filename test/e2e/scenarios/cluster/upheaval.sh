@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # suite: test-all
 # Daemons killed in the middle of becoming something else: joining, promoted, demoted, leaving. The same command, or a start, goes on from there.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3 h4
 members() { equal "$(w h1 cluster info | grep -c 'Suffrage:')" "$1"; }

@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2016,SC2034
 # One manager and two machines that are only workers: joining, resuming, losing the manager, a network or the power, and draining.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3
 

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # Warren does not guess which data is meant, and no drain or second stack parts a service from it.
-machine_power_off
 use data
 check "a cluster with two workers" data_cluster_up
 

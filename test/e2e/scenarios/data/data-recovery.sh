@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # Rules 1 and 2 of docs/design/data.md after a reboot without the data disk, a restore, and the loss of a node.
-machine_power_off
 use data
 check "a cluster with two workers" data_cluster_up
 only_h2='placement: {constraints: [node.id==h2]}'

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2154
 # The state is restored while the node to which data has gone since is off. Each wait is ended as Warren advises.
-machine_power_off
 use data
 check "a cluster with two workers" data_cluster_up
 

@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # suite: test-all
 # A service returns to data that it has left on another node, and each refusal's advice is followed.
-machine_power_off
 use data
 check "a cluster with two workers" data_cluster_up
 

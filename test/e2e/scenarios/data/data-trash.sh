@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # Rule 2 of docs/design/data.md, nothing is gone at once: the trash, what is never deleted, and archives.
-machine_power_off
 use data
 check "a cluster with two workers" data_cluster_up
 files=$MACHINE/files

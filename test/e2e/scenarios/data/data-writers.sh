@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # Rule 3 of docs/design/data.md, one writer, and the mounts through which a container must not write.
-machine_power_off
 use data
 check "a cluster with two workers" data_cluster_up
 

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # Rule 1 of docs/design/data.md, same name, same data: deploys from several machines and checkouts.
-machine_power_off
 use data
 check "a cluster with two workers" data_cluster_up
 

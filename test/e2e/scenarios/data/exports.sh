@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # The lease of `volume export --stop`, in real time: a slow client keeps it, and one that is cut off loses it.
-machine_power_off
 use fleet probes
 fleet_up h1 h2
 API=h1

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # The freeze behind `volume export` and backups: one moment, its limit, health checks, and a daemon that dies in it.
-machine_power_off
 use fleet probes
 fleet_up h1
 API=h1

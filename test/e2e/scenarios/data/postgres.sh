@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # suite: test-all
 # PostgreSQL with a named volume, through the faults of durability.sh.
-machine_power_off
 use fleet probes durability
 
 sql() { api service exec --timeout 10s db -- psql -U postgres -qAtc "$1"; }

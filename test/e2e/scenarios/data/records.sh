@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # suite: test-all
 # A writer that syncs numbered records to a volume, through the faults of durability.sh.
-machine_power_off
 use fleet probes durability
 
 create_database() {

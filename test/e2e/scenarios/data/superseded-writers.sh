@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # A manager is replaced while it is cut off. When it learns that, it stops its tasks with data, and keeps the data.
-machine_power_off
 use data
 fleet_up h1 h2
 check "a cluster" starts h1 cluster init --node-id h1

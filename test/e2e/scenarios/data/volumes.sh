@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016
 # Volumes on three hosts: what they start with, what pins a task, export and import, and removal.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

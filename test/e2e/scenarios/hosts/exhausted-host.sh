@@ -2,7 +2,6 @@
 # suite: test-all
 # A container without limits takes all memory of its machine, and another forks without end. Looking, stopping and
 # deleting work.
-machine_power_off
 use fleet probes
 fleet_up h1
 API=h1

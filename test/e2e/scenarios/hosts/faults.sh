@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Kill -9 of warren, of containerd, of a container's first process, and power-off, at random moments, while services are created and scaled.
 # Every acknowledged write must be there and every declared replica must run after each of them, and nothing of a deleted service may be left.
+machine_boot
 check "the daemon starts" start_warren
 check "an image loads" warren image load "$MACHINE/web.tar"
 

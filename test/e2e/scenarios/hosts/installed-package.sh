@@ -2,7 +2,6 @@
 # suite: test-all
 # The Debian package deploys the demo's stack on a server that has neither the checkout nor Swift. It needs a release
 # build. WARREN_PACKAGE names a package to use instead of making one.
-machine_power_off
 use fleet probes servers
 fleet_up h1
 checkout=$(realpath "$E2E/../..")

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # A patch day: three managers reboot in turn under load, without a drain, and each kind of data stays where it was.
-machine_power_off
 use data
 VOLUME=/www "$E2E/../../scripts/web-image.sh" "$MACHINE/volume.tar" web:volume
 hosts=(h1 h2 h3)

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # An edit and a reboot leave a database with its data. A service without data moves away and back, and loses no request.
-machine_power_off
 use data
 VOLUME=/www "$E2E/../../scripts/web-image.sh" "$MACHINE/volume.tar" web:volume
 fleet_up h1 h2

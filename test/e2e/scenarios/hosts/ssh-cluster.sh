@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # From SSH access to an application on three machines, through a blocked port and a machine that drops out.
-machine_power_off
 override api
 use fleet probes servers held-restart
 fleet_up h1 h2 h3 laptop

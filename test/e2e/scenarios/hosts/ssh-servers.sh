@@ -2,7 +2,6 @@
 # suite: test-all
 # Servers as they are rented: behind a one-to-one NAT, with fish, ufw, a password for sudo, and an apt that is busy.
 # h1 and h2 are at the provider. The worker h3 is elsewhere, and is switched off during an upgrade.
-machine_power_off
 use fleet probes servers
 fleet_up h1 h2 h3 laptop
 fleet_site 1 h1 h2

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A wildcard certificate is ordered through a DNS provider and renewed, and another is imported. It needs no Traefik.
-machine_power_off
 use certificates
 fleet_up h1 ca
 API=h1

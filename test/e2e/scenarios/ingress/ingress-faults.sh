@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
 # Requests through the ingress during updates, new certificates, restarts and power cuts.
-machine_power_off
 use fleet probes ingress
 fleet_up h1 h2 ca
 API=h1

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # A site without internet: private names, plain HTTP, gRPC, IPv6, and a proxy in front. The client is the host laptop.
-machine_power_off
 use fleet probes ingress
 if [ -z "${CI:-}" ] && ! can_get_traefik; then
   echo "  SKIP  the ingress is not tested: install micromamba, which gets Traefik"

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # The ingress commands, https and labels, with the real Traefik.
-machine_power_off
 use fleet probes ingress
 fleet_up h1 h2 ca
 API=h1

@@ -2,7 +2,6 @@
 # suite: test-all
 # The examples of docs/guides/own-traefik.md with the real Traefik and an ACME server; Traefik's other providers;
 # Prometheus; the Docker CLI.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

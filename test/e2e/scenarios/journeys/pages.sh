@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # suite: test-all
 # The guides' own examples, on a manager and two workers: each command that a page shows prints what the page says (page.py).
-machine_power_off
 use fleet
 fleet_up h1 edge-1 edge-2
 guides=$E2E/../../docs/guides

@@ -3,7 +3,6 @@
 # time limit: 2400
 # A seeded operator takes random steps, and a judge looks after each. docs/testing/random-operator.md has the profiles
 # and the variables. Each run has new machines, and the seeds count up from SEED.
-machine_power_off
 use owner
 export FLEET FABRIC PYTHONDONTWRITEBYTECODE=1
 check "the judges fail on wrong results" python3 -m unittest discover -s "$E2E/random-operator"

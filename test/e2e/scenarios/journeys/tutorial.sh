@@ -9,7 +9,6 @@
 #   <!-- test: COMMAND -->   runs a function of this file, for what the reader does or sees away from the terminal
 #
 # The host "outside" stands in for the internet: it is Docker Hub, with images made from Debian's packages, and ntfy.
-machine_power_off
 use alerts probes servers ingress
 fleet_up server1 server2 server3 outside
 steps=$MACHINE/steps

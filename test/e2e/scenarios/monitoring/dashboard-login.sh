@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # The dashboard that a manager serves: a link logs in once, the process has no right of its own, and a revocation ends it.
-machine_power_off
 use fleet probes dashboard
 API=h1
 fleet_up h1

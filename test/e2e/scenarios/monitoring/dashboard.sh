@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # The dashboard in Chromium, through a context, against three managers and two workers.
-machine_power_off
 use fleet probes browser
 fleet_up h1 h2 h3 h4 h5
 fleet_site 1 h4

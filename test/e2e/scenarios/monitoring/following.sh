@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Who follows the logs sees each line once, across restarts of the daemon and of the container.
+machine_boot
 check "the daemon starts" start_warren
 warren image list --watch | sed -u '/web/q' >"$MACHINE/images" &
 check "the images are watched" eventually 20 grep -q "No images" "$MACHINE/images"

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # What happened last night: a real journald, logs and statistics for the Docker CLI, and events after a power cut.
-machine_power_off
 use fleet probes
 fleet_up h1
 API=h1

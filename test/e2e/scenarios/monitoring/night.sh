@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # A night with a deploy, a leak, a crash, full CPU and a power cut. `status` and the commands that it names find each.
-machine_power_off
 use data alerts
 fleet_up h1
 mount_srv h1

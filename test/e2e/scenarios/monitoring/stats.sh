@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # Resource usage: warren stats and a worker's /metrics, against the kernel's files. The dashboard's feed.
-machine_power_off
 use fleet probes
 fleet_up h1 h2
 API=h1

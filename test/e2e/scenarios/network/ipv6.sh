@@ -3,7 +3,6 @@
 # time limit: 3600
 # Whatever keeps a client out on IPv4 keeps it out on IPv6, also after an upgrade from release 0.4.0.
 # The first run builds that release.
-machine_power_off
 use network-faults ingress
 fleet_up h1 h2 laptop
 add_ipv6 h1 h2 laptop

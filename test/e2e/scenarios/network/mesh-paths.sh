@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # Three managers whose paths are narrow, cut, cut in one direction, and behind a firewall.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # Five hosts. A client calls a service by name 200 times a second through everything that may happen, and no request fails.
 
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3 h4 h5
 API=h2

@@ -2,7 +2,6 @@
 # shellcheck disable=SC2016
 # The cluster network on two hosts: addresses, names, virtual IPs, isolation and mesh ports.
 
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # The mesh through NAT: a manager that only relays, two workers at one site and one at another.
 
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3 h4
 API=h1

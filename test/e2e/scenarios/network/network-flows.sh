@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # suite: test-all
 # Open connections across a flush of the rules, and a port with many UDP flows.
-machine_power_off
 use network-faults
 fleet_up h1 laptop
 

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # suite: test-all
 # One machine: published ports are held, and deleted links come back.
-machine_power_off
 override program_on
 use network-faults
 fleet_up h1 laptop

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # suite: test-all
 # Three hosts: internal tasks, the node as a client, deleted mesh links, and dead tasks and nodes without a manager.
-machine_power_off
 use network-faults
 fleet_up h1 h2 h3
 

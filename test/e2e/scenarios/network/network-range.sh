@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # suite: test-all
 # A company's network behind the default gateway has addresses of the cluster's range.
-machine_power_off
 use network-faults
 fleet_up h1 h2 h3 gateway
 

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # The node's network as whoever keeps the machine meets it: addresses that are taken, another subnet, forwarding, a port on a wrong address.
+machine_boot
 
 # resume ARGUMENTS...: 'warren start', until it answers.
 resume() {

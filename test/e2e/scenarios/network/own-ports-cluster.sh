@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # suite: test-all
 # Tasks publish Warren's own ports in a cluster: firewalls, NAT, joins, restarts and reboots.
-machine_power_off
 use own-ports
 fleet_up h1 h2 h3 h4 h5
 fleet_site 1 h5

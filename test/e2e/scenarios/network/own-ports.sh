@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2154
 # One machine with default settings: tasks publish the ports of the API, Raft, metrics and the mesh.
-machine_power_off
 use own-ports
 fleet_up h1 laptop
 

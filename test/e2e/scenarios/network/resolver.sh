@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
 # Forwarded DNS queries: aliases that are domains, a service's own servers, slow servers and bursts.
-machine_power_off
 use fleet probes
 fleet_up h1
 API=h1

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2094,SC2154
 # cp, top, signals and the streams of exec, through a follower to a worker.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only

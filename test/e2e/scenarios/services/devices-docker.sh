@@ -2,6 +2,7 @@
 # suite: test-all
 # Real Docker and Warren give a container the same CDI device.
 use takeover cdi
+machine_boot
 cdi_file 1 | on_host sh -c "$INSTALL_GPU"
 unpack_docker
 check "Docker" docker_start

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # The three ways to ask for a GPU get a made-up one, on the only node that has it.
 # An image goes only to nodes of its architecture.
-machine_power_off
 override program_on
 use data cdi
 fleet_up h1 h2 h3

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # The Docker API in a task on a worker: what it shows, restarts of the daemon, and a reboot without managers.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

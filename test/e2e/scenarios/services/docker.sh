@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # `warren docker` as manuals and cron jobs use it: networks, shared volumes, tags, `run --rm -d` and the prunes.
-machine_power_off
 use fleet probes
 fleet_up h1
 API=h1

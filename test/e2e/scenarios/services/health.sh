@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Health: what is not ready gets no traffic and does not count, what is unwell is restarted, and an update
 # that is never ready is paused.
+machine_boot
 check "the daemon starts" start_warren
 check "an image" warren image load "$MACHINE/web.tar"
 # field NAME JQ: of the newest task of a service that is wanted.

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
 # Nodes copy an image from each other only as an administrator has loaded it.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

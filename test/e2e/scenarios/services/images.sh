@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Tags that move, registries that fail, and a disk that fills.
+machine_boot
 disk=/var/lib/warren/containerd
 in_machine sh -c "mkdir -p $disk && mount -t tmpfs -o size=200m tmpfs $disk"
 check "a cluster begins" start_warren

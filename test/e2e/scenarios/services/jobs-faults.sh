@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # Runs with slow and silent clients, lost daemons and a power cut, and a schedule in real time.
-machine_power_off
 use fleet probes
 fleet_up h1 h2
 API=h1

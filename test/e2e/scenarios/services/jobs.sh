@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # One-off commands on another node than their client, and a job that is started by hand.
-machine_power_off
 use fleet probes
 fleet_up h1 h2
 API=h1

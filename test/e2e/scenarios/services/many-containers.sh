@@ -3,7 +3,6 @@
 # time limit: 2400
 # One node runs many containers, half of them with a command as their health check. Its daemon has the kernel's default
 # limit of open files.
-machine_power_off
 override program_on
 use fleet probes
 fleet_up h1

@@ -2,7 +2,6 @@
 # shellcheck disable=SC2016
 # Secrets, configs and registry logins on three managers and two workers: use, rotation, rollback, a power cut without
 # managers, and a restore from a backup.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3 h4 h5
 

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # One service through its whole life.
+machine_boot
 check "the daemon starts" start_warren
 check "an image loads from an archive" warren image load "$MACHINE/web.tar"
 image_listed() { grep -q 'web:demo' <<<"$(warren image list)"; }

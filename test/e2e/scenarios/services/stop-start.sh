@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # Stop, start, restart and kill on a worker, a reboot without managers in between, and rebalancing.
-machine_power_off
 use fleet probes
 fleet_up h1 h2
 API=h1

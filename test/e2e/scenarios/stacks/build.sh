@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # `stack deploy --build` with buildah, from a manager that runs no tasks onto two workers.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

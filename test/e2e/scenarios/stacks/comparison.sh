@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Compose files behave as they were recorded to behave under Docker Compose. See test/comparison/README.md.
 use comparison-host
+machine_boot
 start_surroundings
 # One case of each topic. "make test-all PARTS=compose" runs all of them.
 cases=(

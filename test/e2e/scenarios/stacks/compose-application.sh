@@ -3,6 +3,7 @@
 # One Compose file on one machine with default settings: PostgreSQL with a slow init script and a check of its own name,
 # an init container, a web application on 8080 and Prometheus on 9090.
 use comparison-host
+machine_boot
 start_surroundings
 check "a cluster begins" warren_start
 for kind in postgres app prometheus; do check "the image $kind is loaded" warren_load "$(debian_image $kind)"; done

@@ -2,7 +2,6 @@
 # suite: test-all
 # A product's manual with "warren" for "docker", on two nodes: install a web application with PostgreSQL, create its
 # administrator, dump and restore, copy a file out, stop and start, and upgrade.
-machine_power_off
 use fleet probes
 fleet_up h1 h2
 API=h1

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # What a stack's deploy reports, and what a task keeps through a mistyped tag, a crash and a reboot.
-machine_power_off
 use fleet probes
 fleet_up h1
 API=h1

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Compose commands on one of several projects, and the wait of an update with and without --no-monitor.
+machine_boot
 
 # project NAME PORT: its page and its log show $VERSION.
 project() {

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # A stack's history on one host: a failed migration, rollbacks of a job and of the stack, and a secret that is shared.
-machine_power_off
 use fleet probes
 fleet_up h1
 API=h1

@@ -2,7 +2,6 @@
 # suite: soak
 # time limit: 3600
 # One stack of 120 services: on one server, and from a laptop through a follower, with its tasks on a worker.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3 laptop
 API=h1

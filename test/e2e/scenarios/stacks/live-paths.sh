@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A small read-only path shows later edits on the node where it was deployed, and is a copy on the others.
-machine_power_off
 use fleet probes
 fleet_up h1 h2
 API=h1

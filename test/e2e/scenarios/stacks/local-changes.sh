@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # Deploys from a machine that runs no tasks: what changed there is sent, and what the cluster changed is not lost.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

@@ -2,7 +2,6 @@
 # suite: soak
 # time limit: 7200
 # One node has 100 stacks, each with two volumes, a path and a site on the ingress.
-machine_power_off
 override program_on
 use data backup-servers registry ingress
 fleet_up h1

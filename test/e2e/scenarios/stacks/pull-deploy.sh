@@ -2,6 +2,7 @@
 # suite: test-all
 # The recipe of docs/guides/ci.md for a server that CI cannot reach. Its files are read from the page, and the scenario
 # runs the unit's command in place of the timer.
+machine_boot
 recipe=$MACHINE/recipe
 origin=$MACHINE/origin
 checkout=$MACHINE/shop

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # A relative path keeps its data when the file, the profile or the checkout around it changes.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

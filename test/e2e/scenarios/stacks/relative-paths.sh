@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A relative path is a directory of the checkout on a node, and a copy when it is deployed from a laptop. Either way it
 # keeps its data.
-machine_power_off
 use data
 check "a cluster with two workers" data_cluster_up
 

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2016
 # suite: test-all
 # A real application from one Compose file, on five hosts: nginx, two web replicas, a migration, PostgreSQL and Redis.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3 h4 h5
 API=h1

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2016
 # suite: test-all
 # A stack on two hosts: own names, names of unhealthy services, fixed addresses, port ranges, and buildah's network.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 # shellcheck disable=SC2034 # for probes.sh

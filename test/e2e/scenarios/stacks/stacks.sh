@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # Stacks on a manager that runs no tasks and two workers: names, secrets, relative paths, options, jobs, pruning and deletion.
-machine_power_off
 use fleet probes
 fleet_up h1 h2 h3
 API=h1

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A volume with `failover: auto` loses its node in a power cut. Its service returns on the standby with no command.
-machine_power_off
 use data failovers
 fleet_up h1 h2 h3
 mount_srv h1

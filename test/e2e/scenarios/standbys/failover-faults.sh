@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # A node that is heard, but whose containerd hangs or that the mesh does not reach, loses its volume to the standby.
-machine_power_off
 use data failovers
 fleet_up h1 h2 h3 h4
 check "a manager" starts h1 cluster init --node-id h1 --manager-only

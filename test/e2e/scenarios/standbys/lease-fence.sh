@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # The kernel cuts a writer off when its daemon is stopped or dead. No manager runs then, so nothing fails over.
-machine_power_off
 use leases
 check "a cluster with a writer that is never restarted" lease_cluster_up --restart none
 cat >"$FLEET/compose.yaml" <<'END'

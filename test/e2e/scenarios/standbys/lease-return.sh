@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # A node that returns after a failover never starts its old task. Manual failover, which has no fence, is the hard case.
-machine_power_off
 use leases
 check "a cluster" lease_cluster_up
 check "with a standby" standby manual

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # What must neither stop a writer nor fail it over: a short pause, a restart, and the loss of one grantor.
-machine_power_off
 use leases
 check "a cluster" lease_cluster_up
 check "with automatic failover" standby auto

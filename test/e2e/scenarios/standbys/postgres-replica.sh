@@ -2,7 +2,6 @@
 # suite: test-all
 # examples/postgres-replica loses the primary's node while a client commits, and later that of the replica. The
 # commands are those of docs/operations/postgres-replica.md.
-machine_power_off
 use fleet probes databases failovers
 API=h2
 fleet_up h1 h2 h3

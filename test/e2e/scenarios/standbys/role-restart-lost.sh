@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
 # A primary with `failover: auto` changes its role. A slow restart causes no failover, and a failed one does.
-machine_power_off
 use data failovers held-restart
 fleet_up h1 h2 h3 h4 h5
 mount_srv h1

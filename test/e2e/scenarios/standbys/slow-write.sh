@@ -2,7 +2,6 @@
 # suite: test-all
 # A move, and a standby's first copy, begin in the middle of one slow write. Its ctime is old by then, and its end
 # changes no timestamp. All of its bytes must arrive.
-machine_power_off
 use data failovers
 volumes=/var/lib/warren/volumes
 

@@ -2,7 +2,6 @@
 # suite: test-all
 # PostgreSQL under pgbench loses its node FAILOVER_ROUNDS times, by a power cut or a partition at a random moment. Its
 # tables and its WAL are on different volumes, so both must be of the same moment.
-machine_power_off
 use fleet probes databases failovers
 API=h1
 

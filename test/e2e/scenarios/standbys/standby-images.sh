@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # A standby's node pulls the image beforehand, so a failover needs no registry. The standby follows replaced data.
-machine_power_off
 use data
 fleet_up h1 h2
 has_image() { api image list --node h1 -o json | jq -e 'any(.reference | test("5000/app"))'; }

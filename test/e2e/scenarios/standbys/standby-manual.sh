@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # A stack with a volume, a directory and a file fails over by command. Nothing afterwards returns to the old data.
-machine_power_off
 use data failovers
 write() { run shop_db "for file in /v/marker /d/marker /f; do echo $1 >\$file; done"; }
 # holds NODE TEXT

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # The way that a move's data takes, and what has to follow a failover: backups, pins, sidecars and dependants.
-machine_power_off
 use data failovers
 received_by_leader() { on h1 ip -j -s link show eth0 | jq '.[0].stats64.rx.bytes'; }
 is_after() { [ "$(date +%s)" -gt "$(date +%s -d "$1")" ]; }

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # Standbys are declared, refused, placed, shown and replaced.
-machine_power_off
 use data browser
 fleet_up h1 h2 h3
 mount_srv h1

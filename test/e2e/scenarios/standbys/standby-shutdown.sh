@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
 # A node sends a last copy when it shuts down, so the automatic failover that follows loses nothing.
-machine_power_off
 use fleet probes failovers
 API=h1
 

@@ -2,7 +2,6 @@
 # suite: test-all
 # Two machines, with the data on the only manager. After its loss the other goes on with the standby, as the guide
 # about high availability says.
-machine_power_off
 use data failovers backup-servers
 fleet_up h1 h2
 backup_password

@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # suite: test-all
 # With the oldest supported rsync, files that now end in zeros reach the standby whole, and holes stay holes.
-machine_power_off
 use data failovers
 rsync=$("$E2E/../../scripts/debian-package.sh" rsync bookworm)
 digests='cd /d && busybox md5sum *'

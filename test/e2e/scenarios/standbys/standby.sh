@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A volume gets a standby on a second host, and a switchover loses nothing.
-machine_power_off
 use fleet probes failovers
 API=h1
 

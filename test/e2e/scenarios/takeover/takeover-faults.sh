@@ -3,6 +3,7 @@
 # A Compose project with PostgreSQL, an anonymous volume and a built image moves from a current Docker, after attempts
 # that fail, are interrupted and are killed. It keeps every row, and is the only copy after a reboot.
 use takeover
+machine_boot
 start_surroundings
 unpack_docker
 check "Docker runs" docker_start

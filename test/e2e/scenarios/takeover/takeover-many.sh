@@ -3,6 +3,7 @@
 # time limit: 7200
 # A server with 40 projects of three services moves from a real Docker.
 use takeover
+machine_boot
 count=${project_count:-40}
 start_surroundings
 unpack_docker

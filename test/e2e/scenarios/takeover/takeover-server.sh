@@ -4,6 +4,7 @@
 # unhealthy and a stopped service, and a plain container. After every failure, interruption, success and way back, the
 # database that serves has each row that the client was told is stored.
 use takeover
+machine_boot
 start_surroundings
 unpack_docker
 check "Docker runs" docker_start

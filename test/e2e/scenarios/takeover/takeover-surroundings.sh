@@ -3,6 +3,7 @@
 # A server whose containers rely on Docker's addresses, on Compose 1, on a home directory, on devices and on Docker's own
 # directory moves to Warren by following the dry run's advice. Then Docker is removed, and the machine reboots.
 use takeover cdi
+machine_boot
 start_surroundings
 unpack_docker
 # Stand-ins for NVIDIA's toolkit, with which Docker needs no CDI file.

@@ -4,6 +4,7 @@
 # Images that Docker has pulled get their updates after a takeover, also one by 0.5.0, and a local build never does.
 # The first run builds that release.
 use takeover
+machine_boot
 registry=127.0.0.1:5000
 current=$WARREN
 released=$("$E2E/../compatibility/released-binary.sh" 0.5.0)

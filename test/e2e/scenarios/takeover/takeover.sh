@@ -2,6 +2,7 @@
 # A project and a plain container move from Debian 12's Docker and back. It has no Compose plugin, so the project's
 # container is made by hand.
 use takeover
+machine_boot
 start_surroundings
 ln -s "$(program docker)" "$(dirname "$(program docker)")/../sbin/dockerd" /usr/sbin/iptables-legacy "$MACHINE/bin"
 mv "$MACHINE/bin/iptables-legacy" "$MACHINE/bin/iptables"

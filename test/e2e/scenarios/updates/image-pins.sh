@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
 # A revision keeps its loaded image when the name is loaded again, on every node. Newer tags are found by their shapes.
-machine_power_off
 use alerts data registry
 fleet_up h1 h2
 mount_srv h1

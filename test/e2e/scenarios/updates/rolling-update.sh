@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # Rolling updates in both orders and a rollback, under load: each version is served, and no request fails.
-machine_power_off
 use fleet probes
 fleet_up h1 client
 API=h1

@@ -3,7 +3,6 @@
 # suite: test-all
 # The leader killed at each phase of a rollout, bad versions, and changes of mind, on three managers and two workers; all the while requests to
 # both workers' published ports, none of which may fail, and at least four tasks in them.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3 h4 h5
 REPLICAS=4

@@ -2,7 +2,6 @@
 # suite: test-all
 # Updates of stacks as home servers have them: slow migrations, no checks, services that cannot be isolated, a media
 # library, and a small disk.
-machine_power_off
 use data full-disk backup-servers registry
 fleet_up h1
 mount_srv h1

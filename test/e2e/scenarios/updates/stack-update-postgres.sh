@@ -2,7 +2,6 @@
 # suite: test-all
 # A schedule follows the tag of a real PostgreSQL: to a good image, to a later major version, and to one that drops a
 # table. Only the first reaches the live database.
-machine_power_off
 use alerts data backup-servers registry
 fleet_up h1
 mount_srv h1

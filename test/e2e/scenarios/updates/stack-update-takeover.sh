@@ -4,6 +4,7 @@
 # next image wrecks a table only when it is live, and the printed command brings back the image and every row.
 override api on
 use probes takeover registry
+machine_boot
 on() { on_host "${@:2}"; }
 api() { on_host "$WARREN" "$@"; }
 REGISTRY_HOST=machine

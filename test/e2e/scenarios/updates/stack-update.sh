@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # Tags move to good and bad images. Only a good one reaches the live data, and the way back from a bad deploy works.
-machine_power_off
 use alerts data backup-servers registry
 fleet_up h1 h2
 mount_srv h1

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # shellcheck disable=SC2016
 # Blue-green and canary: which version answers at each step, that no request fails on the way, and that the daemon may be killed at any of them.
+machine_boot
 check "the daemon starts" start_warren
 check "an image" warren image load "$MACHINE/web.tar"
 # This scenario takes a minute anyway, so the wait for a schedule costs nothing here.

@@ -3,7 +3,6 @@
 # suite: test-all
 # Rolling updates on three managers and two workers: good and bad ones, a rollback, and the leader killed at a
 # random moment of a rollout.
-machine_power_off
 use fleet
 fleet_up h1 h2 h3 h4 h5
 # Any moment of a rollout that takes about that long.
