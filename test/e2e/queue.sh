@@ -72,7 +72,7 @@ run_queue() {
   sort -k2,2nr "$outputs/durations"
   for name in "${failures[@]}"; do
     printf '\n-- %s failed; repeat it with: test/e2e/run.sh %s %s %s\n' "$name" "$WARREN" "$SEED" "$name"
-    grep -E '^(  FAIL |        \| |kept for inspection)' "$outputs/$name.log" || true
+    grep -E '^(  FAIL |  STOP | {8}(at|\$|\||logs:) |kept for inspection)' "$outputs/$name.log" || true
   done
   printf '\n%s passed, %s failed\n' "$passed" "$failed"
   [ "$failed" = 0 ]

@@ -61,13 +61,25 @@ export E2E WARREN SEED MACHINE
 source "$E2E/lib/use.sh"
 use checks programs single-machine
 
+# print_callers leaves out this file's lines.
+runner_script=${BASH_SOURCE[0]}
+# A scenario that ends inside a check still has its output redirected to that check's file.
+exec {report}>&1
+stopped_at=''
+
 finish() {
   local status=$?
   trap '' INT TERM
+  trap - ERR
   set +e
-  if [ $status != 0 ]; then
+  exec >&"$report" 2>&1
+  if [ -n "$set_up_failed" ]; then
+    echo "  STOP  the set-up failed, so the remaining checks did not run"
+  elif [ $status != 0 ]; then
     failed=$((failed + 1))
     echo "  FAIL  the scenario stopped early with status $status"
+    [ -z "$stopped_at" ] || echo "$stopped_at"
+    echo "        logs: $(logs_directory)"
   fi
   if declare -F fleet_down >/dev/null; then fleet_down; fi
   machine_power_off
@@ -77,7 +89,10 @@ finish() {
   exit $((failed > 0))
 }
 trap finish EXIT
-trap 'exit 130' INT TERM
+# These note the line of a command that fails outside a check, or that hangs until the time limit.
+set -o errtrace
+trap 'stopped_at=$(print_callers)' ERR
+trap 'stopped_at=$(print_callers); exit 130' INT TERM
 
 "$E2E/../../scripts/web-image.sh" "$MACHINE/web.tar"
 printf '\n-- %s (seed %s)\n' "$scenario" "$SEED"

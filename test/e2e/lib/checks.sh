@@ -2,7 +2,7 @@
 # Counts expectations, reports the failed ones, and waits.
 use assertions
 
-passed=0 failed=0
+passed=0 failed=0 set_up_failed=''
 now_ms() { echo $((${EPOCHREALTIME/[.,]/} / 1000)); }
 
 # check WHAT COMMAND...: counts one expectation. One that takes 5 s or more shows its time.
@@ -16,9 +16,21 @@ check() {
   else
     failed=$((failed + 1))
     printf '  FAIL  %s\n' "$what"
+    print_callers
+    print_command "$@"
     sed 's/^/        | /' "$MACHINE/check.out"
+    echo "        logs: $(logs_directory)"
     if [ $failed = 1 ]; then evidence; fi
   fi
+}
+
+# require WHAT COMMAND...: a check of the set-up. Its failure ends the script, because later checks would fail with it.
+require() {
+  local failed_before_set_up=$failed
+  check "$@"
+  [ "$failed" = "$failed_before_set_up" ] && return
+  set_up_failed=yes
+  exit 1
 }
 
 # eventually SECONDS COMMAND...: true as soon as the command is; at the end its last output is printed.
@@ -40,7 +52,34 @@ eventually() {
   done
 }
 
+# print_callers: the file and line of each call that led here, innermost first, without those of the harness.
+print_callers() {
+  local frame file
+  for ((frame = 1; frame < ${#BASH_SOURCE[@]}; frame++)); do
+    file=${BASH_SOURCE[frame]}
+    [[ $file == "${BASH_SOURCE[0]}" || $file == */lib/use.sh || $file == "${runner_script:-}" ]] ||
+      echo "        at ${file#"${E2E%test/e2e}"}:${BASH_LINENO[frame - 1]}"
+  done
+}
+
+# print_command WORD...: on one line, quoted for a shell. An argument can be a whole file, so the line is cut.
+print_command() {
+  local word line='' limit=500
+  for word in "$@"; do
+    if [[ $word =~ ^[[:alnum:]_./:=,@%+-]+$ ]]; then line+=" $word"; else line+=" ${word@Q}"; fi
+  done
+  [ ${#line} -le $limit ] || line="${line:0:limit}..."
+  echo "        \$$line"
+}
+
+logs_directory() { if [ -d "$MACHINE/fleet/log" ]; then echo "$MACHINE/fleet/log"; else echo "$MACHINE"; fi; }
+
+# evidence: the last lines of each log. `check` prints them at the first failure, before later steps add to them.
 evidence() {
-  echo "        --- the daemon's last lines"
-  tail -30 "$MACHINE/warren.log" | sed 's/^/        | /'
+  local file
+  for file in "$(logs_directory)"/*.log; do
+    [ -s "$file" ] || continue
+    echo "        --- the end of ${file##*/}"
+    tail -n 15 "$file" | cut -c 1-300 | sed 's/^/        > /'
+  done
 }
