@@ -81,8 +81,8 @@ lint_scenarios() {
   fi
   # The patterns: a helper `not` or its call, a check that negates in a string, and a function that only negates.
   if files 'test/*.sh' ':!test/lima' | xargs -d '\n' grep -HnE \
-    -e '(^ *|[{|&] |check "[^"]*" |eventually [0-9]+ )not[ (]' \
-    -e "check .*(eval|sh -c) ['\"]! " -e '\(\) \{ ! [^&]*; \}$'; then
+    -e '(^ *|[{|&] |(check|require) "[^"]*" |eventually [0-9]+ )not[ (]' \
+    -e "(check|require) .*(eval|sh -c) ['\"]! " -e '\(\) \{ ! [^&]*; \}$'; then
     echo "error: a negated command also passes when it crashes; use an assertion of test/e2e/lib/assertions.sh" >&2
     status=1
   fi

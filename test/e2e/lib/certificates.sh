@@ -8,14 +8,14 @@ site_up() {
   local host
   fleet_up "${@:2}" ca
   API=h1
-  check "a cluster begins" starts h1 cluster init --node-id h1
+  require "a cluster begins" starts h1 cluster init --node-id h1
   for host in "${@:3}"; do
-    check "$host joins" starts "$host" manager join --leader h1:8080 --node-id "$host" \
+    require "$host joins" starts "$host" manager join --leader h1:8080 --node-id "$host" \
       --token "$(api cluster join-token manager -q)"
   done
   load_image h1 >/dev/null
-  check "Traefik is loaded" load_traefik "${@:2}"
-  check "Pebble runs" acme_up ca h1 "$1"
+  require "Traefik is loaded" load_traefik "${@:2}"
+  require "Pebble runs" acme_up ca h1 "$1"
   check "a service has a name" service web --https app.example.com:80 --constraint node.id==h1
   check "the ingress is enabled" enable_ingress
   check "the name gets a certificate" eventually 120 fetch ca h1 app.example.com

@@ -48,9 +48,9 @@ run_durability() {
   local host home token victim writer
   fleet_up h1 h2 h3
   API=h1
-  check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only --node-down 4s
+  require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only --node-down 4s
   token=$(api cluster join-token worker -q)
-  for host in h2 h3; do check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
+  for host in h2 h3; do require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
   check "the database runs" create_database
   : >"$log/acknowledged"
   write_records &

@@ -9,7 +9,7 @@ lan_up() {
   hosts=("$@")
   fleet_up "$@" ca
   ip -n "$FABRIC" link set br0 address 02:00:00:00:00:01
-  check "Pebble runs" acme_up ca "$FLOATING"
+  require "Pebble runs" acme_up ca "$FLOATING"
 }
 
 # holders [ADDRESS]: the hosts that have it on an interface.

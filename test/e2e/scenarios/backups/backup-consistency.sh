@@ -49,7 +49,7 @@ has_equal_sums() {
 fleet_up ext4 xfs
 for API in ext4 xfs; do
   # The limit allows for a machine that runs other scenarios.
-  check "a node has its volumes on $API" node_with_backups $API 4G --max-freeze 30s
+  require "a node has its volumes on $API" node_with_backups $API 4G --max-freeze 30s
   check "the databases are made" create_databases
   # Otherwise every round would wait for a load that never comes.
   [ "$failed" = 0 ] || break

@@ -5,8 +5,8 @@
 use data backup-servers
 fleet_up h1 store
 backup_password
-check "a cluster" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 check "and a service" create db --mount rows:/rows
 fill() { run db 'busybox head -c 300000 /dev/urandom >/rows/signature.png && busybox md5sum /rows/signature.png'; }
 add() { api backup add "$@" --password-file "$FLEET/password" --schedule '0 0 29 2 *' --keep 10; }
@@ -70,14 +70,14 @@ flip_at "$other_index" 40
 check "a pack that is cut short loses nothing beside a damaged index" says 'is whole' api backup repair local --yes
 api backup delete local >/dev/null
 
-check "an SFTP server" sftp_up store
+require "an SFTP server" sftp_up store
 check "as a destination" add nas "sftp://root@store:2222/$FLEET/sftp" --ssh-key "$FLEET/ssh/key" \
   --known-hosts "$FLEET/ssh/known_hosts"
 check "a backup" api backup run rows
 flip_byte "$FLEET/sftp/volumes"
 check "a flipped byte is repaired there" says 'is whole' api backup repair nas --yes
 
-check "an S3 server" s3_up store
+require "an S3 server" s3_up store
 check "as a destination warns of the packaged restic" says 'install restic 0.17' \
   add cloud s3:http://store:9000/bucket --env-file "$FLEET/s3.env"
 check "a backup" api backup run rows --destination cloud
@@ -90,7 +90,7 @@ flip_byte "$bucket"
 check "but no flipped byte" refuses 1 'install restic 0.17' api backup repair cloud --yes
 check "the failed repair has recorded the damage" backup_conditions backup-damaged
 check "so a backup is not called saved" refuses 1 'it was uploaded, but' api backup run rows --destination cloud
-check "the current restic" use_current_restic h1
+require "the current restic" use_current_restic h1
 check "repairs it" says 'is whole' api backup repair cloud --yes
 truncate -s -10 "$(largest_pack "$bucket")" && s3_restart
 check "and a pack that is cut short" says 'is whole' api backup repair cloud --yes
@@ -106,7 +106,7 @@ api backup delete cloud >/dev/null
 
 quick_repository "$FLEET/rest"
 rest_server=("$(program rclone)" --config /dev/null serve restic --addr :8000 "$FLEET/rest")
-check "an append-only REST server" server_up store 8000 "${rest_server[@]}" --append-only
+require "an append-only REST server" server_up store 8000 "${rest_server[@]}" --append-only
 check "as a destination" add vault rest:http://store:8000/
 check "a backup" api backup run rows --destination vault
 flip_byte "$FLEET/rest/volumes"
@@ -121,7 +121,7 @@ check "after restic's own repair of the index" own_repair rebuild-index
 check "the next backup is complete" api backup run rows
 check "and the repository whole" api backup check --read-data
 
-check "the current restic" use_current_restic h1
+require "the current restic" use_current_restic h1
 flip_byte "$FLEET/sftp/volumes"
 check "repairs one too" says 'is whole' api backup repair nas --yes
 check "the backup restores" restores

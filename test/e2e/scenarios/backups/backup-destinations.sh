@@ -16,9 +16,9 @@ rest_up() {
 }
 repository=rest:https://store:8443/site
 login=(--password-file "$FLEET/password" --env-file "$FLEET/rest.env")
-check "an append-only server" rest_up --append-only
-check "a cluster" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "an append-only server" rest_up --append-only
+require "a cluster" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 put h1 shop/.env 'GREETING=hello'
 compose h1:shop "$(svc web rows:/rows '' 'environment: {GREETING: "${GREETING}"}')" 'volumes: {rows: {}}'
 check "and a stack" api stack deploy -c /srv/shop/compose.yaml shop
@@ -49,7 +49,7 @@ wait $slow || true
 
 mail="smtp://store:2525?from=warren@example.com&to=me@example.com"
 check "alert add warns of a server that does not answer" says 'does not answer' api alert add mail "$mail"
-check "a mail server" server_up store 2525 python3 "$E2E/helpers/mail-receiver.py" 2525 "$log/mail"
+require "a mail server" server_up store 2525 python3 "$E2E/helpers/mail-receiver.py" 2525 "$log/mail"
 check "gets an alert" api alert test mail
 check "as a message" grep -F "me@example.com | [mail] WARNING: this is a test of Warren's alerts | " "$log/mail"
 check "a password" tell api alert add secure "${mail/store/me:secret@store}"

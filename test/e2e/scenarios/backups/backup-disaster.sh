@@ -17,9 +17,9 @@ done
 on h1 "$E2E/helpers/push-image.sh" "$(debian_image postgres)" postgres
 on h1 "$E2E/helpers/push-image.sh" "$MACHINE/web.tar" web
 backup_password
-check "an S3 server" s3_up store
-check "a manager" starts h1 cluster init --node-id h1
-check "and a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "an S3 server" s3_up store
+require "a manager" starts h1 cluster init --node-id h1
+require "and a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 api volume create rows --node h2 >/dev/null
 put h1 shop/password s3cret
 compose h1:shop "$(IMAGE=127.0.0.1:5000/web svc web ./uploads:/uploads '' 'secrets: [password]')" \

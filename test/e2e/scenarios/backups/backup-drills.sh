@@ -6,10 +6,10 @@ use alerts data backup-servers
 fleet_up h1 store
 mount_srv h1
 backup_password
-check "an S3 server" s3_up store
-check "a receiver of alerts" start_receiver store
-check "a cluster" starts h1 cluster init --node-id h1
-check "with PostgreSQL" api image load "$(debian_image postgres)" --timeout 5m
+require "an S3 server" s3_up store
+require "a receiver of alerts" start_receiver store
+require "a cluster" starts h1 cluster init --node-id h1
+require "with PostgreSQL" api image load "$(debian_image postgres)" --timeout 5m
 put h1 shop/compose.yaml 'services:
   db:
     image: postgres:debian
@@ -34,7 +34,7 @@ api backup update offsite --verify-every never >/dev/null
 check "a backup does not hide it" refuses 1 'backup repair offsite' api backup run
 check "nor does a check that reads no data" refuses 1 'backup repair offsite' api backup check
 check "the drill fails" refuses 1 'is damaged' api backup drill
-check "the current restic, which a repair on S3 needs" use_current_restic h1
+require "the current restic, which a repair on S3 needs" use_current_restic h1
 check "repair" tell api backup repair offsite --yes
 check "ends the conditions, but for that of the drill" backup_conditions backup-drill-failed
 check "the drill passes, with its query" says 'verify command' api backup drill --stack shop

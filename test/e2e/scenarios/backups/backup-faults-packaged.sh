@@ -6,10 +6,10 @@ use data backup-servers
 fleet_up h1 nas
 mount_srv h1
 backup_password
-[ "${RESTIC:-packaged}" = packaged ] || check "the current restic" use_current_restic h1
-check "a cluster" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
-check "an S3 server" s3_up nas
+[ "${RESTIC:-packaged}" = packaged ] || require "the current restic" use_current_restic h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
+require "an S3 server" s3_up nas
 check "a service" create db --mount rows:/d
 mark db /d one
 containers=$(runs h1)

@@ -19,9 +19,9 @@ advice() { grep -oE 'warren (backup|cluster) [-a-zA-Z0-9: ]+$' "$log/told" | tai
 
 backup_password
 quick_repository "$repository"
-check "a manager" starts h1 cluster init --node-id h1
-check "and a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
-check "an image" api image load "$(debian_image postgres)" --timeout 5m
+require "a manager" starts h1 cluster init --node-id h1
+require "and a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "an image" api image load "$(debian_image postgres)" --timeout 5m
 api volume create rows --node h2 >/dev/null
 check "PostgreSQL" api service create db --image postgres:debian --mount rows:/var/lib/postgresql/data \
   --env POSTGRES_PASSWORD=test --update-monitor 100ms --timeout 5m

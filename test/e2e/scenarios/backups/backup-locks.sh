@@ -42,8 +42,8 @@ fleet_up h1 h2
 backup_password
 quick_repository "$repository"
 for host in h1 h2; do wrap_restic $host; done
-check "a site" site_up h1
-check "its clone" site_up h2 --manager-only
+require "a site" site_up h1
+require "its clone" site_up h2 --manager-only
 c h1 images import "$MACHINE/web.tar" >/dev/null
 check "a service" create db --mount rows:/d
 mark db /d one

@@ -5,14 +5,14 @@ use data backup-servers
 fleet_up h1 h2 h3
 for host in h1 h2 h3; do mount_srv $host; done
 backup_password
-check "an S3 server" s3_up h3
+require "an S3 server" s3_up h3
 credentials=(--password-file "$FLEET/password" --env-file "$FLEET/s3.env")
-check "a manager" starts h1 cluster init --node-id h1
+require "a manager" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null 2>&1
 compose h1:site "$(svc saved /d)" "$(svc skipped /d '' 'x-warren: {backup: false}')" "$(svc path /srv/path:/d)" \
   "$(svc dumped rows:/d '' 'x-warren: {backup: {command: cat /d/marker}}')" 'volumes: {rows: }'
 check "a stack with data that is saved, skipped and dumped" api stack deploy -c /srv/site/compose.yaml site
-check "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 load_image h2 >/dev/null 2>&1
 check "with a service that is tied to it" create tied --mount tied:/d --constraint node.id==h2
 for name in site_{saved,skipped,path,dumped} tied; do mark "$name" /d "$name"; done

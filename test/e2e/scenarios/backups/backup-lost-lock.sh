@@ -13,8 +13,8 @@ stop_after_first_pack() {
 
 fleet_up h1
 backup_password
-check "the current restic" use_current_restic h1
-check "a cluster" starts h1 cluster init --node-id h1
+require "the current restic" use_current_restic h1
+require "a cluster" starts h1 cluster init --node-id h1
 c h1 images import "$MACHINE/web.tar" >/dev/null
 check "a destination" api backup add disk "$FLEET/repository" --password-file "$FLEET/password" --schedule '0 0 29 2 *'
 check "a service" create db --mount rows:/d

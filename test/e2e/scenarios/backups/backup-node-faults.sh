@@ -11,8 +11,8 @@ add() {
 mount_volumes() { on h1 mount -o loop,X-mount.mkdir "$FLEET/h1.img" /var/lib/warren/volumes; }
 truncate -s 400M "$FLEET/h1.img" && mkfs.ext4 -q "$FLEET/h1.img"
 mount_volumes
-check "a cluster" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 check "and a service" create db --mount rows:/rows
 sum=$(run db 'busybox head -c 1000000 /dev/urandom >/rows/table && busybox md5sum </rows/table')
 saved_sum() { equal "$(restic_alone "$FLEET/$1/volumes" dump latest /data/table | md5sum)" "$sum"; }
@@ -33,7 +33,7 @@ echo "  -- a sparse file that is larger than its disk"
 run db 'busybox truncate -s 2G /rows/table'
 check "the backup warns that this restic cannot restore it" says 'restic 0.15' api backup run rows
 check "as does the restore" refuses 1 'with restic 0.15 or later' api backup restore rows --yes
-check "the current restic" use_current_restic h1
+require "the current restic" use_current_restic h1
 check "restores it" api backup restore rows --yes
 check "with its data" eventually 30 prints db 'busybox head -c 1000000 /rows/table | busybox md5sum' "$sum"
 run db 'busybox truncate -s 1000000 /rows/table'

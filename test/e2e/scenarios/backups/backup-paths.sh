@@ -10,7 +10,7 @@ ln -s "$site/backups" "$FLEET/link"
 echo 'a password for tests' >"$FLEET/password"
 adds() { api backup add "$@" --password-file "$FLEET/password"; }
 on h1 mount -t tmpfs tmpfs "$site/disk"
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 check "a service has a path and a volume" service app --mount "$site:/site" --mount rows:/rows
 check "the path is covered" api volume update "$site" --backup

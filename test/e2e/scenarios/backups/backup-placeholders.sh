@@ -7,8 +7,8 @@ current=$WARREN
 WARREN=$("$E2E/../compatibility/released-binary.sh" 0.5.0)
 fleet_up h1
 backup_password
-check "a cluster of 0.5.0" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster of 0.5.0" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 check "and a service" create db --mount rows:/rows
 live=$(disk h1)/warren/volumes/$(volume rows .dataId)/data
 table='table [1]*'
@@ -68,7 +68,7 @@ has_one_gap() {
 }
 check "a partial restore names the table" refuses 1 "\"$table\" is missing or incomplete" rescue packaged
 check "and keeps its other parts in place" has_one_gap packaged
-check "the current restic" use_current_restic h1
+require "the current restic" use_current_restic h1
 check "does the same" refuses 1 "\"$table\" is missing or incomplete" rescue current
 check "with the same result" has_one_gap current
 check "no private repository is left" equal "$(find "$(disk h1)/warren" -name 'repository-*')" ''

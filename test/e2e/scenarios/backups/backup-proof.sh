@@ -5,8 +5,8 @@ fleet_up h1
 mount_srv h1
 backup_password
 quick_repository "$FLEET/repository"
-check "a cluster" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 put h1 shop/.env 'WORD=saved'
 put h1 shop/compose.yaml 'services:
   db:

@@ -17,8 +17,8 @@ site_up() {
 }
 declare -A pids
 for host in "${hosts[@]}"; do
-  [[ $host == old* ]] || check "$host has the current restic" use_current_restic "$host"
-  check "a cluster on $host" site_up "$host"
+  [[ $host == old* ]] || require "$host has the current restic" use_current_restic "$host"
+  require "a cluster on $host" site_up "$host"
 done
 for host in "${hosts[@]}"; do
   # shellcheck disable=SC2046 # words

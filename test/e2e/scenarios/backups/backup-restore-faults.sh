@@ -2,8 +2,8 @@
 # suite: test-all
 # A restore that fails or is interrupted loses nothing, and leaves the service running.
 use data backup-servers
-check "a cluster with two workers" data_cluster_up
-check "an S3 server" s3_up laptop
+require "a cluster with two workers" data_cluster_up
+require "an S3 server" s3_up laptop
 backup_password
 mark_both() { mark shop_app /named "$1" && mark shop_app /relative "$1"; }
 both_have() { eventually 90 prints shop_app 'cat /*/marker | xargs' "$1 $1"; }

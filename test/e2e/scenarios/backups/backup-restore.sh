@@ -2,7 +2,7 @@
 # suite: test-all
 # `backup restore` of each kind of data: in place, after its deletion, and after the loss of its node.
 use data
-check "a cluster with two workers" data_cluster_up
+require "a cluster with two workers" data_cluster_up
 echo 'a long password for the test' >"$FLEET/password"
 kinds=(named anonymous relative absolute)
 mark_all() { run shop_app "for kind in ${kinds[*]}; do echo $1 >/\$kind/marker; done"; }

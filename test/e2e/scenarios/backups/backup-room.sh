@@ -8,8 +8,8 @@ backup_password
 truncate -s 300M "$FLEET/h1.img" && mkfs.ext4 -q -m 0 "$FLEET/h1.img"
 on h1 mount -o loop,X-mount.mkdir "$FLEET/h1.img" /var/lib/warren/volumes
 mount_srv h1
-check "a cluster" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 compose h1:shop "$(svc db rows:/rows)" 'volumes: {rows: {}}'
 check "and a stack" api stack deploy -c /srv/shop/compose.yaml shop
 check "with data" run shop_db 'busybox head -c 100000000 /dev/urandom >/rows/table && echo saved >/rows/marker'

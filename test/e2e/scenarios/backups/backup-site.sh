@@ -5,10 +5,10 @@ use data backup-servers
 fleet_up h1 h2 nas
 for host in h1 h2; do mount_srv $host; done
 backup_password
-check "a manager" starts h1 cluster init --node-id h1 --manager-only
-check "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
-check "with an image" load_image h2
-check "an SFTP server" sftp_up nas
+require "a manager" starts h1 cluster init --node-id h1 --manager-only
+require "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "with an image" load_image h2
+require "an SFTP server" sftp_up nas
 check "a service" create db --mount rows:/d
 mkdir "$(disk h2)/srv/photos"
 check "and one with an absolute path" create album --mount /srv/photos:/d

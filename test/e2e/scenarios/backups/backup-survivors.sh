@@ -2,7 +2,7 @@
 # suite: test-all
 # Restores when only some machines are lost: first the manager, then a worker whose task has failed over.
 use data
-check "a cluster with two workers" data_cluster_up
+require "a cluster with two workers" data_cluster_up
 echo 'a long password for the test' >"$FLEET/password"
 destination=("$FLEET/repository" --password-file "$FLEET/password")
 put laptop site/files/marker local

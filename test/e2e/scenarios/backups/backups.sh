@@ -4,8 +4,8 @@ use data backup-servers
 fleet_up h1
 mount_srv h1
 backup_password
-check "a cluster" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 check "backup add says to keep the password" says 'Keep the password' \
   api backup add nightly "$FLEET/repository" --password-file "$FLEET/password" --schedule '0 0 29 2 *'
 

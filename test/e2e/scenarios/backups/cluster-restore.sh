@@ -4,15 +4,15 @@ use data backup-servers
 fleet_up h1 new nas
 for host in h1 new; do
   mount_srv $host
-  [ "${ssh_version:-}" != current ] || check "$host has the current ssh" use_current_ssh $host
+  [ "${ssh_version:-}" != current ] || require "$host has the current ssh" use_current_ssh $host
 done
 backup_password
 quick_repository "$FLEET/sftp"
-check "an SFTP server" sftp_up nas
+require "an SFTP server" sftp_up nas
 destination=("sftp://root@nas:2222/$FLEET/sftp" --password-file "$FLEET/password" --ssh-key "$FLEET/ssh/key"
   --known-hosts "$FLEET/ssh/known_hosts")
-check "a cluster" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 compose h1:shop "$(svc app 'rows:/rows, ./uploads:/uploads' '' 'secrets: [password]')" 'volumes: {rows: }' \
   'secrets: {password: {content: s3cret}}'
 check "a stack with a volume, a path and a secret" api stack deploy -c /srv/shop/compose.yaml shop

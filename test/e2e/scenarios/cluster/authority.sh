@@ -3,12 +3,12 @@
 # The cluster's authority is replaced while everything runs: docs/operations/replace-authority.md.
 use fleet
 fleet_up h1 h2 h3
-check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --node-down 4s
+require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --node-down 4s
 worker_token=$(w h1 cluster join-token worker -q) manager_token=$(w h1 cluster join-token manager -q)
 joins_manager() { starts h3 manager join --leader h1:8080 --token "$manager_token" --node-id m3 --manager-only; }
 joins_worker() { starts h2 worker start --manager h3:8080 --token "$worker_token" --node-id w2 --cni-subnet 10.99.0.0/24; }
-check "a manager joins" joins_manager
-check "a worker joins" joins_worker
+require "a manager joins" joins_manager
+require "a worker joins" joins_worker
 c h2 images import "$MACHINE/web.tar" >/dev/null
 check "a service" w h1 service create web --image web:demo --replicas 2 --stop-timeout 1s --timeout 120s
 before=$(runs h2)

@@ -17,7 +17,7 @@ refused() {
   equal "$(w h1 node list | grep -c .)" "$known"
 }
 
-check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
 manager_token=$(w h1 cluster join-token manager -q) worker_token=$(w h1 cluster join-token worker -q)
 known=$(w h1 node list | grep -c .)
 worker=(worker start --manager h1:8080 --token "$worker_token" --node-id w2 --cni-subnet 10.99.0.0/24)
@@ -40,7 +40,7 @@ c h2 images import "$MACHINE/web.tar" >/dev/null
 check "and a service runs" w h3 service create web --image web:demo --replicas 2 --timeout 60s
 
 seconds=172800
-check "a cluster begins two days ahead" starts h4 cluster init --node-id m4 --manager-only
+require "a cluster begins two days ahead" starts h4 cluster init --node-id m4 --manager-only
 ends TERM h4
 seconds=0
 check "its manager starts when its clock is right" starts h4 start

@@ -40,9 +40,9 @@ new_backup() { rm -f "$log/backup" && api cluster backup "$log/backup" >/dev/nul
 backup_has() { new_backup | grep -ac "$1"; }
 shown() { api volume list && api volume list -o json && api task list -o json && api events -o json; }
 
-check "a cluster of 0.2.0 begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster of 0.2.0 begins" starts h1 cluster init --node-id h1 --manager-only
 token=$(api cluster join-token worker -q)
-check "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
+require "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
 c h2 images import "$MACHINE/web.tar" >/dev/null
 WARREN=$released check "a stack with a password" deploy clear-one 1
 check "mounts it" mounted_with clear-one

@@ -5,7 +5,7 @@
 use data
 current=$WARREN
 WARREN=$("$E2E/../compatibility/released-binary.sh" 0.2.0)
-check "a cluster of 0.2.0" data_cluster_up
+require "a cluster of 0.2.0" data_cluster_up
 
 mounts() { svc absolute /srv/db:/d && svc relative ./data:/d && svc anonymous /d; }
 for checkout in h2:first laptop:first h3:second; do compose $checkout "$(mounts)"; done

@@ -5,8 +5,8 @@
 use fleet probes
 fleet_up h1 laptop
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "an image is loaded" load_image h1
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "an image is loaded" load_image h1
 
 # The node's checkout, and the job's.
 server=$MACHINE/server/shop

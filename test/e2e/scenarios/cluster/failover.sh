@@ -10,15 +10,15 @@ creates() { w "$1" service create "$2" --image web:demo --replicas 0 --detach; }
 has() { w "$1" service list -q | wc -l; }
 same_containers() { equal "$(runs h4)" "$before"; }
 
-check "a manager starts" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
+require "a manager starts" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
 token=$(w h1 cluster join-token manager -q)
-check "a second joins" starts h2 manager join --leader h1:8080 --token "$token" --node-id m2 --manager-only --node-down 4s \
+require "a second joins" starts h2 manager join --leader h1:8080 --token "$token" --node-id m2 --manager-only --node-down 4s \
   --metrics-addr off
-check "a third joins, through the second" starts h3 manager join --leader h9:8080,h2:8080 --token "$token" --node-id m3 \
+require "a third joins, through the second" starts h3 manager join --leader h9:8080,h2:8080 --token "$token" --node-id m3 \
   --manager-only --node-down 4s --metrics-addr off
 for host in h1 h2 h3; do check "all vote, as $host sees it" eventually 10 voters_are "$host" 3; done
 check "all know the same leader" equal "$(for host in h1 h2 h3; do leader_id "$host"; done | sort -u | wc -l)" 1
-check "a worker joins, through a follower" starts h4 worker start --manager h3:8080 --token "$(w h2 cluster join-token worker -q)" \
+require "a worker joins, through a follower" starts h4 worker start --manager h3:8080 --token "$(w h2 cluster join-token worker -q)" \
   --node-id w4 --cni-subnet 10.99.0.0/24
 c h4 images import "$MACHINE/web.tar" >/dev/null
 check "a service, made through a follower" w h3 service create web --image web:demo --replicas 2 --stop-timeout 1s --timeout 120s

@@ -5,11 +5,11 @@ use fleet
 # forms_cluster ADDRESS...: of h1 and h2 as managers and h3 as a worker, by name. h1's metrics answer at each ADDRESS.
 forms_cluster() {
   local address
-  check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --metrics-addr :9090
-  check "a manager joins" starts h2 manager join --leader h1:8080 --token "$(w h1 cluster join-token manager -q)" \
+  require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --metrics-addr :9090
+  require "a manager joins" starts h2 manager join --leader h1:8080 --token "$(w h1 cluster join-token manager -q)" \
     --node-id m2 --manager-only
   check "and votes" eventually 20 voters_are h1 2
-  check "a worker joins" starts h3 worker start --manager h2:8080 --token "$(w h1 cluster join-token worker -q)" \
+  require "a worker joins" starts h3 worker start --manager h2:8080 --token "$(w h1 cluster join-token worker -q)" \
     --node-id w3
   c h3 images import "$MACHINE/web.tar" >/dev/null
   check "a service runs" w h2 service create web --image web:demo --publish 8088:80 --timeout 60s

@@ -7,13 +7,13 @@ fleet_up h1 h2 h3
 API=h1
 current=$WARREN
 WARREN=$("$E2E/../compatibility/released-binary.sh" 0.2.0)
-check "a cluster of 0.2.0" starts h1 cluster init --node-id h1 --manager-only --node-down 2m
+require "a cluster of 0.2.0" starts h1 cluster init --node-id h1 --manager-only --node-down 2m
 token=$(api cluster join-token worker -q)
 for host in h2 h3; do
-  check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
+  require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
 done
 place() { service "$1" --constraint "node.id==$2" --pull-policy never --timeout 90s "${@:3}"; }
-check "an image is loaded on one worker" load_image h2
+require "an image is loaded on one worker" load_image h2
 check "and runs there" place old h2
 
 ends TERM h1

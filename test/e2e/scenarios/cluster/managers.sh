@@ -13,13 +13,13 @@ another_leads() {
 sessions() { grep -c 'session.open ' "$log/$1.log"; }
 has_more() { [ "$(sessions "$1")" -gt "$2" ] || { tail -3 "$log/$1.log" && return 1; }; }
 
-check "a cluster begins" starts h1 cluster init --node-id m1 --node-down 6s --cni-subnet 10.99.0.0/24
+require "a cluster begins" starts h1 cluster init --node-id m1 --node-down 6s --cni-subnet 10.99.0.0/24
 worker_token=$(w h1 cluster join-token worker -q) manager_token=$(w h1 cluster join-token manager -q)
 for n in 2 3; do
-  check "a manager joins" starts h$n manager join --leader h1:8080 --token "$manager_token" --node-id m$n --manager-only --node-down 6s
+  require "a manager joins" starts h$n manager join --leader h1:8080 --token "$manager_token" --node-id m$n --manager-only --node-down 6s
 done
 for n in 4 5; do
-  check "a worker joins through one that does not lead" starts h$n worker start --manager h3:8080 --token "$worker_token" --node-id w$n --cni-subnet 10.99.0.0/24
+  require "a worker joins through one that does not lead" starts h$n worker start --manager h3:8080 --token "$worker_token" --node-id w$n --cni-subnet 10.99.0.0/24
 done
 # From a manager that does not lead: to itself that runs none, and to those that do.
 refused() {
@@ -27,7 +27,7 @@ refused() {
   grep -q "m2 runs no containers, so it has no images; .*--node" "$log/refused" || { cat "$log/refused"; return 1; }
 }
 check "a manager that runs no containers takes no image" refused
-check "an image for every node that does, through it" w h2 image load "$MACHINE/web.tar" --node m1 --node w4 --node w5
+require "an image for every node that does, through it" w h2 image load "$MACHINE/web.tar" --node m1 --node w4 --node w5
 check "it is there" equal "$(c h5 images list -q | grep -c web:demo)" 1
 check "the manager that is asked is meant where none is named" equal "$(w h1 image list -q | grep -c web:demo)" 1
 check "a service, made at one that does not lead" w h2 service create web --image web:demo --replicas 6 --stop-timeout 1s --timeout 120s

@@ -5,7 +5,7 @@
 use fleet probes servers held-restart
 fleet_up h1 h2 h3 h4
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 manager_token=$(api cluster join-token manager -q)
 worker_token=$(api cluster join-token worker -q)
 
@@ -17,7 +17,7 @@ is_gone() { refuses 3 'does not exist' api node inspect h4; }
 cut_off() { on h4 iptables -A INPUT -i eth0 -j DROP; }
 heal() { on h4 iptables -F INPUT; }
 
-check "h4 is a server with systemd" server h4
+require "h4 is a server with systemd" server h4
 on h4 sh -ec 'touch /usr/bin/warren /lib/systemd/system/warren.service; mount --bind "$0" /usr/bin/warren' "$WARREN"
 unit() { on h4 systemctl "$1" warren.service; }
 own() { on h4 /usr/bin/warren "$@"; }
@@ -90,7 +90,7 @@ changes_role_badly() {
 for managers in 1 2 3; do
   echo "  -- $managers in the cluster"
   if [ $managers != 1 ]; then
-    check "a manager joins" starts h$managers manager join --leader h1:8080 --token "$manager_token" \
+    require "a manager joins" starts h$managers manager join --leader h1:8080 --token "$manager_token" \
       --node-id h$managers --manager-only
     check "and votes" eventually 30 voters_are h1 $managers
   fi

@@ -11,10 +11,10 @@ is_declined() {
 # Without their states: a lost node may be noticed between two looks.
 members() { w "$1" node list -o json | jq -c 'map({id, roles, availability, leaving, memberId})'; }
 
-check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
+require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
 manager_token=$(w h1 cluster join-token manager -q) worker_token=$(w h1 cluster join-token worker -q)
 for n in 2 3 4; do
-  check "a worker joins" starts h$n worker start --manager h1:8080 --token "$worker_token" --node-id n$n --cni-subnet 10.99.0.0/24
+  require "a worker joins" starts h$n worker start --manager h1:8080 --token "$worker_token" --node-id n$n --cni-subnet 10.99.0.0/24
   c h$n images import "$MACHINE/web.tar" >/dev/null
 done
 check "a service" w h1 service create web --image web:demo --replicas 3 --stop-timeout 1s --timeout 120s

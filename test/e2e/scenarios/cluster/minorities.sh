@@ -20,12 +20,12 @@ drops() {
 }
 passes() { on "$1" nft delete table ip cut; }
 
-check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
 token=$(w h1 cluster join-token manager -q)
 for n in 2 3; do
-  check "a manager joins" starts h$n manager join --leader h1:8080 --token "$token" --node-id m$n --manager-only
+  require "a manager joins" starts h$n manager join --leader h1:8080 --token "$token" --node-id m$n --manager-only
 done
-check "a worker joins" starts h4 worker start --manager h1:8080,h2:8080,h3:8080 --node-id w4 --cni-subnet 10.99.0.0/24 \
+require "a worker joins" starts h4 worker start --manager h1:8080,h2:8080,h3:8080 --node-id w4 --cni-subnet 10.99.0.0/24 \
   --token "$(w h1 cluster join-token worker -q)"
 check "three vote" eventually 20 voters
 check "a service" w h1 service create web --image web:demo --replicas 0

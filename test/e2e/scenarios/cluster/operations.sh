@@ -3,14 +3,14 @@
 use fleet probes
 fleet_up h1 h2 h3 h4 h5
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 token=$(api cluster join-token manager -q)
 for host in h2 h3; do
-  check "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$token" --manager-only
+  require "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$token" --manager-only
 done
 token=$(api cluster join-token worker -q)
 for host in h4 h5; do
-  check "$host joins" starts $host worker start --manager h1:8080,h2:8080,h3:8080 --node-id $host --token "$token"
+  require "$host joins" starts $host worker start --manager h1:8080,h2:8080,h3:8080 --node-id $host --token "$token"
 done
 load_image h4 h5 >/dev/null
 

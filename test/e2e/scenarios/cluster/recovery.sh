@@ -27,11 +27,11 @@ is_fenced() {
   grep -q 'error: the cluster was recovered or restored without this manager' "$log/$1.fenced" || { tail -3 "$log/$1.fenced"; return 1; }
 }
 
-check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
 manager_token=$(w h1 cluster join-token manager -q) worker_token=$(w h1 cluster join-token worker -q)
-for n in 2 3; do check "a manager joins" starts h$n manager join --leader h1:8080 --token "$manager_token" --node-id m$n --manager-only; done
+for n in 2 3; do require "a manager joins" starts h$n manager join --leader h1:8080 --token "$manager_token" --node-id m$n --manager-only; done
 for n in 4 5; do
-  check "a worker joins" starts h$n worker start --manager h1:8080 --token "$worker_token" --node-id w$n --cni-subnet 10.99.0.0/24
+  require "a worker joins" starts h$n worker start --manager h1:8080 --token "$worker_token" --node-id w$n --cni-subnet 10.99.0.0/24
   c h$n images import "$MACHINE/web.tar" >/dev/null
 done
 check "three vote" eventually 20 voters_are h1 3

@@ -3,9 +3,9 @@
 use fleet probes held-restart
 fleet_up h1 h2
 API=h1
-check "a manager" starts h1 cluster init --node-id h1 --node-down 4s
+require "a manager" starts h1 cluster init --node-id h1 --node-down 4s
 token=$(api cluster join-token worker -q)
-check "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
+require "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
 for host in h1 h2; do c $host images import "$MACHINE/web.tar" >/dev/null; done
 check "a service" service web --replicas 2
 tasks() { running web 'map([.id, .nodeId, .status.pid]) | sort'; }

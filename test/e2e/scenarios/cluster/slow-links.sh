@@ -4,7 +4,7 @@
 use fleet probes
 fleet_up h1 h2
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 token=$(api cluster join-token worker -o json | jq -r .token)
 # pause HOST SECONDS
 pause() { signals STOP "$1" && sleep "$2" && signals CONT "$1"; }
@@ -20,7 +20,7 @@ archive() { head -c "$2" /dev/urandom >"$log/$1" && tar -C "$log" -cf "$log/$1.t
 holds() { tar -xOf "$log/out.tar" | cmp - "$log/$1"; }
 
 pause h1 3 &
-check "a worker joins a manager that pauses" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
+require "a worker joins a manager that pauses" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
 check "and takes an image" eventually 30 load_image h2
 api context export "$log/admin" >/dev/null
 laptop() { on h2 env "XDG_CONFIG_HOME=$log/config" timeout 120 "$WARREN" "$@"; }

@@ -5,7 +5,7 @@ use fleet probes servers
 old=$("$E2E/../compatibility/released-binary.sh" 0.3.0)
 "$E2E/../../scripts/package.sh" "$old" "$MACHINE/old" >/dev/null
 fleet_up h1 h2 h3 h4 laptop
-for host in h1 h2 h3 h4; do check "$host is a fresh server" server $host; done
+for host in h1 h2 h3 h4; do require "$host is a fresh server" server $host; done
 laptop_up
 check "a cluster of 0.3.0 is created" laptop cluster create prod me@h1 me@h2 me@h3 --yes --package "$MACHINE"/old/*.deb
 cat >"$MACHINE/compose.yaml" <<'END'
@@ -16,7 +16,7 @@ services:
     volumes: ["data:/data"]
 volumes: {data: }
 END
-check "it gets an image" laptop image load "$MACHINE/web.tar" --node h1
+require "it gets an image" laptop image load "$MACHINE/web.tar" --node h1
 check "and an application" on h1 warren stack deploy -c "$MACHINE/compose.yaml" shop
 check "with a standby that fails over by itself" on h1 warren volume update shop_data --standby --failover auto
 is_ready() { laptop volume inspect shop_data -o json | jq -e .standbyStatus.autoReady; }

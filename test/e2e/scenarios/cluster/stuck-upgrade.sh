@@ -11,8 +11,8 @@ runs_at_least() { [ "$(runs h1 | wc -l)" -ge "$1" ]; }
 # still_has CONTAINERS: each runs, with the same process.
 still_has() { equal "$(comm -23 <(echo "$1") <(runs h1))" ''; }
 
-check "a cluster of 0.5.0" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster of 0.5.0" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 check "gets 120 replicas" service many --replicas 120 --detach
 check "of which about 100 start" eventually 600 runs_at_least 99
 is_stuck() { exits_with '1|5|6|124' on h1 timeout 20 "$WARREN" service exec many -- echo </dev/null; }

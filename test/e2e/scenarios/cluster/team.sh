@@ -3,8 +3,8 @@
 use fleet probes
 fleet_up h1 h2 laptop
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "a second manager joins" starts h2 manager join --leader h1:8080 --node-id h2 --manager-only \
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "a second manager joins" starts h2 manager join --leader h1:8080 --node-id h2 --manager-only \
   --token "$(api cluster join-token manager -q)"
 
 project=$MACHINE/shop

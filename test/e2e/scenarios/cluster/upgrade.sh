@@ -10,10 +10,10 @@ leads() { w "$1" cluster info | sed -n 's/^  Leader ID: m/h/p'; }
 # All vote, none is away or behind.
 whole() { equal "$(w "$1" cluster info | grep -c -e 'Suffrage: Voter' -e 'Status:' -e 'Behind:')" 3; }
 
-check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
 manager_token=$(w h1 cluster join-token manager -q) worker_token=$(w h1 cluster join-token worker -q)
-for n in 2 3; do check "a manager joins" starts h$n manager join --leader h1:8080 --token "$manager_token" --node-id m$n --manager-only; done
-check "a worker joins" starts h4 worker start --manager h1:8080 --token "$worker_token" --node-id w4 --cni-subnet 10.99.0.0/24
+for n in 2 3; do require "a manager joins" starts h$n manager join --leader h1:8080 --token "$manager_token" --node-id m$n --manager-only; done
+require "a worker joins" starts h4 worker start --manager h1:8080 --token "$worker_token" --node-id w4 --cni-subnet 10.99.0.0/24
 c h4 images import "$MACHINE/web.tar" >/dev/null
 check "three vote" eventually 20 whole h1
 check "a service" w h1 service create web --image web:demo --replicas 2 --stop-timeout 1s --timeout 120s

@@ -26,7 +26,7 @@ killed() {
   eventually 5 is_killed "$1" && starts "$1" start
 }
 
-check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
 manager_token=$(w h1 cluster join-token manager -q) worker_token=$(w h1 cluster join-token worker -q)
 check "a manager joins, killed three times" interrupted h2 900 manager join --leader h1:8080 --token "$manager_token" --node-id n2 --cni-subnet 10.99.0.0/24
 check "a worker joins, killed three times" interrupted h3 900 worker start --manager h1:8080 --token "$worker_token" --node-id n3 --cni-subnet 10.99.0.0/24

@@ -22,9 +22,9 @@ check "a token of another cluster is refused before anything is said" refused h2
   --token "$(printf '0%.0s' {1..64})" --node-id w2
 check "a manager that is not there is named" refused h2 "h9:8080" worker start --manager h9:8080 --token "$token" --node-id w2
 check "nothing to resume" refused h2 "holds no worker" worker start
-check "a worker joins" works h2 worker start --manager h1:8080 --token "$token" --node-id w2 --label zone=a
+require "a worker joins" works h2 worker start --manager h1:8080 --token "$token" --node-id w2 --label zone=a
 check "which nobody reads among its arguments" lacks "$token" on h2 ps -eo args=
-check "another joins" works h3 worker start --manager h9:8080,h1:8080 --token "$token" --node-id w3 --label zone=b
+require "another joins" works h3 worker start --manager h9:8080,h1:8080 --token "$token" --node-id w3 --label zone=b
 check "the manager knows both" eventually 10 equal "$(w h1 node list | awk '$2 == "worker" && $3 == "ready"' | wc -l)" 2
 check "the token is nowhere in a log" finds_nothing grep -q "$token" "$log"/*.log
 ends TERM h3

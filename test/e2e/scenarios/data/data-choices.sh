@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # Warren does not guess which data is meant, and no drain or second stack parts a service from it.
 use data
-check "a cluster with two workers" data_cluster_up
+require "a cluster with two workers" data_cluster_up
 
 echo "  -- a path with content on two nodes"
 for host in h2 h3; do put $host db/marker "of-$host"; done

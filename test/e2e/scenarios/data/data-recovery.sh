@@ -2,7 +2,7 @@
 # suite: test-all
 # Rules 1 and 2 of docs/design/data.md after a reboot without the data disk, a restore, and the loss of a node.
 use data
-check "a cluster with two workers" data_cluster_up
+require "a cluster with two workers" data_cluster_up
 only_h2='placement: {constraints: [node.id==h2]}'
 
 echo "  -- a reboot with no manager"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # The state is restored while the node to which data has gone since is off. Each wait is ended as Warren advises.
 use data
-check "a cluster with two workers" data_cluster_up
+require "a cluster with two workers" data_cluster_up
 
 compose h2:shop "$(svc db /srv/db:/d)"
 check "a stack with a path" deploy h2:shop shop

@@ -2,7 +2,7 @@
 # suite: test-all
 # A service returns to data that it has left on another node, and each refusal's advice is followed.
 use data
-check "a cluster with two workers" data_cluster_up
+require "a cluster with two workers" data_cluster_up
 
 # follow PATTERN COMMAND...: runs the warren command that the refusal of COMMAND quotes.
 follow() {

@@ -2,7 +2,7 @@
 # suite: test-all
 # Rule 2 of docs/design/data.md, nothing is gone at once: the trash, what is never deleted, and archives.
 use data
-check "a cluster with two workers" data_cluster_up
+require "a cluster with two workers" data_cluster_up
 files=$MACHINE/files
 mkdir "$files"
 # fill VOLUME MARKER [OPTIONS...]: imports it on h2.

@@ -2,7 +2,7 @@
 # suite: test-all
 # Rule 3 of docs/design/data.md, one writer, and the mounts through which a container must not write.
 use data
-check "a cluster with two workers" data_cluster_up
+require "a cluster with two workers" data_cluster_up
 
 # writer NAME MOUNT: it logs its name ten times a second, until it is killed 3 s after SIGTERM.
 writer() {

@@ -2,7 +2,7 @@
 # suite: test-all
 # Rule 1 of docs/design/data.md, same name, same data: deploys from several machines and checkouts.
 use data
-check "a cluster with two workers" data_cluster_up
+require "a cluster with two workers" data_cluster_up
 
 echo "  -- an absolute path"
 compose laptop:abs "$(svc db /srv/db:/d)"

@@ -4,7 +4,7 @@
 use fleet probes
 fleet_up h1 h2
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 api context export "$MACHINE/admin" >/dev/null
 laptop=(env "XDG_CONFIG_HOME=$MACHINE/config" "$WARREN")

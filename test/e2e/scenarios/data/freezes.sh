@@ -7,7 +7,7 @@ API=h1
 volumes=/var/lib/warren/volumes
 # On tmpfs every file is compared under the freeze, which makes it long enough to be caught.
 on h1 mount -t tmpfs -o size=600m,X-mount.mkdir tmpfs $volumes
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 check "a service writes to two files in turn" service db --mount data:/data \
   --liveness 'exec:busybox sleep 0.5' --liveness-interval 100ms --liveness-timeout 4s --liveness-retries 1 \

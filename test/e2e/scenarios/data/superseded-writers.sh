@@ -2,8 +2,8 @@
 # A manager is replaced while it is cut off. When it learns that, it stops its tasks with data, and keeps the data.
 use data
 fleet_up h1 h2
-check "a cluster" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 check "a service without data" create web
 others=$(runs h1)
 check "and a writer that takes its time to stop" create db --mount rows:/rows --stop-timeout 60s -- sh -c \

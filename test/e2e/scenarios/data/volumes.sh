@@ -3,11 +3,11 @@
 use fleet probes
 fleet_up h1 h2 h3
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only --node-down 4s
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only --node-down 4s
 token=$(api cluster join-token worker -q)
 VOLUME=/www "$E2E/../../scripts/web-image.sh" "$MACHINE/volume.tar" web:volume
 for host in h2 h3; do
-  check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
+  require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
   for image in web volume; do c $host images import "$MACHINE/$image.tar" >/dev/null; done
 done
 create() { api service create "$1" --image "${IMAGE:-web:demo}" --stop-timeout 0s --update-monitor 0s --restart-delay 200ms "${@:2}"; }

@@ -15,8 +15,8 @@ limit() {
 }
 check "the machine has 2 GiB" limit memory memory.limit_in_bytes memory.max 2G
 check "and 6,000 process ids" limit pids pids.max pids.max 6000
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 check "a site with a check" service web --publish 8081:80 --liveness 'exec:wget -qO- 127.0.0.1' --liveness-interval 1s
 before=$(runs h1)
 daemon=$(daemons h1)

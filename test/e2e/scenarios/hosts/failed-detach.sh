@@ -4,7 +4,7 @@
 use fleet probes
 fleet_up h1 h2
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 token=$(api cluster join-token worker -o json | jq -r .token)
 
 # A stand-in for systemd. The manager's ports close between the join and the start of the unit.

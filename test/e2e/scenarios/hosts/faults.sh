@@ -2,8 +2,8 @@
 # Kill -9 of warren, of containerd, of a container's first process, and power-off, at random moments, while services are created and scaled.
 # Every acknowledged write must be there and every declared replica must run after each of them, and nothing of a deleted service may be left.
 machine_boot
-check "the daemon starts" start_warren
-check "an image loads" warren image load "$MACHINE/web.tar"
+require "the daemon starts" start_warren
+require "an image loads" warren image load "$MACHINE/web.tar"
 
 declare -A declared=()
 pause() { sleep "0.$(printf '%03d' $((RANDOM % 400)))"; }

@@ -3,14 +3,14 @@
 # Three managers whose disks are all full: one has no inodes left, and one is XFS.
 use full-disk
 fleet_up h1 h2 h3
-check "a disk with few inodes" make_disk h1 200M mkfs.ext4 -N 2000
-check "one with XFS" make_disk h2 320M mkfs.xfs
-check "and one with ext4" make_disk h3 150M mkfs.ext4
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a disk with few inodes" make_disk h1 200M mkfs.ext4 -N 2000
+require "one with XFS" make_disk h2 320M mkfs.xfs
+require "and one with ext4" make_disk h3 150M mkfs.ext4
+require "a cluster begins" starts h1 cluster init --node-id h1
 for host in h2 h3; do
-  check "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$(api cluster join-token manager -q)"
+  require "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$(api cluster join-token manager -q)"
 done
-check "with an image" load_image h1 h2 h3
+require "with an image" load_image h1 h2 h3
 write_app "if [ \$\$NODE = h1 ]; then $fills_inodes; else $fills_blocks; fi" \
   'deploy: {mode: global}
     environment: {NODE: "{{.Node.ID}}"}'

@@ -4,10 +4,10 @@
 # to a healthy cluster with every acknowledged row.
 use full-disk
 fleet_up h1
-check "a small disk" make_disk h1 900M mkfs.ext4
-check "a receiver listens" start_receiver h1
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "with images" api image load "$(debian_image postgres)" --timeout 5m
+require "a small disk" make_disk h1 900M mkfs.ext4
+require "a receiver listens" start_receiver h1
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "with images" api image load "$(debian_image postgres)" --timeout 5m
 load_image h1 >/dev/null
 check "and an alert" api alert add json http://h1:8000/json/ --after 0s
 mkdir "$FLEET/shop"

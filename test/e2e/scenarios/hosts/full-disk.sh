@@ -2,10 +2,10 @@
 # A container fills the only disk and keeps writing. Looking, stopping and deleting work, and Warren's advice ends it.
 use full-disk
 fleet_up h1
-check "a small disk" make_disk h1 150M mkfs.ext4
-check "a receiver listens" start_receiver h1
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a small disk" make_disk h1 150M mkfs.ext4
+require "a receiver listens" start_receiver h1
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 check "and an alert" api alert add json http://h1:8000/json/ --after 0s
 write_app "$fills_blocks"
 mkdir "$FLEET/site"

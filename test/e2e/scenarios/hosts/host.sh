@@ -2,7 +2,7 @@
 # shellcheck disable=SC2016
 # What happens on a real server: a firewall reload, checks that hang, dropped privileges, hostile files, and a shutdown.
 machine_boot
-check "a cluster begins" start_warren
+require "a cluster begins" start_warren
 warren image load "$MACHINE/web.tar" >/dev/null
 service() { warren service create "$1" --image web:demo --stop-timeout 1s "${@:2}"; }
 

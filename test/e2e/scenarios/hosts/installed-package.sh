@@ -23,7 +23,7 @@ hide_build_tools() {
 typed() { on h1 env -i -C /home/me PATH=/usr/sbin:/usr/bin:/sbin:/bin REDIS_PASSWORD=secret bash -ec "$1" </dev/null; }
 visit() { on h1 curl -fsS --noproxy '*' --max-time 5 http://127.0.0.1:8088/cgi-bin/count; }
 
-check "h1 is a fresh server" server h1
+require "h1 is a fresh server" server h1
 check "it has the package, the Compose file and the images" download
 check "and neither the checkout nor Swift's libraries" hide_build_tools
 check "apt installs the package" typed 'apt-get install -y ./warren_*.deb'

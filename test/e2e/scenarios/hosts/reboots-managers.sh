@@ -6,7 +6,7 @@ VOLUME=/www "$E2E/../../scripts/web-image.sh" "$MACHINE/volume.tar" web:volume
 hosts=(h1 h2 h3)
 fleet_up "${hosts[@]}"
 for host in "${hosts[@]}"; do mount_srv "$host"; done
-check "a cluster begins" with_systemd_stub starts h1 cluster init --node-id h1 --node-down 5s
+require "a cluster begins" with_systemd_stub starts h1 cluster init --node-id h1 --node-down 5s
 token=$(api cluster join-token manager -q)
 for host in h2 h3; do
   check "$host joins" with_systemd_stub \

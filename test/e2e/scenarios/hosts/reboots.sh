@@ -4,7 +4,7 @@ use data
 VOLUME=/www "$E2E/../../scripts/web-image.sh" "$MACHINE/volume.tar" web:volume
 fleet_up h1 h2
 mount_srv h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --node-down 5s
+require "a cluster begins" starts h1 cluster init --node-id h1 --node-down 5s
 check "a worker joins" with_systemd_stub joins h2
 for host in h1 h2; do
   for image in web volume; do c $host images import "$MACHINE/$image.tar" >/dev/null; done

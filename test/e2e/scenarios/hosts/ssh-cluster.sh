@@ -3,7 +3,7 @@
 override api
 use fleet probes servers held-restart
 fleet_up h1 h2 h3 laptop
-for host in h1 h2 h3; do check "$host is a fresh server" server $host; done
+for host in h1 h2 h3; do require "$host is a fresh server" server $host; done
 laptop_up
 on h3 hostname h2
 create() { laptop cluster create prod me@h1 root@h2 me@h3 "$@"; }

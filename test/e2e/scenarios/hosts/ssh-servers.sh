@@ -12,7 +12,7 @@ for n in 1 2; do
     insert rule ip router nat oifname wan ip saddr 192.168.1.1$n snat to 10.250.0.1$n"
 done
 router 1 nft flush chain ip router forward
-for host in h1 h2 h3; do check "$host is a fresh server" server $host; done
+for host in h1 h2 h3; do require "$host is a fresh server" server $host; done
 laptop_up
 # The names that the user has for them resolve nowhere.
 printf 'Host %s\n  HostName %s\n' first 10.250.0.11 second 10.250.0.12 home 10.250.0.13 >>"$MACHINE/laptop/config"

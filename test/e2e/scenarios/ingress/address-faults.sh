@@ -4,13 +4,13 @@
 use floating-address failovers
 lan_up h1 h2 h3
 add_ipv6 h1 h2 h3 ca
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 for host in h2 h3; do
-  check "$host joins" starts $host manager join --leader h1:8080 --node-id $host \
+  require "$host joins" starts $host manager join --leader h1:8080 --node-id $host \
     --token "$(api cluster join-token manager -q)"
 done
-check "Traefik is loaded" load_traefik h1 h2 h3
-check "and the application" load_image h1 h2 h3
+require "Traefik is loaded" load_traefik h1 h2 h3
+require "and the application" load_image h1 h2 h3
 check "a database has a name" service db --mount rows:/d --https db.lan:80
 check "and a standby" api volume update rows --standby --every 2s --failover auto
 check "the address is set" enable_ingress --address "$FLOATING"

@@ -3,9 +3,9 @@
 # The floating address moves when its holder fails or leaves, and only then.
 use floating-address
 lan_up h1 h2 h3
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
-for host in h2 h3; do check "$host joins" joins "$host"; done
-check "Traefik is loaded" load_traefik h2 h3
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+for host in h2 h3; do require "$host joins" joins "$host"; done
+require "Traefik is loaded" load_traefik h2 h3
 check "the address is set" enable_ingress --address "$FLOATING"
 holder=$(holders)
 non_holder() { if [ "$holder" = h2 ]; then echo h3; else echo h2; fi; }

@@ -5,9 +5,9 @@ use floating-address
 lan_up h1 h2 h3
 fleet_site 1 h3
 on h2 sh -c 'ip link set eth0 down && ip link set eth0 name enx001122334455 up'
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "a node of another LAN joins" joins h3
-check "Traefik is loaded" load_traefik h1 h3
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "a node of another LAN joins" joins h3
+require "Traefik is loaded" load_traefik h1 h3
 keepalived=$(PATH=$PATH:/usr/sbin command -v keepalived)
 
 echo "  -- refusals"
@@ -29,8 +29,8 @@ check "it is set, with a warning" says "cannot hold $FLOATING: h3" enable_ingres
 check "and answers when the command returns" is_on h1 5
 check "the list names the holder" says "$FLOATING: held by h1" api ingress list
 on h2 mount --bind /dev/null "$keepalived"
-check "a node joins" joins h2
-check "Traefik is loaded" load_traefik h2
+require "a node joins" joins h2
+require "Traefik is loaded" load_traefik h2
 check "its missing keepalived is a condition" eventually 60 conditions_are keepalived-down
 on h2 umount "$keepalived"
 check "with keepalived it becomes a backup" eventually 120 reports h1 h2

@@ -3,10 +3,10 @@
 use certificates
 fleet_up h1 ca
 API=h1
-check "Pebble runs" acme_up ca h1
+require "Pebble runs" acme_up ca h1
 on ca python3 "$E2E/helpers/dns_provider.py" 8056 "http://$(address_of ca):8055" s3cret >"$log/provider.log" 2>&1 &
 disown
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 check "the ingress is enabled, with no image for its proxy" enable_ingress --image localhost/absent:1 --detach
 check "a DNS provider listens" eventually 30 on ca bash -c ': </dev/tcp/127.0.0.1/8056'
 check "a secret has its login" \

@@ -7,11 +7,11 @@ if [ -z "${CI:-}" ] && ! can_get_traefik; then
   return
 fi
 lan_up h1 h2
-if [ "${keepalived_version:-}" = current ]; then check "the current keepalived" use_current_keepalived h1 h2; fi
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "h2 joins" joins h2
-check "Traefik is loaded" load_traefik h1 h2
-check "and the application" load_image h1 h2
+if [ "${keepalived_version:-}" = current ]; then require "the current keepalived" use_current_keepalived h1 h2; fi
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "h2 joins" joins h2
+require "Traefik is loaded" load_traefik h1 h2
+require "and the application" load_image h1 h2
 check "a service has a name" service web --mode global --https app.example.com:80
 check "the ingress is enabled" enable_ingress --address "$FLOATING"
 serves() { says web-h fetch ca "$1" app.example.com; }

@@ -8,9 +8,9 @@ fi
 fleet_up h1 laptop
 API=h1
 add_ipv6 h1 laptop
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "Traefik is loaded" load_traefik h1
-check "and the application" load_image h1
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "Traefik is loaded" load_traefik h1
+require "and the application" load_image h1
 # Traefik serves HTTP/2 without TLS too, and logs the protocol of each request.
 check "a service speaks gRPC's protocol" api service create rpc --image "$(traefik_name)" --https rpc.lan:8080 \
   --grpc true --detach -- --accesslog --entrypoints.rpc.address=:8080

@@ -4,11 +4,11 @@
 use fleet probes ingress
 fleet_up h1 h2 ca
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 load_image h1 h2 >/dev/null
-check "Traefik is loaded" load_traefik h1 h2
-check "Pebble runs" acme_up ca h2
+require "Traefik is loaded" load_traefik h1 h2
+require "Pebble runs" acme_up ca h2
 deploy() { cat >"$MACHINE/$1.yaml" && api stack deploy -c "$MACHINE/$1.yaml" "$1"; }
 tasks() { running "$1" '[.[] | "\(.id).\(.status.attempt)"] | sort | join(" ")'; }
 # has_status CODE NAME [PATH]: whatever its certificate.

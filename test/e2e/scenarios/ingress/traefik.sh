@@ -5,9 +5,9 @@
 use fleet probes
 fleet_up h1 h2 h3
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 token=$(api cluster join-token worker -q)
-for host in h2 h3; do check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
+for host in h2 h3; do require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
 load_image h2 h3 >/dev/null
 for version in 2 3; do
   image=$E2E/../../.build/programs/traefik$version.tar traefik=$(program traefik$version)
@@ -16,7 +16,7 @@ for version in 2 3; do
     ldd /bin/sh | grep -o '/[^ ]*' | xargs cp --parents -t "${traefik%/*}"
     "$E2E/../../scripts/oci-image.sh" "${traefik%/*}" "$image" "traefik:v$version" '{"Entrypoint":["/traefik","--global.checkNewVersion=false"]}'
   fi
-  check "Traefik $version is loaded" api image load "$image" --node h2 --timeout 5m
+  require "Traefik $version is loaded" api image load "$image" --node h2 --timeout 5m
 done
 address_of() { on h1 getent ahostsv4 "$1" | awk '{ print $1; exit }'; }
 h1=$(address_of h1) h2=$(address_of h2) h3=$(address_of h3)

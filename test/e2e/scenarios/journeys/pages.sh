@@ -7,9 +7,9 @@ guides=$E2E/../../docs/guides
 # page WHAT PAGE ARGUMENTS...: on the manager's machine, where "warren" is the binary.
 page() { on h1 env PATH="$(dirname "$WARREN"):$PATH" NODES="edge-1 edge-2" python3 "$E2E/page.py" "$1" "$guides/$2.md" "${@:3}"; }
 
-check "a manager starts" starts h1 cluster init --node-id h1 --manager-only --metrics-addr off
+require "a manager starts" starts h1 cluster init --node-id h1 --manager-only --metrics-addr off
 for host in edge-1 edge-2; do
-  check "worker $host joins" starts "$host" worker start --manager h1:8080 --token "$(w h1 cluster join-token worker -q)" --node-id "$host" \
+  require "worker $host joins" starts "$host" worker start --manager h1:8080 --token "$(w h1 cluster join-token worker -q)" --node-id "$host" \
     --cni-subnet 10.99.0.0/24
   c "$host" images import "$MACHINE/web.tar" >/dev/null
 done

@@ -17,7 +17,7 @@ play() {
 run_once() {
   # Another run would remove the evidence of a failure.
   [ "$failed" = 0 ] || return 0
-  check "the machines are up" "$1"
+  require "the machines are up" "$1"
   check "$2" play "${@:3}"
   [ "$failed" = 0 ] || return 0
   echo "        $(tail -1 "$log/operator.log")"
@@ -25,7 +25,7 @@ run_once() {
 }
 
 if [ -n "${OPERATOR_SCRIPT:-}" ]; then
-  check "the script is valid" python3 "$E2E/random-operator/play.py" check "$OPERATOR_SCRIPT"
+  require "the script is valid" python3 "$E2E/random-operator/play.py" check "$OPERATOR_SCRIPT"
   run_once owner_fleet_up "the steps of $OPERATOR_SCRIPT" replay "$(realpath "$OPERATOR_SCRIPT")"
   return
 fi

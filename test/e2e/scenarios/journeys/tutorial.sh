@@ -46,8 +46,8 @@ download() {
   "$E2E/../../scripts/package.sh" "$WARREN" "$MACHINE/dist" && on server1 cp "$MACHINE"/dist/*.deb /home/root
 }
 check "Docker Hub has the images" docker_hub
-check "ntfy listens" start_receiver outside
-for host in server1 server2 server3; do check "$host is a fresh server" fresh_server $host; done
+require "ntfy listens" start_receiver outside
+for host in server1 server2 server3; do require "$host is a fresh server" fresh_server $host; done
 check "the reader has the package" download
 
 # typed SCRIPT: in the reader's shell, which keeps its directory from one block to the next.

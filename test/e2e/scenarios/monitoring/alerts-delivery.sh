@@ -4,16 +4,16 @@
 override program_on
 use alerts
 fleet_up h1 h2
-check "a receiver listens" start_receiver h2
+require "a receiver listens" start_receiver h2
 for port in 8443 8444; do
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$port" \
     -addext subjectAltName=DNS:h2 -keyout "$log/$port.pem" -out "$log/$port.crt" 2>/dev/null
   cat "$log/$port.crt" >>"$log/$port.pem"
-  check "and one with TLS" start_receiver h2 $port "$log/$port.pem"
+  require "and one with TLS" start_receiver h2 $port "$log/$port.pem"
 done
 on h1 mount --bind "$log/8443.crt" /etc/ssl/certs/ca-certificates.crt
 program_on() { echo env HTTP_PROXY=http://h2:8000 NO_PROXY=h2:8000,h2:8001,h2:8443,h2:8444 "$WARREN"; }
-check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
 add() { w h1 alert add "$1" "http://h2:8000/$1/HOOKSECRET" "${@:2}"; }
 
 echo "  -- bad input"

@@ -3,11 +3,11 @@
 # between.
 use alerts
 fleet_up h1 h2 h3 h4
-check "a receiver listens" start_receiver h4
-check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
+require "a receiver listens" start_receiver h4
+require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
 token=$(w h1 cluster join-token manager -q)
 for n in 2 3; do launches h$n manager join --leader h1:8080 --token "$token" --node-id m$n --manager-only; done
-check "a worker joins" starts h4 worker start --manager h1:8080,h2:8080,h3:8080 --node-id w4 --cni-subnet 10.99.0.0/24 \
+require "a worker joins" starts h4 worker start --manager h1:8080,h2:8080,h3:8080 --node-id w4 --cni-subnet 10.99.0.0/24 \
   --token "$(w h1 cluster join-token worker -q)"
 c h4 images import "$MACHINE/web.tar" >/dev/null
 on h4 mkdir /run/flags

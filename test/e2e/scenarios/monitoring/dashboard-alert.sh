@@ -4,9 +4,9 @@
 use alerts probes browser dashboard
 API=h1
 fleet_up h1
-check "a receiver listens" start_receiver h1
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a receiver listens" start_receiver h1
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 check "an alert" api alert add json http://h1:8000/json/ --after 0s
 # Browsers reach the dashboard through a proxy on another port, which has a certificate of its own.
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=h1 -keyout "$log/proxy.pem" \

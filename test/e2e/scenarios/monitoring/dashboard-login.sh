@@ -3,8 +3,8 @@
 use fleet probes dashboard
 API=h1
 fleet_up h1
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 cat >"$FLEET/compose.yaml" <<END
 services:
   web:

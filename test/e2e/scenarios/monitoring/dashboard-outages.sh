@@ -7,9 +7,9 @@ use_programs_per_host
 mkdir -p "$FLEET"/bin/{h1,h2,h3}
 for host in h1 h2 h3; do ln -s "$WARREN" "$FLEET/bin/$host/warren"; done
 cp --remove-destination "$WARREN" "$FLEET/bin/h1/warren"
-check "a small disk" make_disk h1 150M mkfs.ext4
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a small disk" make_disk h1 150M mkfs.ext4
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 write_app "$fills_blocks"
 check "and a container that will leak" project app up -d
 check "an ingress whose image does not exist" api ingress enable --email owner@example.com --image 127.0.0.1:1/none \
@@ -47,7 +47,7 @@ on h3 setsid python3 -m http.server 24780 </dev/null >/dev/null 2>&1 &
 disown
 join_token=$(api cluster join-token manager -q)
 for host in h2 h3; do
-  check "$host joins" starts $host manager join --leader h1:8080 --node-id $host --manager-only --token "$join_token"
+  require "$host joins" starts $host manager join --leader h1:8080 --node-id $host --manager-only --token "$join_token"
 done
 check "a manager whose port is taken is a condition" eventually 60 shows h1 dashboard-down
 on h3 kill "$(on h3 pgrep -f 'http.server 24780$')"

@@ -8,11 +8,11 @@ fleet_site 2 h5
 # Random ports defeat hole punching, so h4 and h5 need a relay.
 for site in 1 2; do masquerade $site fully-random; done
 API=h3
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 token=$(w h1 cluster join-token manager -q)
-for host in h2 h3; do check "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$token"; done
+for host in h2 h3; do require "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$token"; done
 token=$(api cluster join-token worker -q)
-for host in h4 h5; do check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
+for host in h4 h5; do require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
 load_image h1 h2 h3 h4 h5 >/dev/null
 api context export "$log/context" >/dev/null
 client() { on h5 env XDG_CONFIG_HOME="$MACHINE/config" "$WARREN" "$@"; }

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # Who follows the logs sees each line once, across restarts of the daemon and of the container.
 machine_boot
-check "the daemon starts" start_warren
+require "the daemon starts" start_warren
 warren image list --watch | sed -u '/web/q' >"$MACHINE/images" &
 check "the images are watched" eventually 20 grep -q "No images" "$MACHINE/images"
-check "an image loads" warren image load "$MACHINE/web.tar"
+require "an image loads" warren image load "$MACHINE/web.tar"
 check "who watches sees it come" eventually 20 grep -q web "$MACHINE/images"
 check "a service" warren service create web --image web:demo --publish 8088:80 --stop-timeout 1s
 

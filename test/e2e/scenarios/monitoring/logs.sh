@@ -11,7 +11,7 @@ on h1 sh -ec 'mount -t tmpfs tmpfs /var/log
 on h1 setsid /lib/systemd/systemd-journald </dev/null >"$log/journald.out" 2>&1 &
 disown
 check "journald runs" eventually 10 on h1 test -S /run/systemd/journal/socket
-check "a cluster begins" starts h1 cluster init --node-id h1 --log-driver journald
+require "a cluster begins" starts h1 cluster init --node-id h1 --log-driver journald
 load_image h1 >/dev/null
 
 cat >"$MACHINE/compose.yaml" <<'YAML'

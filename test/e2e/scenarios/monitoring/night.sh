@@ -3,8 +3,8 @@
 use data alerts
 fleet_up h1
 mount_srv h1
-check "a cluster" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 # file COLOUR
 file() {
   put h1 shop/compose.yaml "x-base: &base

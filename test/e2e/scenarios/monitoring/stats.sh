@@ -3,8 +3,8 @@
 use fleet probes
 fleet_up h1 h2
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 load_image h1 h2 >/dev/null
 check "nothing runs yet" says 'No running tasks' api stats
 cat >"$MACHINE/compose.yaml" <<'END'

@@ -3,8 +3,8 @@
 # Real faults as `warren status` and /metrics show them, and the heartbeat with and without a quorum.
 use alerts
 fleet_up h1 h2 h3
-check "a receiver listens" start_receiver h1
-check "a cluster begins" starts h1 cluster init --node-id m1 --cni-subnet 10.99.0.0/24
+require "a receiver listens" start_receiver h1
+require "a cluster begins" starts h1 cluster init --node-id m1 --cni-subnet 10.99.0.0/24
 join=(manager join --leader h1:8080 --token "$(w h1 cluster join-token manager -q)")
 check "a manager joins" starts h2 "${join[@]}" --node-id m2 --cni-subnet 10.99.0.0/24
 on h3 mount -t tmpfs -o size=400m,mode=0700 tmpfs /var/lib/warren

@@ -9,7 +9,7 @@ add_ipv6 h1 h2 laptop
 current=$WARREN
 WARREN=$("$E2E/../compatibility/released-binary.sh" 0.4.0)
 
-check "a cluster of 0.4.0" starts h1 cluster init --node-id h1
+require "a cluster of 0.4.0" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 # The server allows private clients only, and the node's loopback clients count as such.
 check "a site for private clients" service private --publish 8081:80 -- \
@@ -74,7 +74,7 @@ done
 on h1 iptables -F FORWARD
 
 echo "  -- UDP, and a task on another node"
-check "a worker joins" joins h2
+require "a worker joins" joins h2
 check "a UDP port" service echo --constraint node.id==h1 --publish 7007:7/udp,mode=mesh
 inside h1 echo python3 -c '
 from socket import *

@@ -4,10 +4,10 @@
 use fleet probes
 fleet_up h1 h2 h3
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 token=$(api cluster join-token manager -o json | jq -r .token)
-check "a manager joins" starts h2 manager join --leader h1:8080 --node-id h2 --token "$token"
-check "and one that only relays" starts h3 manager join --leader h1:8080 --node-id h3 --token "$token" --manager-only
+require "a manager joins" starts h2 manager join --leader h1:8080 --node-id h2 --token "$token"
+require "and one that only relays" starts h3 manager join --leader h1:8080 --node-id h3 --token "$token" --manager-only
 check "both have the image" eventually 30 load_image h1 h2
 check "a service on two nodes" service web --mode global
 check "both tasks answer" eventually 30 answered_by h1 web web "web-h1 web-h2"

@@ -5,11 +5,11 @@ use fleet probes
 fleet_up h1 h2 h3 h4 h5
 API=h2
 
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 token() { w h1 cluster join-token "$1" -o json | jq -r .token; }
-check "a manager joins" starts h2 manager join --leader h1:8080 --node-id h2 --token "$(token manager)" --manager-only
-check "one that runs containers, too" starts h3 manager join --leader h1:8080 --node-id h3 --token "$(token manager)"
-for host in h4 h5; do check "a worker joins" starts $host worker start --manager h1:8080 --node-id $host --token "$(token worker)"; done
+require "a manager joins" starts h2 manager join --leader h1:8080 --node-id h2 --token "$(token manager)" --manager-only
+require "one that runs containers, too" starts h3 manager join --leader h1:8080 --node-id h3 --token "$(token manager)"
+for host in h4 h5; do require "a worker joins" starts $host worker start --manager h1:8080 --node-id $host --token "$(token worker)"; done
 load_image h3 h4 h5 >/dev/null
 check "a service on two nodes" service web --replicas 2 --constraint 'node.id!=h5' --readiness http://:80/ --readiness-start-interval 200ms
 check "a client on a third" service client --constraint node.id==h5

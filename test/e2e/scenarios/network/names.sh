@@ -18,7 +18,7 @@ on h1 ip route add 10.75.0.0/24 dev eth0
 check "a range that overlaps a route is refused" refuses 1 'overlaps 10.75.0.0/24' w h1 cluster init --cluster-range 10.72.0.0/13
 check "and one that is no subnet" refuses 2 'not an IPv4 subnet' w h1 cluster init --cluster-range 10.72.0.0/27
 check "nothing was made" equal "$(on h1 ls /var/lib/warren)" ""
-check "a cluster begins, without CNI plugins" starts h1 cluster init --node-id h1 --cni-path /nowhere
+require "a cluster begins, without CNI plugins" starts h1 cluster init --node-id h1 --cni-path /nowhere
 check "its range avoids the route" equal "$(api network inspect default -o json | jq -r .range)" 10.200.0.0/13
 load_image h1 >/dev/null
 check "a service" service web --readiness http://:80/ --readiness-interval 500ms --readiness-retries 1 --network-alias www.example.com
@@ -29,7 +29,7 @@ check "a task reaches itself through its virtual IP" reaches h1 web web
 check "one node needs no WireGuard" has_no_link h1 warren-mesh
 
 echo "  -- two nodes"
-check "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -o json | jq -r .token)"
+require "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -o json | jq -r .token)"
 load_image h2 >/dev/null
 check "the service grows" api service scale web --replicas 3
 check "each task has its own address" equal "$(addresses web | xargs -n1 | sort -u | wc -l)" 3

@@ -9,9 +9,9 @@ fleet_site 2 h4
 masquerade 1 fully-random
 masquerade 2 fully-random
 
-check "a cluster begins, in a range of its choice" starts h1 cluster init --node-id h1 --manager-only --cluster-range 172.20.0.0/16 --node-down 120s
+require "a cluster begins, in a range of its choice" starts h1 cluster init --node-id h1 --manager-only --cluster-range 172.20.0.0/16 --node-down 120s
 token=$(api cluster join-token worker -o json | jq -r .token)
-for host in h2 h3 h4; do check "$host joins from behind NAT" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
+for host in h2 h3 h4; do require "$host joins from behind NAT" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
 load_image h2 h3 h4 >/dev/null
 check "a service on each" service web --mode global
 check "with addresses of that range" grep -E '^(172\.20\.[0-9.]+ ?){3}$' <(addresses web)

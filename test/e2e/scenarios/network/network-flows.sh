@@ -4,7 +4,7 @@
 use network-faults
 fleet_up h1 laptop
 
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 cat >"$FLEET/compose.yaml" <<END
 services:

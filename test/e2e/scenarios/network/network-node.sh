@@ -6,7 +6,7 @@ use network-faults
 fleet_up h1 laptop
 
 program_on() { echo "prlimit --nofile=1024: $WARREN"; }
-check "a cluster begins, with a shell's limit of open files" starts h1 cluster init --node-id h1
+require "a cluster begins, with a shell's limit of open files" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 check "a service" service web --publish 9100:80 --publish 9100:53/udp --readiness http://:80/
 check "a client" service client

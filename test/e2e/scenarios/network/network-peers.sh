@@ -4,8 +4,8 @@
 use network-faults
 fleet_up h1 h2 h3
 
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
-for host in h2 h3; do check "a worker joins" joins $host; done
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+for host in h2 h3; do require "a worker joins" joins $host; done
 load_image h2 h3 >/dev/null
 check "a service" service web --constraint node.id==h3 --publish 8088:80,mode=mesh --publish 7001:7000,mode=mesh \
   --readiness http://:80/ --readiness-interval 500ms --readiness-retries 3

@@ -18,10 +18,10 @@ done
 serves_connections on gateway
 check "a connection into the company's network" connects peer 10.200.0.9 7000 on h1
 
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 range=$(api network inspect default -o json | jq -r .range)
 check "its range avoids the DNS server and the peer" equal "$range" 10.168.0.0/13
-check "a worker joins" joins h2
+require "a worker joins" joins h2
 check "and is told of its DNS server" grep 'uses 10.168.2.53, which is in the cluster range' "$log/h2.log"
 load_image h1 h2 >/dev/null
 check "a service on both" service web --mode global
@@ -49,7 +49,7 @@ sends
 check "and nothing goes to the gateway" stray_flows 0
 
 echo "  -- a DNS server in another node's block"
-check "a worker joins" joins h3
+require "a worker joins" joins h3
 check "and is told of the clash" grep 'outside the cluster network.*10.168.1.53' "$log/h3.log"
 load_image h3 >/dev/null
 check "it runs a task" service lone --constraint node.id==h3 --publish 8088:80

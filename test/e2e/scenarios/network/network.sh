@@ -29,11 +29,11 @@ check "forwarding is as it was" forwards 0
 
 in_machine ip addr flush dev lan
 in_machine ip addr add 192.168.77.1/24 dev lan
-check "the daemon starts" start_warren
+require "the daemon starts" start_warren
 check "forwarding is on" eventually 20 forwards 1
 no_router() { in_machine nft list table ip warren_no_router | grep 'iifname "lan" oifname {.*"far".*} drop'; }
 check "but not between the machine's own links" no_router
-check "an image loads" warren image load "$MACHINE/web.tar"
+require "an image loads" warren image load "$MACHINE/web.tar"
 
 warren service create elsewhere --image web:demo --publish 203.0.113.9:8081:80 --detach >/dev/null
 reasoned() { grep -qF 'does not have that address' <<<"$(warren service ps elsewhere)"; }

@@ -12,11 +12,11 @@ join_worker() { starts "$1" worker start --manager h1:8080 --node-id "$1" --toke
 are_ready() { api node list -o json | jq -e 'all(.state == "NODE_STATE_READY")'; }
 ports='8080:80, 7946:80, 9090:80, 51820:5300/udp'
 
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "a manager joins" starts h2 manager join --leader h1:8080 --node-id h2 --token "$(token manager)"
-check "one without containers" starts h3 manager join --leader h1:8080 --node-id h3 --token "$(token manager)" \
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "a manager joins" starts h2 manager join --leader h1:8080 --node-id h2 --token "$(token manager)"
+require "one without containers" starts h3 manager join --leader h1:8080 --node-id h3 --token "$(token manager)" \
   --manager-only
-check "a worker" join_worker h4
+require "a worker" join_worker h4
 load_image h2 h4 >/dev/null
 check "the mesh is up" eventually 60 has_path h1 h4 DIRECT
 
@@ -72,7 +72,7 @@ check "the mesh is back on 51820" eventually 30 has_path h1 h2 DIRECT '(.endpoin
 check "and carries traffic" eventually 30 serves h5 127.0.0.1:8081 h1:8081 h4:8081
 
 echo "  -- two daemons on one host"
-check "a second daemon joins" starts h1 worker start --manager h1:8080 --node-id extra --token "$(token worker)" \
+require "a second daemon joins" starts h1 worker start --manager h1:8080 --node-id extra --token "$(token worker)" \
   --data-dir /run/extra --bridge extra0 --cni-subnet 10.97.0.0/24 --containerd-namespace extra
 check "the ports are yielded again" deploy h2 "$ports"
 check "and served on that host" eventually 30 serves h3 h1:8080 h1:9090

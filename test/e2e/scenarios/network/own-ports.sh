@@ -3,7 +3,7 @@
 use own-ports
 fleet_up h1 laptop
 
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 api context export "$FLEET/context" >/dev/null 2>&1
 remote() { on laptop env "XDG_CONFIG_HOME=$FLEET/config" "$WARREN" "$@"; }

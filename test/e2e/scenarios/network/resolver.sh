@@ -10,7 +10,7 @@ on h1 mount --bind "$FLEET/resolv.conf" /etc/resolv.conf
 dnsmasq=(dnsmasq --conf-file=/dev/null --pid-file= --no-resolv --no-hosts --local=/#/ --bind-interfaces)
 on h1 "${dnsmasq[@]}" --listen-address=127.0.0.1 --host-record=outside.lan,192.0.2.1 --txt-record=example.test,proof
 on h1 setsid -f python3 "$E2E/helpers/slow-dns.py" serve 127.0.0.2 </dev/null >/dev/null 2>&1
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 check "a service has a domain as its alias" service web --network-alias example.test --network-alias db.lan
 check "its address is the service's" resolves h1 web "$(virtual_ip web)" example.test

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Bad input: one precise line on stderr, the right exit code, and nothing changed.
 machine_boot
-check "the daemon starts" start_warren
+require "the daemon starts" start_warren
 
 # refused CODE PATTERN ARGUMENT...
 refused() {

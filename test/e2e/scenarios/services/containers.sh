@@ -2,10 +2,10 @@
 # cp, top, signals and the streams of exec, through a follower to a worker.
 use fleet probes
 fleet_up h1 h2 h3
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
-check "a follower joins" starts h2 manager join --leader h1:8080 --node-id h2 --manager-only \
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a follower joins" starts h2 manager join --leader h1:8080 --node-id h2 --manager-only \
   --token "$(w h1 cluster join-token manager -q)"
-check "a worker joins" starts h3 worker start --manager h1:8080 --node-id h3 \
+require "a worker joins" starts h3 worker start --manager h1:8080 --node-id h3 \
   --token "$(w h1 cluster join-token worker -q)"
 API=h2
 eventually 20 load_image h3

@@ -5,10 +5,10 @@ use takeover cdi
 machine_boot
 cdi_file 1 | on_host sh -c "$INSTALL_GPU"
 unpack_docker
-check "Docker" docker_start
-check "with an image" docker_load "$MACHINE/web.tar"
-check "Warren" start_warren
-check "with that image" warren image load "$MACHINE/web.tar"
+require "Docker" docker_start
+require "with an image" docker_load "$MACHINE/web.tar"
+require "Warren" start_warren
+require "with that image" warren image load "$MACHINE/web.tar"
 # sees COMMAND...: a `docker run`. The device's variable replaces the container's own.
 sees() { equal "$("$@" --rm -u www -e DRIVER=own web:demo sh -c "$PROBE_GPU" </dev/null | xargs)" "$SEEN_GPU 1"; }
 # Docker 28 leaves the device file to root and drops the device's group. Warren follows the reference library of CDI.

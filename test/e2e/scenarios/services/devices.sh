@@ -5,9 +5,9 @@ override program_on
 use data cdi
 fleet_up h1 h2 h3
 mount_srv h1
-check "a cluster" starts h1 cluster init --node-id h1
-check "with a worker" joins h2
-check "and an image" load_image h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "with a worker" joins h2
+require "and an image" load_image h1
 compose h1:media \
   "$(svc name '' '' 'user: www, devices: [nvidia.com/gpu=0]')" \
   "$(svc gpus '' 'mode: global' 'user: www, gpus: all')" \
@@ -49,7 +49,7 @@ check "both are deleted" api service delete notes edge
 # The daemon takes its architecture from uname.
 # shellcheck disable=SC2317 # launches calls it
 program_on() { echo setarch linux32 "$WARREN"; }
-check "a node of another architecture joins" joins h3
+require "a node of another architecture joins" joins h3
 check "a service with a loaded image" create rows --mount rows:/data --constraint node.id!=h1
 check "avoids that node, although it is idle" runs_on rows h2
 check "a global service" create agent --mode global

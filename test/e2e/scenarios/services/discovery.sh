@@ -3,9 +3,9 @@
 use fleet probes
 fleet_up h1 h2 h3
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 token=$(api cluster join-token worker -q)
-for host in h2 h3; do check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
+for host in h2 h3; do require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
 load_image h2 h3 >/dev/null
 check "a service on one worker" service web --constraint node.id==h3 --label tier=front --env PASSWORD=hunter2
 check "a client on the other" service proxy --constraint node.id==h2 --docker-api --stop-timeout 0s

@@ -3,7 +3,7 @@
 use fleet probes
 fleet_up h1
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 docker() { api docker "$@" </dev/null; }
 docker_prints() { equal "$(docker "${@:2}" | xargs)" "$1"; }

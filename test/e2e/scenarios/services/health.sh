@@ -2,8 +2,8 @@
 # Health: what is not ready gets no traffic and does not count, what is unwell is restarted, and an update
 # that is never ready is paused.
 machine_boot
-check "the daemon starts" start_warren
-check "an image" warren image load "$MACHINE/web.tar"
+require "the daemon starts" start_warren
+require "an image" warren image load "$MACHINE/web.tar"
 # field NAME JQ: of the newest task of a service that is wanted.
 field() { warren task inspect "$(warren service ps "$1" -q | head -1)" -o json | jq -r "$2"; }
 is() { equal "$(field "$1" "$2")" "$3"; }

@@ -4,10 +4,10 @@
 use fleet probes
 fleet_up h1 h2 h3
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --node-down 2m
+require "a cluster begins" starts h1 cluster init --node-id h1 --node-down 2m
 token=$(api cluster join-token worker -q)
 for host in h2 h3; do
-  check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
+  require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
 done
 
 # No registry listens there, so a task that asks it says so.
@@ -31,7 +31,7 @@ check "but another node asks the registry" is_not_copied imported h3
 c h1 images import "$(archive managers)" >/dev/null
 check "a manager's image needs no record" place managers h3
 
-check "an image is loaded on a worker" api image load "$(archive replaced)" --node h2
+require "an image is loaded on a worker" api image load "$(archive replaced)" --node h2
 c h2 images import "$(archive replaced '{"Test":["NONE"]}')" >/dev/null
 check "other content under its name is not shown as recorded" equal "$(field replaced h2 recordedAt)" null
 check "and is not copied" is_not_copied replaced h3

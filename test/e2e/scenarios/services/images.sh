@@ -3,7 +3,7 @@
 machine_boot
 disk=/var/lib/warren/containerd
 in_machine sh -c "mkdir -p $disk && mount -t tmpfs -o size=200m tmpfs $disk"
-check "a cluster begins" start_warren
+require "a cluster begins" start_warren
 mkdir -p "$MACHINE/registry"
 cat >"$MACHINE/registry/config.yml" <<EOF
 version: 0.1

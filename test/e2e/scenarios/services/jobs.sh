@@ -3,9 +3,9 @@
 use fleet probes
 fleet_up h1 h2
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
-check "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 check "a service has data there" service web --constraint node.id==h2 --mount data:/data --env A=1
 api service exec web -- sh -c 'echo kept >/data/file' </dev/null
 

@@ -49,8 +49,8 @@ leaves_nothing() {
   equal "$(c h1 containers list -q; on h1 ls /run/netns; on h1 ip -o link show type veth | grep wrn)" ''
 }
 
-check "a cluster begins" with_systemd_stub starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster begins" with_systemd_stub starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 check "$count containers start" compose up -d --wait --wait-timeout "$seconds"
 check "each answers" all_answer
 check "the node enters, starts and removes containers" is_usable

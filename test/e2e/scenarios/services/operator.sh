@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # What the person at the terminal meets: interruptions, pipes, terminals, a second daemon, an unwell machine.
 machine_boot
-check "the daemon starts" start_warren
-check "an image loads" warren image load "$MACHINE/web.tar"
+require "the daemon starts" start_warren
+require "an image loads" warren image load "$MACHINE/web.tar"
 check "a service" warren service create web --image web:demo --publish 8088:80 --stop-timeout 1s
 
 # What only one daemon can have is refused before anything is made.

@@ -22,14 +22,14 @@ print(sqlite3.connect("/var/lib/warren/worker.sqlite").execute("SELECT count(*) 
 }
 service() { w h1 service create "$1" --image web:demo --stop-timeout 1s --update-monitor 1s --rollback-monitor 1s --timeout 90s "${@:2}"; }
 
-check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --node-down 60s --log-level debug
+require "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --node-down 60s --log-level debug
 manager_token=$(w h1 cluster join-token manager -q) worker_token=$(w h1 cluster join-token worker -q)
 for n in 2 3; do
-  check "a manager joins" starts h$n manager join --leader h1:8080 --token "$manager_token" --node-id m$n --manager-only \
+  require "a manager joins" starts h$n manager join --leader h1:8080 --token "$manager_token" --node-id m$n --manager-only \
     --node-down 60s
 done
 for n in 4 5; do
-  check "a worker joins" starts h$n worker start --manager h1:8080 --token "$worker_token" --node-id w$n \
+  require "a worker joins" starts h$n worker start --manager h1:8080 --token "$worker_token" --node-id w$n \
     --cni-subnet 10.99.0.0/24 --log-level debug
   c h$n images import "$MACHINE/web.tar" >/dev/null
 done

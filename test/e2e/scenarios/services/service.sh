@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # One service through its whole life.
 machine_boot
-check "the daemon starts" start_warren
-check "an image loads from an archive" warren image load "$MACHINE/web.tar"
+require "the daemon starts" start_warren
+require "an image loads from an archive" warren image load "$MACHINE/web.tar"
 image_listed() { grep -q 'web:demo' <<<"$(warren image list)"; }
 check "the image is listed" image_listed
 

@@ -3,10 +3,10 @@
 use fleet probes
 fleet_up h1 h2
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 check "with two replicas" service web --replicas 2
-check "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 check "and says that rebalancing would help" grep 'warren node rebalance' "$log/h2.log"
 check "the plan moves one" eventually 20 says 'web.1 would move from h1 to h2' api node rebalance --dry-run
 second=$(running web '.[1].id')

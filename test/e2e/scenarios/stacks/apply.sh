@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Declarative use: files become services, in one step or not at all; twice is as once; Compose files for what maps.
 machine_boot
-check "the daemon starts" start_warren
-check "an image" warren image load "$MACHINE/web.tar"
+require "the daemon starts" start_warren
+require "an image" warren image load "$MACHINE/web.tar"
 files="$MACHINE/files"
 mkdir -p "$files/services"
 

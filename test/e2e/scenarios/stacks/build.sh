@@ -3,10 +3,10 @@
 use fleet probes
 fleet_up h1 h2 h3
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 token=$(api cluster join-token worker -q)
 for host in h2 h3; do
-  check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
+  require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
 done
 
 project=$MACHINE/built

@@ -5,8 +5,8 @@
 use comparison-host
 machine_boot
 start_surroundings
-check "a cluster begins" warren_start
-for kind in postgres app prometheus; do check "the image $kind is loaded" warren_load "$(debian_image $kind)"; done
+require "a cluster begins" warren_start
+for kind in postgres app prometheus; do require "the image $kind is loaded" warren_load "$(debian_image $kind)"; done
 cp -r "$COMPARISON/application" "$MACHINE/site"
 chmod -R a+rX "$MACHINE/site"
 

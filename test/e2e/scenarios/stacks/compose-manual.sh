@@ -58,9 +58,9 @@ volumes:
 END
 check "the registry has PostgreSQL" on h1 "$E2E/helpers/push-image.sh" "$(debian_image postgres)" postgres
 check "and the application" release v1
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 token=$(api cluster join-token worker -q)
-check "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
+require "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
 
 echo "  -- installation"
 check "up -d" compose up -d

@@ -3,7 +3,7 @@
 use fleet probes
 fleet_up h1
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
 
 # deploy STACK KEYS [OPTION...]: a stack with one service, `app`. IMAGE replaces its image.

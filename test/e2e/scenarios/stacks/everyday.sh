@@ -23,8 +23,8 @@ serves() { equal "$(in_machine curl -fsS -m 2 --noproxy '*' "127.0.0.1:$1")" "$2
 rollout_is() { equal "$(warren service inspect shop_web -o json | jq -r '.. | .rollout?.state // empty')" "ROLLOUT_STATE_$1"; }
 lists() { equal "$(compose shop one ps --format '{{.Name}}' | xargs)" "$1"; }
 
-check "a cluster begins" start_warren
-check "the image is loaded" warren image load "$MACHINE/web.tar"
+require "a cluster begins" start_warren
+require "the image is loaded" warren image load "$MACHINE/web.tar"
 project shop 8101
 project shop_2 8102
 check "a project is deployed" compose shop one up -d

@@ -42,15 +42,15 @@ exercise() {
 }
 
 echo "  -- on one server"
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 exercise h1 on h1
 
 echo "  -- through a follower, on a worker"
 check "the leader takes no more tasks" api node drain h1
-check "a worker joins" joins h3
-check "with the image" load_image h3
-check "a follower joins" starts h2 manager join --leader h1:8080 --node-id h2 --manager-only \
+require "a worker joins" joins h3
+require "with the image" load_image h3
+require "a follower joins" starts h2 manager join --leader h1:8080 --node-id h2 --manager-only \
   --token "$(api cluster join-token manager -q)"
 check "and votes" eventually 60 voters_are h1 2
 api context export "$log/context" >/dev/null

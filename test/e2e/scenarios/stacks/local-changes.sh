@@ -4,9 +4,9 @@
 use fleet probes
 fleet_up h1 h2 h3
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 token=$(api cluster join-token worker -q)
-check "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
+require "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
 load_image h2 >/dev/null
 
 project=$MACHINE/app
@@ -35,7 +35,7 @@ echo two >"$project/app.conf"
 check "a file that is mounted by itself is sent" deploy
 check "and shows its new content" prints_words app_web 'cat /etc/app.conf' two
 
-check "h3 joins" starts h3 worker start --manager h1:8080 --node-id h3 --token "$token"
+require "h3 joins" starts h3 worker start --manager h1:8080 --node-id h3 --token "$token"
 check "the volume moves" api volume move "$volume" --to h3
 echo three | tee "$project/src/main" >"$project/src/notes"
 check "a conflict is named, with the way out" says ': notes; to send them, deploy with --use-local ./src' deploy

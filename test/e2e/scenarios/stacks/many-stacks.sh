@@ -43,10 +43,10 @@ feed_names() {
     wc -l)" "$3"
 }
 
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "with a registry" registry_up h1
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "with a registry" registry_up h1
 check "that has the image" release "$MACHINE/web.tar" app:1 one
-check "Traefik is loaded" load_traefik h1
+require "Traefik is loaded" load_traefik h1
 check "the ingress is enabled" api ingress enable --email admin@example.com
 check "$count stacks are deployed" deploy_all
 check "the cluster has a private authority" eventually 120 trust_cluster_ca

@@ -41,8 +41,8 @@ does_nothing() { lacks . tick; }
 # has VARIABLE VALUE: in the running container.
 has() { equal "$(warren service exec shop_web -- sh -c "echo \$$1" </dev/null)" "$2"; }
 
-check "a cluster begins" start_warren
-check "it has the image" warren image load "$MACHINE/web.tar"
+require "a cluster begins" start_warren
+require "it has the image" warren image load "$MACHINE/web.tar"
 git init --quiet --initial-branch main "$origin"
 push 1 'exec sleep 600'
 git clone --quiet "$origin" "$checkout"

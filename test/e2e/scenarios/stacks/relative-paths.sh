@@ -2,7 +2,7 @@
 # A relative path is a directory of the checkout on a node, and a copy when it is deployed from a laptop. Either way it
 # keeps its data.
 use data
-check "a cluster with two workers" data_cluster_up
+require "a cluster with two workers" data_cluster_up
 
 echo "  -- a relative path on a node"
 for checkout in h2:site laptop:site; do compose $checkout "$(svc db ./data:/d)"; done

@@ -4,13 +4,13 @@
 use fleet probes
 fleet_up h1 h2 h3 h4 h5
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 token=$(api cluster join-token manager -q)
-for host in h2 h3; do check "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$token" --manager-only; done
+for host in h2 h3; do require "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$token" --manager-only; done
 token=$(api cluster join-token worker -q)
-for host in h4 h5; do check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
+for host in h4 h5; do require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
 for image in nginx app postgres redis; do
-  check "$image is loaded on one node only" api image load "$(debian_image $image)" --node h4 --timeout 5m
+  require "$image is loaded on one node only" api image load "$(debian_image $image)" --node h4 --timeout 5m
 done
 
 deploy() { on "$API" env DB_PASSWORD=s3cret "VERSION=$1" "$WARREN" stack deploy -c "$E2E/../compose/shop/compose.yaml" --timeout 5m; }

@@ -5,10 +5,10 @@ use fleet probes
 fleet_up h1 h2 h3
 # shellcheck disable=SC2034 # for probes.sh
 API=h3
-check "a cluster begins" starts h3 cluster init --node-id h3 --manager-only
+require "a cluster begins" starts h3 cluster init --node-id h3 --manager-only
 on h2 ip route add 10.87.5.0/24 dev eth0
 for host in h1 h2; do
-  check "a worker joins" starts $host worker start --manager h3:8080 --node-id $host \
+  require "a worker joins" starts $host worker start --manager h3:8080 --node-id $host \
     --token "$(api cluster join-token worker -q)"
   eventually 20 load_image $host
 done

@@ -3,10 +3,10 @@
 use fleet probes
 fleet_up h1 h2 h3
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 check "the forms are planned as Compose reads them, without a worker" on h1 python3 "$E2E/../compose/corpus.py" "$WARREN" "$E2E/../compose/forms"
 token=$(api cluster join-token worker -q)
-check "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
+require "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
 load_image h2 >/dev/null
 
 project=$MACHINE/blog
@@ -83,7 +83,7 @@ run blog_web 'wget -qO- db/' >/dev/null
 check "logs have every service" equal "$(api stack logs blog 2>&1 | cut -d. -f1 | sort -u | xargs)" "blog_db blog_web"
 
 echo "  -- redeploy"
-check "a node joins" starts h3 worker start --manager h1:8080 --node-id h3 --token "$token"
+require "a node joins" starts h3 worker start --manager h1:8080 --node-id h3 --token "$token"
 sed -i 's/links: .*/links: ["db:database", "db"]/; s/{WORD: $WORD, \(.*\)}$/{\1, WORD: $WORD}/' "$project/compose.yaml"
 check "the same file in another order changes nothing" equal "$(changes)" ""
 echo two >"$project/site/index.html"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # The file system of a volume with `failover: auto` goes read-only after an error. Its node stays up.
 use replicas failovers
-check "a cluster with a service" replicas_up ext4
+require "a cluster with a service" replicas_up ext4
 check "its volume fails over by itself" api volume update rows --standby --every 2s --failover auto
 check "a row is written" mark db /rows copied
 check "and copied" awaits_copy rows

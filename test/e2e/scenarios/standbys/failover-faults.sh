@@ -3,9 +3,9 @@
 # A node that is heard, but whose containerd hangs or that the mesh does not reach, loses its volume to the standby.
 use data failovers
 fleet_up h1 h2 h3 h4
-check "a manager" starts h1 cluster init --node-id h1 --manager-only
+require "a manager" starts h1 cluster init --node-id h1 --manager-only
 for host in h2 h3 h4; do
-  check "$host joins" starts $host worker start --manager h1:8080 --node-id $host \
+  require "$host joins" starts $host worker start --manager h1:8080 --node-id $host \
     --token "$(api cluster join-token worker -q)"
   c $host images import "$MACHINE/web.tar" >/dev/null
 done

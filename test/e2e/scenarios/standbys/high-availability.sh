@@ -41,10 +41,10 @@ is_protected() {
 }
 
 backup_password
-check "an S3 server" s3_up ca
-check "a receiver of alerts" start_receiver ca
-check "three managers" three_managers
-check "with Traefik" load_traefik h1 h2 h3
+require "an S3 server" s3_up ca
+require "a receiver of alerts" start_receiver ca
+require "three managers" three_managers
+require "with Traefik" load_traefik h1 h2 h3
 for host in h1 h2 h3; do c $host images import "$(debian_image app)" >/dev/null; done
 check "the ingress, at a floating address" enable_ingress --address "$FLOATING"
 check "backups" \

@@ -2,7 +2,7 @@
 # suite: test-all
 # The kernel cuts a writer off when its daemon is stopped or dead. No manager runs then, so nothing fails over.
 use leases
-check "a cluster with a writer that is never restarted" lease_cluster_up --restart none
+require "a cluster with a writer that is never restarted" lease_cluster_up --restart none
 cat >"$FLEET/compose.yaml" <<'END'
 services:
   vpn: {image: 'web:demo', stop_grace_period: 0s, ports: ['8089:81']}

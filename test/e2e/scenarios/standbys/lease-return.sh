@@ -2,7 +2,7 @@
 # suite: test-all
 # A node that returns after a failover never starts its old task. Manual failover, which has no fence, is the hard case.
 use leases
-check "a cluster" lease_cluster_up
+require "a cluster" lease_cluster_up
 check "with a standby" standby manual
 fleet_cut h2
 check "a writer that is cut off keeps running" throughout 16 fetches h2 127.0.0.1:8088

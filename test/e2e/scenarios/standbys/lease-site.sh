@@ -2,7 +2,7 @@
 # suite: test-all
 # What must neither stop a writer nor fail it over: a short pause, a restart, and the loss of one grantor.
 use leases
-check "a cluster" lease_cluster_up
+require "a cluster" lease_cluster_up
 check "with automatic failover" standby auto
 before=$(servers)
 is_undisturbed() { fetches h2 127.0.0.1:8088 && servers_are "$before"; }

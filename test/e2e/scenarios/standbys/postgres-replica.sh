@@ -5,7 +5,7 @@
 use fleet probes databases failovers
 API=h2
 fleet_up h1 h2 h3
-check "three managers run" three_managers
+require "three managers run" three_managers
 cp -r "$E2E/../../examples/postgres-replica" "$FLEET"
 # deploy VARIABLE=VALUE...
 deploy() {

@@ -2,7 +2,7 @@
 # suite: test-all
 # A standby is one whole copy after a kill, a power cut or a stall on either side, and then catches up.
 use replicas
-check "a cluster with a service" replicas_up ext4
+require "a cluster with a service" replicas_up ext4
 check "it has data" write_version
 slow_link
 before=$(sent_kib)

@@ -2,7 +2,7 @@
 # suite: test-all
 # What a standby costs, and copies with a firewall, with no manager, and with full or missing disks.
 use replicas
-check "a cluster with a service" replicas_up xfs
+require "a cluster with a service" replicas_up xfs
 check "it has data" write_version
 check "a service publishes the peers' port" create other --constraint node.id==h3 --publish 477:80
 for rule in '-i lo' '-i eth0' '-m conntrack --ctstate ESTABLISHED'; do

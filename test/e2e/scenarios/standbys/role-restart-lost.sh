@@ -4,15 +4,15 @@
 use data failovers held-restart
 fleet_up h1 h2 h3 h4 h5
 mount_srv h1
-check "a manager" starts h1 cluster init --node-id h1 --manager-only
+require "a manager" starts h1 cluster init --node-id h1 --manager-only
 # An automatic failover needs a quorum that survives the primary, also while that is a manager.
 token=$(api cluster join-token manager -q)
 for host in h4 h5; do
-  check "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$token" --manager-only
+  require "$host joins" starts $host manager join --leader h1:8080 --node-id $host --token "$token" --manager-only
 done
 token=$(api cluster join-token worker -q)
 for host in h2 h3; do
-  check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
+  require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
   c $host images import "$MACHINE/web.tar" >/dev/null
 done
 compose h1:shop "$(svc db rows:/www '' 'ports: ["8088:80"]')" \

@@ -46,9 +46,9 @@ clang -static -O1 -o "$MACHINE/slow-write" "$E2E/slow-write.c"
 fleet_up h1 h2
 truncate -s 320M "$FLEET/disk.img"
 mkfs.ext4 -q "$FLEET/disk.img"
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 on h1 mount -o loop,X-mount.mkdir "$FLEET/disk.img" $volumes
-check "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 for host in h1 h2; do c $host images import "$MACHINE/web.tar" >/dev/null; done
 
 check "a service that writes with O_DIRECT" writer direct write

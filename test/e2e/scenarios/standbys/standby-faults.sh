@@ -35,7 +35,7 @@ has_what_was_reported() {
 accepts() { on "$1" timeout 2 bash -c ": </dev/tcp/$2/5432"; }
 
 fleet_up h1 h2 h3
-check "three managers run" three_managers
+require "three managers run" three_managers
 check "the database is made" create_database
 # The limit allows for a machine that runs other scenarios.
 check "it gets a standby" api volume update main --standby --every 3s --failover auto --max-freeze 30s

@@ -14,8 +14,8 @@ for host in h1 h2; do
   on $host setsid docker-registry serve "$FLEET/registry.yml" </dev/null >/dev/null 2>&1 &
   disown
 done
-check "a manager" starts h1 cluster init --node-id h1 --node-down 5s
-check "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "a manager" starts h1 cluster init --node-id h1 --node-down 5s
+require "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 check "a registry" eventually 20 on h1 "$E2E/helpers/push-image.sh" "$MACHINE/web.tar" app
 api volume create rows --node h2 >/dev/null
 check "a volume without data may ask for a standby" api volume update rows --standby --every 2s

@@ -7,7 +7,7 @@ write() { run shop_db "for file in /v/marker /d/marker /f; do echo $1 >\$file; d
 holds() { runs_on shop_db "$1" && prints shop_db 'echo $(cat /v/marker /d/marker /f)' "$2 $2 $2"; }
 old=shop_rows-superseded-1
 
-check "a cluster begins" data_cluster_up
+require "a cluster begins" data_cluster_up
 compose h2:shop "$(svc db 'rows:/v, ./data:/d, ./state.json:/f')" 'volumes: {rows: {}}'
 put h2 shop/state.json seed
 check "a stack is deployed on h2" deploy h2:shop shop

@@ -4,7 +4,7 @@
 use data failovers
 received_by_leader() { on h1 ip -j -s link show eth0 | jq '.[0].stats64.rx.bytes'; }
 is_after() { [ "$(date +%s)" -gt "$(date +%s -d "$1")" ]; }
-check "a cluster begins" data_cluster_up
+require "a cluster begins" data_cluster_up
 
 echo "  -- moves"
 api volume create big --node h2 >/dev/null

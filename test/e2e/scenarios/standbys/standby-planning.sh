@@ -15,13 +15,13 @@ site() {
   api stack deploy -c /srv/site/compose.yaml site
 }
 
-check "a manager" starts h1 cluster init --node-id h1 --node-down 5s
-check "has the only copy of an image" api image load "$MACHINE/web.tar"
+require "a manager" starts h1 cluster init --node-id h1 --node-down 5s
+require "has the only copy of an image" api image load "$MACHINE/web.tar"
 api volume create spare --node h1 >/dev/null
 check "a standby needs a second node" refuses 1 'no second worker' api volume update spare --standby
 token=$(api cluster join-token worker -q)
 for host in h2 h3; do
-  check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
+  require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
 done
 
 echo "  -- declaring"

@@ -4,7 +4,7 @@
 use alerts probes databases failovers
 API=h1
 fleet_up h1 h2 h3
-check "three managers run" three_managers
+require "three managers run" three_managers
 # shellcheck disable=SC2016 # a fence of Markdown
 awk '/^```yaml/ { inside = 1; next } inside && /^```/ { exit } inside' "$E2E/../../docs/guides/high-availability.md" |
   sed 's/postgres:17/postgres:debian/' >"$FLEET/compose.yaml"
@@ -15,7 +15,7 @@ check "and copied" awaits_copy shop_pgdata
 check "a failover is possible" eventually 60 standby_is shop_pgdata .autoReady
 old=$(node_of shop_db)
 API=$(volume shop_pgdata .standbyStatus.nodeId)
-check "a receiver listens" start_receiver "$API"
+require "a receiver listens" start_receiver "$API"
 check "for alerts with a long delay" api alert add phone "http://$API:8000/json/HOOKSECRET" --format json --after 1h
 
 began=$(now_ms)

@@ -2,7 +2,7 @@
 # A copy that rsync damages or skips is not accepted. `volume verify` finds a byte that has changed below the file
 # system, at each stage, and repairs it. After a switchover only the differences are sent.
 use replicas failovers
-check "a cluster with a service" replicas_up ext4
+require "a cluster with a service" replicas_up ext4
 check "it has data" run db 'echo one >/rows/row && busybox head -c 8000000 /dev/urandom >/rows/table'
 check "a standby says what room it needs" tell api volume update rows --standby --every 1s
 check "on both nodes" told 'MiB of data.* twice the data'

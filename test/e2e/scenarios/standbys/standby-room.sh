@@ -3,7 +3,7 @@
 # A standby's copies give way to the application. The old copy outlasts a drain of its node, and a limit on the
 # bandwidth holds. A volume's directory that is replaced on its node does not empty the standby.
 use replicas failovers
-check "a cluster with a service" replicas_up ext4 h4
+require "a cluster with a service" replicas_up ext4 h4
 check "it has data" run db 'echo kept >/rows/marker && busybox head -c 90000000 /dev/urandom >/rows/table'
 check "and a standby" add_standby
 check "which is copied" eventually 120 has_standby rows h3
@@ -19,7 +19,7 @@ check "and the standby keeps the data" on h3 test -s "$(whole_tree)/$rows/data/t
 on h2 sh -c 'cd "$0" && rmdir data && mv data.old data' "$volumes/$rows"
 check "the copies go on when it is back" eventually 60 has_standby rows h3
 
-check "a third worker joins" starts h4 worker start --manager h1:8080 --node-id h4 \
+require "a third worker joins" starts h4 worker start --manager h1:8080 --node-id h4 \
   --token "$(api cluster join-token worker -q)"
 c h4 images import "$MACHINE/web.tar" >/dev/null
 check "the copies get little bandwidth" api volume update rows --bandwidth 16KiB

@@ -5,7 +5,7 @@ use fleet probes failovers
 API=h1
 
 fleet_up h1 h2 h3
-check "a cluster begins" starts h1 cluster init --node-id h1
+require "a cluster begins" starts h1 cluster init --node-id h1
 token=$(api cluster join-token worker -q)
 for host in h2 h3; do
   check "$host joins" with_systemd_stub starts $host worker start --manager h1:8080 --node-id $host --token "$token"

@@ -5,8 +5,8 @@
 use data failovers backup-servers
 fleet_up h1 h2
 backup_password
-check "a cluster" starts h1 cluster init --node-id h1
-check "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "a cluster" starts h1 cluster init --node-id h1
+require "a worker" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 for host in h1 h2; do c $host images import "$MACHINE/web.tar" >/dev/null; done
 api volume create rows --node h1 >/dev/null
 check "a service has its data on the manager" create db --mount rows:/rows

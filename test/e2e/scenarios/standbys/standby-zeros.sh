@@ -9,8 +9,8 @@ fleet_up h1 h2
 # rsync's jail has /usr without the mounts below it.
 for host in h1 h2; do on $host mount -t overlay -o "lowerdir=$rsync/usr:/usr" usr /usr; done
 on h2 rsync --version | sed -n '1s/^/        /p'
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 for host in h1 h2; do c $host images import "$MACHINE/web.tar" >/dev/null; done
 api volume create data --node h1 >/dev/null
 check "a service runs" create db --mount data:/d

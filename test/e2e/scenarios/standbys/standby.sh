@@ -4,8 +4,8 @@ use fleet probes failovers
 API=h1
 
 fleet_up h1 h2
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
 for host in h1 h2; do c $host images import "$MACHINE/web.tar" >/dev/null; done
 api volume create data --node h1 >/dev/null
 check "a service runs" api service create db --image web:demo --mount data:/data --update-monitor 0s \

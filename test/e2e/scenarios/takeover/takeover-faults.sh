@@ -6,7 +6,7 @@ use takeover
 machine_boot
 start_surroundings
 unpack_docker
-check "Docker runs" docker_start
+require "Docker runs" docker_start
 load_images docker
 docker_load "$(debian_image postgres)" >/dev/null
 printf 'FROM box:1\nRUN echo built >/www/index.html && head -c 20m /dev/zero >/zeros\n' >"$PROJECT/Dockerfile"
@@ -38,7 +38,7 @@ END
 dock volume create uploads >/dev/null
 dock network create proxy >/dev/null
 check "Docker runs the project" in_project docker-compose up -d --wait
-check "and Warren starts beside it" warren_start
+require "and Warren starts beside it" warren_start
 SQL=(psql -U postgres -qAtc)
 dock exec shop-db-1 "${SQL[@]}" 'create table rows as select generate_series(1, 100000) n'
 dock exec shop-web-1 sh -c 'echo anonymous >/cache/file; echo external >/uploads/file; chown 1000 /uploads/file'

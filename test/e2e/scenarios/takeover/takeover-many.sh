@@ -7,7 +7,7 @@ machine_boot
 count=${project_count:-40}
 start_surroundings
 unpack_docker
-check "Docker runs" docker_start
+require "Docker runs" docker_start
 docker_load "$MACHINE/web.tar" >/dev/null
 
 # Each project has a subnet of its own, because Docker's default pools have only about 30.
@@ -42,7 +42,7 @@ each_serves_its_row() {
 
 check "it runs $count projects" start_projects
 check "each serves its row" eventually 120 each_serves_its_row
-check "Warren starts beside it" warren_start
+require "Warren starts beside it" warren_start
 check "all are taken over" takeover --all
 check "Docker runs nothing" equal "$(dock ps -q)" ''
 check "Warren runs each container" equal "$(running_containers | wc -l)" $((count * 3))

@@ -7,7 +7,7 @@ use takeover
 machine_boot
 start_surroundings
 unpack_docker
-check "Docker runs" docker_start
+require "Docker runs" docker_start
 load_images docker
 for image in postgres nginx app; do docker_load "$(debian_image $image)" >/dev/null; done
 mkdir -p "$MACHINE"/{proxy,blog,flags,site/cgi-bin}
@@ -77,7 +77,7 @@ done
 docker_compose blog stop old 2>/dev/null
 check "and the proxy" docker_compose proxy up -d
 dock run -d --name archiver --network none --restart always -v "$MACHINE/disk/docker/volumes:/source:ro" box:1 >/dev/null
-check "Warren starts beside it" warren_start
+require "Warren starts beside it" warren_start
 
 # Each line of the file NAME.stored is a row that the application has acknowledged.
 touch "$MACHINE"/{shop,blog}.stored

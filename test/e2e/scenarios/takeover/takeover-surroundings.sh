@@ -10,7 +10,7 @@ unpack_docker
 ln -s /bin/true "$MACHINE/bin/nvidia-container-runtime-hook"
 settings=$(jq --arg runc "$(command -v runc)" '.runtimes.nvidia.path = $runc' "$MACHINE/docker.json")
 echo "$settings" >"$MACHINE/docker.json"
-check "Docker runs" docker_start
+require "Docker runs" docker_start
 load_images docker
 dock tag box:1 box:2
 COMPOSE1=$(program compose1)
@@ -97,7 +97,7 @@ all_answer() {
   answers 127.0.0.1:8002 hello && answers 192.0.2.1:8003 "$1" && answers 192.0.2.1:8005 alice
 }
 check "all of it answers" eventually 60 all_answer one
-check "Warren starts beside it" warren_start
+require "Warren starts beside it" warren_start
 
 echo "  -- the dry run"
 check "it stops" refuses 1 'nothing was changed' takeover --all --dry-run

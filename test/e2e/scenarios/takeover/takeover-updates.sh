@@ -10,7 +10,7 @@ current=$WARREN
 released=$("$E2E/../compatibility/released-binary.sh" 0.5.0)
 start_surroundings
 unpack_docker
-check "Docker runs" docker_start
+require "Docker runs" docker_start
 
 root=$MACHINE/root
 install -D "$(command -v busybox)" "$root/bin/busybox"

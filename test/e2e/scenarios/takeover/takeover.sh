@@ -7,8 +7,8 @@ start_surroundings
 ln -s "$(program docker)" "$(dirname "$(program docker)")/../sbin/dockerd" /usr/sbin/iptables-legacy "$MACHINE/bin"
 mv "$MACHINE/bin/iptables-legacy" "$MACHINE/bin/iptables"
 echo '{}' >"$MACHINE/docker.json"
-check "Docker runs" docker_start
-check "and Warren beside it" warren_start
+require "Docker runs" docker_start
+require "and Warren beside it" warren_start
 mkdir -p "$MACHINE/root/bin"
 cp "$(command -v busybox)" "$MACHINE/root/bin"
 for applet in sh cat sleep test; do ln -s busybox "$MACHINE/root/bin/$applet"; done

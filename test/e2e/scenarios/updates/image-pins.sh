@@ -4,8 +4,8 @@
 use alerts data registry
 fleet_up h1 h2
 mount_srv h1
-check "a manager" starts h1 cluster init --node-id h1
-check "a worker" joins h2
+require "a manager" starts h1 cluster init --node-id h1
+require "a worker" joins h2
 
 # load VERSION NODE
 load() {
@@ -42,7 +42,7 @@ check "the stack is deleted" api stack delete shop
 check "and so are the images that have lost their tag" eventually 30 eval 'kept h1 0 && kept h2 0'
 
 echo "  -- tags"
-check "a registry" registry_up h1
+require "a registry" registry_up h1
 # tag TAG YEAR
 tag() { CREATED=$2-01-01T00:00:00Z release "$MACHINE/web.tar" "torrent:$1" "$1"; }
 tag 5.2.3-ls9 2026

@@ -3,8 +3,8 @@
 use fleet probes
 fleet_up h1 client
 API=h1
-check "a cluster begins" starts h1 cluster init --node-id h1
-check "with an image" load_image h1
+require "a cluster begins" starts h1 cluster init --node-id h1
+require "with an image" load_image h1
 # A task that got traffic before it is ready would refuse it for two seconds.
 # shellcheck disable=SC2016 # for the container's shell
 check "two replicas that are slow to listen" service web --replicas 2 --publish 8088:80 --env V=1 \

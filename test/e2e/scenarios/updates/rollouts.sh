@@ -118,15 +118,15 @@ ended_well() {
   check "$1: history tells of it" historical "$3" "$4"
 }
 
-check "a manager starts" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
+require "a manager starts" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
 token=$(w h1 cluster join-token manager -q)
 for number in 2 3; do
-  check "manager $number joins" starts "h$number" manager join --leader h1:8080 --token "$token" --node-id "m$number" --manager-only --node-down 4s \
+  require "manager $number joins" starts "h$number" manager join --leader h1:8080 --token "$token" --node-id "m$number" --manager-only --node-down 4s \
     --metrics-addr off
 done
 token=$(w h1 cluster join-token worker -q)
 for number in 4 5; do
-  check "worker $number joins" starts "h$number" worker start --manager h1:8080,h2:8080,h3:8080 --token "$token" --node-id "w$number" \
+  require "worker $number joins" starts "h$number" worker start --manager h1:8080,h2:8080,h3:8080 --token "$token" --node-id "w$number" \
     --cni-subnet 10.99.0.0/24
   c "h$number" images import "$MACHINE/web.tar" >/dev/null
 done

@@ -5,9 +5,9 @@
 use data full-disk backup-servers registry
 fleet_up h1
 mount_srv h1
-check "a small disk" make_disk h1 400M mkfs.ext4
-check "a cluster" starts h1 cluster init --node-id h1
-check "a registry" registry_up h1
+require "a small disk" make_disk h1 400M mkfs.ext4
+require "a cluster" starts h1 cluster init --node-id h1
+require "a registry" registry_up h1
 # image NAME VERSION [MIGRATION]
 image() { release "$MACHINE/web.tar" "$1:latest" "$2" "${3:-:}; exec httpd -f -p 80 -h /www"; }
 # compose_service NAME [KEYS]: it runs the image of its name.

@@ -7,9 +7,9 @@ fleet_up h1
 mount_srv h1
 postgres=$(debian_image postgres)
 postgres17=$(debian_image postgres17)
-check "a cluster" starts h1 cluster init --node-id h1
-check "a registry" registry_up h1
-check "a receiver of alerts" start_receiver h1
+require "a cluster" starts h1 cluster init --node-id h1
+require "a registry" registry_up h1
+require "a receiver of alerts" start_receiver h1
 check "an alert" api alert add phone http://127.0.0.1:8000/json/hook --after 0s
 release "$postgres" postgres:latest one
 put h1 shop/compose.yaml 'x-warren:

@@ -12,7 +12,7 @@ postgres=$(debian_image postgres)
 client=$(debian_image app)
 start_surroundings
 unpack_docker
-check "Docker runs" docker_start
+require "Docker runs" docker_start
 
 # app VERSION MIGRATION: the application has no check and no data of its own. It opens its port after the migration.
 app() {
@@ -47,7 +47,7 @@ check "a project" dock compose up -d
 check "with its database" eventually 180 dock compose exec -T app pg_isready </dev/null
 query='create table orders as select n, md5(n::text) from generate_series(1, 100000) n'
 check "and rows" sql docker
-check "Warren runs" warren_start
+require "Warren runs" warren_start
 check "and takes it over" takeover shop --timeout 5m
 
 app two 'psql -c "alter table orders add if not exists paid bool"; sleep 40; psql -c "update orders set paid = true"'

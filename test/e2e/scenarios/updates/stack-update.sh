@@ -3,9 +3,9 @@
 use alerts data backup-servers registry
 fleet_up h1 h2
 mount_srv h1
-check "a manager" starts h1 cluster init --node-id h1 --manager-only
-check "a worker" joins h2
-check "with a registry that only it can reach" registry_up h2
+require "a manager" starts h1 cluster init --node-id h1 --manager-only
+require "a worker" joins h2
+require "with a registry that only it can reach" registry_up h2
 
 # app TAG VERSION [MIGRATION]
 app() { release "$MACHINE/web.tar" "app:$1" "$2" "${3:-:}; echo $2 >>/data/starts; exec httpd -f -p 80 -h /www"; }

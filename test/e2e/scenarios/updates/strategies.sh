@@ -2,8 +2,8 @@
 # shellcheck disable=SC2016
 # Blue-green and canary: which version answers at each step, that no request fails on the way, and that the daemon may be killed at any of them.
 machine_boot
-check "the daemon starts" start_warren
-check "an image" warren image load "$MACHINE/web.tar"
+require "the daemon starts" start_warren
+require "an image" warren image load "$MACHINE/web.tar"
 # This scenario takes a minute anyway, so the wait for a schedule costs nothing here.
 check "a job for each minute" warren service create tick --image web:demo --schedule '* * * * *' -- echo tick
 answer() { in_machine curl -sf -m 2 http://127.0.0.1:8088/version || echo "failed with $? at $(date +%T.%N)"; }

@@ -17,15 +17,15 @@ values() {
 phase() { w "$1" service inspect web -o json | jq -r '.rollout | "\(.kind) \(.state)" | ascii_downcase | gsub("rollout_(kind|state)_"; "")'; }
 is_phase() { equal "$(phase "$1")" "$2"; }
 
-check "a manager starts" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
+require "a manager starts" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
 token=$(w h1 cluster join-token manager -q)
 for number in 2 3; do
-  check "manager $number joins" starts "h$number" manager join --leader h1:8080 --token "$token" --node-id "m$number" --manager-only --node-down 4s \
+  require "manager $number joins" starts "h$number" manager join --leader h1:8080 --token "$token" --node-id "m$number" --manager-only --node-down 4s \
     --metrics-addr off
 done
 token=$(w h1 cluster join-token worker -q)
 for number in 4 5; do
-  check "worker $number joins" starts "h$number" worker start --manager h1:8080 --token "$token" --node-id "w$number" --cni-subnet 10.99.0.0/24
+  require "worker $number joins" starts "h$number" worker start --manager h1:8080 --token "$token" --node-id "w$number" --cni-subnet 10.99.0.0/24
   c "h$number" images import "$MACHINE/web.tar" >/dev/null
 done
 check "a service" w h1 service create web --image web:demo --replicas 4 --stop-timeout 1s --env V=1 --update-monitor 1s --rollback-monitor 1s \
