@@ -56,7 +56,7 @@ fi
 
 scenario=$1
 MACHINE=$(mktemp -d /tmp/warren-e2e.XXXXXX)
-export E2E WARREN SEED MACHINE
+export E2E WARREN SEED MACHINE MIRROR_NETWORK=/proc/$$/ns/net
 # shellcheck source=test/e2e/lib/use.sh
 source "$E2E/lib/use.sh"
 use checks programs single-machine

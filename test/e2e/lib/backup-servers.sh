@@ -50,7 +50,7 @@ server_listeners() { equal "$(on "$1" ss -Hltn "sport = $2" | head -1 | wc -l)" 
 # use_current_restic HOST: until it reboots, it has the current restic in place of the distribution's.
 use_current_restic() {
   local restic
-  restic=$("$E2E/../../scripts/debian-package.sh" restic sid) &&
+  restic=$(debian_package restic sid) &&
     on "$1" mount --bind "$restic/usr/bin/restic" /usr/bin/restic
 }
 # Lazily, because the daemon may be running restic just then.

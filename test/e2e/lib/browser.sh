@@ -4,6 +4,7 @@ use fleet
 
 # browser_up HOST: it ends with that host.
 browser_up() {
+  command -v chromedriver >/dev/null || { echo "error: no Chromium; run: scripts/dependencies.sh browser" >&2 && return 1; }
   browser_host=$1 browser_session=''
   on "$1" env HOME="$MACHINE/browser" TMPDIR="$MACHINE" chromedriver --port=9515 >"$log/chromedriver.log" 2>&1 &
   disown

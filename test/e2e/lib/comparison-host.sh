@@ -31,7 +31,7 @@ unpack_docker() {
   local package root compose
   mkdir -p "$MACHINE"/{bin,.docker/cli-plugins}
   for package in docker.io docker-cli docker-buildx; do
-    root=$("$E2E/../../scripts/debian-package.sh" $package sid)
+    root=$(debian_package $package sid)
     find "$root/usr" -type f -executable -name 'docker*' -exec ln -st "$MACHINE/bin" {} +
   done
   compose=$(program docker-compose)

@@ -59,8 +59,8 @@ has_no_keepalived() { lacks keepalived keepalived_processes "$1"; }
 # use_current_keepalived HOST...: until they reboot, they have that of Debian 13, which needs that release's C library.
 use_current_keepalived() {
   local host package libc installed=/usr/sbin/keepalived
-  package=$("$E2E/../../scripts/debian-package.sh" keepalived trixie) &&
-    libc=$("$E2E/../../scripts/debian-package.sh" libc6 trixie)/usr/lib/$(uname -m)-linux-gnu || return 1
+  package=$(debian_package keepalived trixie) &&
+    libc=$(debian_package libc6 trixie)/usr/lib/$(uname -m)-linux-gnu || return 1
   # The process is named after its loader.
   cp "$libc"/ld-linux-*.so.? "$FLEET/keepalived"
   printf '#!/bin/sh\nexec "%s" --library-path "%s" "%s" "$@"\n' "$FLEET/keepalived" "$libc" "$package$installed" |

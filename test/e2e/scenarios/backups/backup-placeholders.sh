@@ -4,7 +4,7 @@
 # none in the repository, with the packaged and with the current restic.
 use data backup-servers
 current=$WARREN
-WARREN=$("$E2E/../compatibility/released-binary.sh" 0.5.0)
+WARREN=$(released_binary 0.5.0)
 fleet_up h1
 backup_password
 require "a cluster of 0.5.0" starts h1 cluster init --node-id h1

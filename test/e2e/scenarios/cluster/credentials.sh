@@ -3,7 +3,7 @@
 # The credentials of a volume, from release 0.2.0 through an upgrade, a change of password and a reboot with no manager.
 # A tmpfs accepts any device and shows it in /proc/mounts, which tells what the node has mounted it with.
 use fleet probes
-released=$("$E2E/../compatibility/released-binary.sh" 0.2.0)
+released=$(released_binary 0.2.0)
 fleet_up h1 h2
 API=h1
 for host in h1 h2; do install -D -m 755 "$released" "$FLEET/bin/$host/warren"; done

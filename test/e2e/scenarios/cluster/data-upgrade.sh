@@ -4,7 +4,7 @@
 # What release 0.2.0 has deployed gets its records at the upgrade, and nothing moves. The first run builds that release.
 use data
 current=$WARREN
-WARREN=$("$E2E/../compatibility/released-binary.sh" 0.2.0)
+WARREN=$(released_binary 0.2.0)
 require "a cluster of 0.2.0" data_cluster_up
 
 mounts() { svc absolute /srv/db:/d && svc relative ./data:/d && svc anonymous /d; }

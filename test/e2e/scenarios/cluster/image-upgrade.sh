@@ -6,7 +6,7 @@ use fleet probes
 fleet_up h1 h2 h3
 API=h1
 current=$WARREN
-WARREN=$("$E2E/../compatibility/released-binary.sh" 0.2.0)
+WARREN=$(released_binary 0.2.0)
 require "a cluster of 0.2.0" starts h1 cluster init --node-id h1 --manager-only --node-down 2m
 token=$(api cluster join-token worker -q)
 for host in h2 h3; do

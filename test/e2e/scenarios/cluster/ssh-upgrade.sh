@@ -2,7 +2,7 @@
 # suite: test-all
 # `cluster upgrade` moves a cluster of 0.3.0 under load, through a machine that drops out. `node add` follows.
 use fleet probes servers
-old=$("$E2E/../compatibility/released-binary.sh" 0.3.0)
+old=$(released_binary 0.3.0)
 "$E2E/../../scripts/package.sh" "$old" "$MACHINE/old" >/dev/null
 fleet_up h1 h2 h3 h4 laptop
 for host in h1 h2 h3 h4; do require "$host is a fresh server" server $host; done

@@ -6,7 +6,7 @@ use fleet probes
 fleet_up h1
 API=h1
 current=$WARREN
-WARREN=$("$E2E/../compatibility/released-binary.sh" 0.5.0)
+WARREN=$(released_binary 0.5.0)
 runs_at_least() { [ "$(runs h1 | wc -l)" -ge "$1" ]; }
 # still_has CONTAINERS: each runs, with the same process.
 still_has() { equal "$(comm -23 <(echo "$1") <(runs h1))" ''; }

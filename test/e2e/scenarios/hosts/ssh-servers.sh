@@ -20,7 +20,7 @@ printf '127.0.0.1 localhost\n127.0.1.1 h1 h2 h3\n' >"$FLEET/hosts"
 
 packages=$MACHINE/packages
 mkdir "$packages"
-(cd "$packages" && apt-get -qq download fish fish-common libpcre2-32-0 ufw 2>/dev/null)
+download_packages "$packages" fish fish-common libpcre2-32-0 ufw
 password="it's a secret"
 for host in h1 h2; do
   check "$host has fish, ufw and a password" on $host bash -es "$packages" "$(openssl passwd -6 "$password")" <<'END'

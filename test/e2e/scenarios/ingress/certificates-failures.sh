@@ -66,7 +66,7 @@ check "no credential is in the log or on disk" \
   finds_nothing on h1 grep -rl -D skip -e RIGHTSECRET -e WRONGSECRET /var/lib/warren/raft /run/warren/lego "$log/h1.log"
 
 echo "  -- a newer lego"
-lego=${WARREN_TEST_LEGO:-$("$E2E/../../scripts/debian-package.sh" lego sid)/usr/bin/lego}
+lego=${WARREN_TEST_LEGO:-$(debian_package lego sid)/usr/bin/lego}
 check "$("$lego" --version) is installed" on h1 mount --bind "$lego" /usr/bin/lego
 check "it renews through DNS" api certificate renew '*.lan.example.com'
 check "with the same account" equal "$(grep -c 'accounts in memory' "$log/pebble.log")" 1

@@ -10,12 +10,7 @@ token=$(api cluster join-token worker -q)
 for host in h2 h3; do require "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"; done
 load_image h2 h3 >/dev/null
 for version in 2 3; do
-  image=$E2E/../../.build/programs/traefik$version.tar traefik=$(program traefik$version)
-  if [ ! -f "$image" ]; then
-    # conda-forge's builds name the dynamic loader, although they link no library.
-    ldd /bin/sh | grep -o '/[^ ]*' | xargs cp --parents -t "${traefik%/*}"
-    "$E2E/../../scripts/oci-image.sh" "${traefik%/*}" "$image" "traefik:v$version" '{"Entrypoint":["/traefik","--global.checkNewVersion=false"]}'
-  fi
+  image=$(pack_traefik traefik$version traefik:v$version '["/traefik","--global.checkNewVersion=false"]')
   require "Traefik $version is loaded" api image load "$image" --node h2 --timeout 5m
 done
 address_of() { on h1 getent ahostsv4 "$1" | awk '{ print $1; exit }'; }
@@ -95,7 +90,8 @@ for provider in 'v3 swarm.refreshSeconds=1' 'v3 docker' 'v2 docker.swarmMode --p
 done
 
 echo "  -- the administrators' socket"
-docker() { on h1 "$(program docker)" -H unix:///run/warren/docker.sock "$@"; }
+docker_cli=$(program docker)
+docker() { on h1 "$docker_cli" -H unix:///run/warren/docker.sock "$@"; }
 check "docker service ls" grep -E 'app_web +replicated +2/2 +web:demo' <(docker service ls)
 check "docker service ps" grep -E 'app_web.2 +web:demo +h[23] +Running +Running' <(docker service ps app_web)
 check "docker node ls" grep -E 'h1 \* +h1 +Ready +Drain +Reachable' <(docker node ls)

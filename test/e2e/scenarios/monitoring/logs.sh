@@ -65,9 +65,10 @@ starts h1 start
 check "without losing a line" cmp <(seq 180001 200000) <(api task logs "$(task_of rotating)" --tail 20000)
 
 echo "  -- the Docker API"
+docker_cli=$(program docker)
 # docker_in SERVICE ARGUMENTS...: through that container's own mount of the socket.
 docker_in() {
-  on h1 "$(program docker)" -H "unix:///proc/$(running "shop_$1" '.[0].status.pid')/root/var/run/docker.sock" "${@:2}"
+  on h1 "$docker_cli" -H "unix:///proc/$(running "shop_$1" '.[0].status.pid')/root/var/run/docker.sock" "${@:2}"
 }
 web=$(task_of web)
 check "serves a container's output" equal "$(docker_in shipper logs "${web:0:12}" 2>/dev/null)" hello

@@ -7,7 +7,7 @@ use network-faults ingress
 fleet_up h1 h2 laptop
 add_ipv6 h1 h2 laptop
 current=$WARREN
-WARREN=$("$E2E/../compatibility/released-binary.sh" 0.4.0)
+WARREN=$(released_binary 0.4.0)
 
 require "a cluster of 0.4.0" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null

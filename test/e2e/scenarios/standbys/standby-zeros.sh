@@ -2,7 +2,7 @@
 # suite: test-all
 # With the oldest supported rsync, files that now end in zeros reach the standby whole, and holes stay holes.
 use data failovers
-rsync=$("$E2E/../../scripts/debian-package.sh" rsync bookworm)
+rsync=$(debian_package rsync bookworm)
 digests='cd /d && busybox md5sum *'
 
 fleet_up h1 h2

@@ -7,7 +7,7 @@ use takeover
 machine_boot
 registry=127.0.0.1:5000
 current=$WARREN
-released=$("$E2E/../compatibility/released-binary.sh" 0.5.0)
+released=$(released_binary 0.5.0)
 start_surroundings
 unpack_docker
 require "Docker runs" docker_start
