@@ -2,10 +2,6 @@
 # run.sh docker|record|BINARY [FILE...]: runs these cases, or all, on a new test host, as root. See README.md.
 set -euo pipefail
 E2E=$(realpath "$(dirname "$0")/../e2e")
-# shellcheck source=test/e2e/lib/use.sh
-source "$E2E/lib/use.sh"
-override evidence
-use single-machine programs comparison-host
 
 mode=${1:-}
 builder=${BUILDER:-buildah}
@@ -17,6 +13,10 @@ if [[ $mode != docker && $mode != record ]]; then
   mode=warren
 fi
 shift
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+override evidence
+use comparison-host
 [ $# -gt 0 ] || set -- "$COMPARISON"/{cases,verbs,builds}/*.txt
 cases=()
 for file; do cases+=("$(realpath -e "$file")"); done

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The first process of a test machine (see machine.sh).
+# The first process of a test machine (see lib/machine.sh).
 set -euo pipefail
 mount -t proc proc /proc
 if [ "$(stat -fc %T /sys/fs/cgroup)" = cgroup2fs ]; then
@@ -20,6 +20,9 @@ fi
 # With systemd-resolved the file is a link into /run, and scenarios cannot mount over a link that leads nowhere.
 resolver_file=$(realpath -m /etc/resolv.conf)
 resolver_settings=$(cat /etc/resolv.conf 2>/dev/null || true)
+# The mounts of the host's containers were copied into this namespace. Covering them would leave them in /proc/mounts.
+tac /proc/mounts | awk '$2 ~ "^/(run|var/lib/(warren|containerd))/" { print $2 }' |
+  xargs -r umount --lazy --no-mtab 2>/dev/null || true
 mount -t tmpfs -o mode=755 tmpfs /run
 if [[ $resolver_file == /run/* ]]; then
   mkdir -p "${resolver_file%/*}"
@@ -29,6 +32,22 @@ fi
 [[ ${XDG_RUNTIME_DIR:-} != /run/* ]] || install -d -m 0700 "$XDG_RUNTIME_DIR"
 mkdir -p /var/lib/warren /var/lib/containerd /var/lib/cni
 for name in warren containerd cni; do mount --bind "$MACHINE/disk/$name" "/var/lib/$name"; done
+
+# Hides the rest of a Warren that is installed on the host: its contexts, unit, downloads, group and program.
+mkdir -p ~/.config
+mount --bind "$MACHINE/disk/config" ~/.config
+for directory in ~root/.config/warren /etc/warren /etc/systemd/system /var/cache/warren; do
+  [ ! -d "$directory" ] || mount -t tmpfs -o mode=755 tmpfs "$directory"
+done
+if [[ $'\n'$(</etc/group) == *$'\n'warren:* ]]; then
+  grep -v ^warren: /etc/group >/run/group
+  mount --bind /run/group /etc/group
+fi
+IFS=: read -ra directories <<<"$PATH:/usr/local/bin:/usr/bin"
+for file in "${directories[@]/%//warren}"; do
+  [[ ! -f $file || $file -ef ${BINARY_UNDER_TEST:-} ]] || mount --bind /dev/null "$file"
+done
+
 hostname machine
 ip link set lo up
 touch "$MACHINE/booted"

@@ -7,6 +7,21 @@
 # shellcheck source=scripts/cgroups.sh
 source "$E2E/../../scripts/cgroups.sh"
 
+# The caller's settings must not point a command at an installed Warren. helpers/machine-init.sh hides its files.
+forget_installed_warren() {
+  local variable
+  for variable in "${!WARREN_@}"; do
+    case $variable in
+      WARREN_LOG_LEVEL | WARREN_PACKAGE | WARREN_RELEASED_BINARY* | WARREN_STRICT | WARREN_TEST_*) ;;
+      *) unset "$variable" ;;
+    esac
+  done
+  unset XDG_CONFIG_HOME
+  # This one stays visible even if it is the installed one. A scenario may set WARREN to an earlier release.
+  export BINARY_UNDER_TEST=${BINARY_UNDER_TEST:-${WARREN:-}}
+}
+forget_installed_warren
+
 cgroup_controllers() { awk '!/^#/ && $4 == 1 { print $1 }' /proc/cgroups; }
 # The cgroups that the machine's first process is put into before it makes them the root of its view.
 machine_cgroups() {
@@ -19,7 +34,7 @@ machine_cgroups() {
 }
 
 machine_boot() {
-  mkdir -p "$MACHINE"/disk/{warren,containerd,cni}
+  mkdir -p "$MACHINE"/disk/{warren,containerd,cni,config}
   CGROUP=$(basename "$MACHINE")
   export MACHINE CGROUP
   machine_remove_cgroups

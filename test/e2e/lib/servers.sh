@@ -21,6 +21,12 @@ server() {
   on "$1" mount --bind "$FLEET/hosts" /etc/hosts
   on "$1" bash -es "$E2E/helpers/systemctl.py" "$keys" "$sudo" <<'END' || return 1
 mount -t tmpfs tmpfs /var/lib/apt
+# An overlay shows the host's own files again, without the mounts that hid its installed Warren.
+rm -rf /etc/warren /etc/systemd/system/{,*.wants/}warren.service* /var/cache/warren /var/lib/dpkg/info/warren.* \
+  /usr/{,local/}lib/{systemd/system/warren.service,sysusers.d/warren.conf}
+for file in /usr/{,local/}bin/warren; do [ "$file" -ef "$BINARY_UNDER_TEST" ] || rm -f "$file"; done
+sed -i '/^warren:/d' /etc/group /etc/gshadow
+sed -i '/^Package: warren$/,/^$/d' /var/lib/dpkg/status
 rm -rf /etc/apt/sources.list /etc/apt/sources.list.d /usr/sbin/policy-rc.d /var/lib/dpkg/triggers/File
 mkdir -p /var/lib/apt/lists/partial /run/sshd /run/systemd/system /etc/ssh /etc/sudoers.d /usr/libexec /home/me
 install "$1" /usr/bin/systemctl
