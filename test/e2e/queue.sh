@@ -54,6 +54,9 @@ run_queue() {
   : >"$outputs/durations"
   trap stop_queue EXIT
   trap 'exit 130' INT TERM
+  # Built once for all scenarios.
+  export QUEUE_WEB_IMAGE=$outputs/web.tar
+  "$E2E/../../scripts/web-image.sh" "$QUEUE_WEB_IMAGE"
 
   echo "${#queue[@]} scenarios, $runners at a time, seed $SEED"
   while [ $((${#queue[@]} + ${#running[@]})) -gt 0 ]; do

@@ -94,7 +94,11 @@ set -o errtrace
 trap 'stopped_at=$(print_callers)' ERR
 trap 'stopped_at=$(print_callers); exit 130' INT TERM
 
-"$E2E/../../scripts/web-image.sh" "$MACHINE/web.tar"
+if [ -n "${QUEUE_WEB_IMAGE:-}" ]; then
+  cp "$QUEUE_WEB_IMAGE" "$MACHINE/web.tar"
+else
+  "$E2E/../../scripts/web-image.sh" "$MACHINE/web.tar"
+fi
 printf '\n-- %s (seed %s)\n' "$scenario" "$SEED"
 RANDOM=$((SEED % 32768))
 # shellcheck source=/dev/null

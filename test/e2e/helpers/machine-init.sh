@@ -11,8 +11,8 @@ else
   mount -t sysfs sysfs /sys
   mount -t tmpfs -o mode=755 tmpfs /sys/fs/cgroup
   awk '!/^#/ && $4 == 1 { print $1 }' /proc/cgroups | while read -r controller; do
-    mkdir "/sys/fs/cgroup/$controller"
-    mount -t cgroup -o "$controller" cgroup "/sys/fs/cgroup/$controller" 2>/dev/null || rmdir "/sys/fs/cgroup/$controller"
+    mount -t cgroup -o "$controller,X-mount.mkdir" cgroup "/sys/fs/cgroup/$controller" 2>/dev/null ||
+      rmdir "/sys/fs/cgroup/$controller"
   done
   mkdir /sys/fs/cgroup/systemd
   mount -t cgroup -o none,name=systemd cgroup /sys/fs/cgroup/systemd

@@ -37,17 +37,17 @@ require() {
 # After 2 s it pauses for twice as long as a try takes, from 0.1 to 0.5 s, so that waiting leaves the CPU to others.
 # TEST_TIME_FACTOR multiplies the seconds, for an emulated machine.
 eventually() {
-  local poll_began try_began try_ended pause_ms
-  poll_began=$(now_ms)
-  local deadline=$((poll_began + $1 * 1000 * ${TEST_TIME_FACTOR:-1}))
+  # In microseconds, and not from now_ms, which would fork for each reading.
+  local poll_began=${EPOCHREALTIME/[.,]/} try_began try_ended pause_ms
+  local deadline=$((poll_began + $1 * 1000000 * ${TEST_TIME_FACTOR:-1}))
   shift
-  while try_began=$(now_ms) && ! "$@" >"$MACHINE/eventually.out" 2>&1; do
-    try_ended=$(now_ms)
+  while try_began=${EPOCHREALTIME/[.,]/} && ! "$@" >"$MACHINE/eventually.out" 2>&1; do
+    try_ended=${EPOCHREALTIME/[.,]/}
     if [ "$try_ended" -gt "$deadline" ]; then
       cat "$MACHINE/eventually.out"
       return 1
     fi
-    pause_ms=$((try_ended - poll_began < 2000 ? 0 : 2 * (try_ended - try_began)))
+    pause_ms=$((try_ended - poll_began < 2000000 ? 0 : 2 * (try_ended - try_began) / 1000))
     sleep "0.$((pause_ms < 100 ? 100 : pause_ms > 500 ? 500 : pause_ms))"
   done
 }

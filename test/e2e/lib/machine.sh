@@ -41,11 +41,12 @@ machine_boot() {
   cgroup_claim "$CGROUP" || return
   rm -f "$MACHINE/booted"
   (
-    for group in $(machine_cgroups); do
-      mkdir -p "$group"
+    mapfile -t groups < <(machine_cgroups)
+    mkdir -p "${groups[@]}"
+    for group in "${groups[@]}"; do
       # A cpuset of v1 takes no process before it has processors and memory.
       for file in cpuset.cpus cpuset.mems; do
-        cgroup_is_v2 || [ ! -e "$group/$file" ] || cat "$(dirname "$group")/$file" >"$group/$file"
+        cgroup_is_v2 || [ ! -e "$group/$file" ] || cat "${group%/*}/$file" >"$group/$file"
       done
       echo "$BASHPID" >"$group/cgroup.procs"
     done
@@ -54,9 +55,9 @@ machine_boot() {
   ) &
   MACHINE_OUTER=$!
   disown "$MACHINE_OUTER"
-  for _ in $(seq $((500 * ${TEST_TIME_FACTOR:-1}))); do
+  for _ in $(seq $((200 * ${TEST_TIME_FACTOR:-1}))); do
     [ ! -e "$MACHINE/booted" ] || break
-    sleep 0.01
+    sleep 0.05
   done
   [ -e "$MACHINE/booted" ] || { cat "$MACHINE/init.log" >&2; kill -9 "$MACHINE_OUTER"; return 1; }
   MACHINE_PID=$(tr -d " " <"/proc/$MACHINE_OUTER/task/$MACHINE_OUTER/children")
@@ -89,16 +90,15 @@ machine_power_off() {
 }
 
 machine_remove_cgroups() {
-  local group
-  for _ in $(seq 50); do
-    for group in $(machine_cgroups); do
-      [ -d "$group" ] || continue
-      # A frozen process outlives its machine otherwise, though it was killed with it.
-      find "$group" -name freezer.state -exec sh -c 'for state; do echo THAWED >"$state"; done' sh {} + 2>/dev/null || true
-      find "$group" -depth -type d -exec rmdir {} + 2>/dev/null || true
-    done
-    machine_cgroups | while read -r group; do [ ! -d "$group" ] || exit 1; done && break
-    sleep 0.1
+  local group groups remaining
+  mapfile -t groups < <(machine_cgroups)
+  for _ in {1..50}; do
+    remaining=()
+    for group in "${groups[@]}"; do [ ! -d "$group" ] || remaining+=("$group"); done
+    [ ${#remaining[@]} -gt 0 ] || break
+    # A frozen process outlives its machine otherwise, though it was killed with it.
+    find "${remaining[@]}" -name freezer.state -exec sh -c 'for state; do echo THAWED >"$state"; done' sh {} + 2>/dev/null || true
+    find "${remaining[@]}" -depth -type d -exec rmdir {} + 2>/dev/null || sleep 0.1
   done
   cgroup_release "$CGROUP"
 }
