@@ -15,7 +15,7 @@ MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE
 # shellcheck source=test/e2e/lib/use.sh
 source "$E2E/lib/use.sh"
-use single-machine fleet probes databases
+use fleet probes databases
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT
 
 quietly() { "$@" >"$MACHINE/out" 2>&1 || { cat "$MACHINE/out" >&2 && return 1; }; }

@@ -12,7 +12,7 @@ export E2E WARREN MACHINE
 # shellcheck source=test/e2e/lib/use.sh
 source "$E2E/lib/use.sh"
 override ends other_than
-use single-machine fleet
+use fleet
 registry=
 trap 'fleet_down; [ -z "$registry" ] || kill "$registry"; rm -rf "$MACHINE"' EXIT
 MANAGERS="h1 h2 h3" WORKERS="h4 h5"

@@ -15,7 +15,7 @@ export E2E WARREN MACHINE
 # shellcheck source=test/e2e/lib/use.sh
 source "$E2E/lib/use.sh"
 override eventually
-use single-machine programs comparison-host
+use programs comparison-host
 # shellcheck source=Benchmarks/compare.sh
 source "$BENCHMARKS/compare.sh"
 trap 'machine_power_off; [ -z "${CGROUP:-}" ] || machine_remove_cgroups; rm -rf "$MACHINE"' EXIT

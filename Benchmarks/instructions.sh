@@ -13,7 +13,7 @@ export E2E WARREN MACHINE API=h1
 # shellcheck source=test/e2e/lib/use.sh
 source "$E2E/lib/use.sh"
 override program_on
-use single-machine fleet probes
+use fleet probes
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT
 
 counted=(valgrind -q --fair-sched=yes --tool=callgrind "--callgrind-out-file=$MACHINE/counts")

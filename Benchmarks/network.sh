@@ -9,7 +9,7 @@ export E2E WARREN MACHINE
 # shellcheck source=test/e2e/lib/use.sh
 source "$E2E/lib/use.sh"
 override program_on
-use single-machine fleet probes
+use fleet probes
 # shellcheck source=/dev/null
 source "$E2E/../../Benchmarks/compare.sh"
 trap 'fleet_down; rm -rf "$MACHINE"' EXIT

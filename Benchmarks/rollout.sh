@@ -15,7 +15,7 @@ MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE
 # shellcheck source=test/e2e/lib/use.sh
 source "$E2E/lib/use.sh"
-use single-machine fleet
+use fleet
 client=
 trap '[ -z "$client" ] || kill "$client"; fleet_down; rm -rf "$MACHINE"' EXIT
 WORKERS="w1 w2 w3"
@@ -42,7 +42,7 @@ warren_times() { w h1 service inspect web -o json | jq -r '.rollout | "\(.starte
 # When each task was made, and when its worker found that it answers.
 warren_tasks() {
   w h1 task list --service web -o json | jq -r '.[] | "\(.id) \(.meta.createdAt)"' | while read -r task made; do
-    echo "$made $(cat "$log"/w*.log | awk -v task="task=$task" '/ task.ready / && $0 ~ task { print $1; exit }')"
+    echo "$made $(cat "${log:?}"/w*.log | awk -v task="task=$task" '/ task.ready / && $0 ~ task { print $1; exit }')"
   done
 }
 

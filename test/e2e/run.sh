@@ -61,8 +61,6 @@ export E2E WARREN SEED MACHINE MIRROR_NETWORK=/proc/$$/ns/net
 source "$E2E/lib/use.sh"
 use checks programs single-machine
 
-# print_callers leaves out this file's lines.
-runner_script=${BASH_SOURCE[0]}
 # A scenario that ends inside a check still has its output redirected to that check's file.
 exec {report}>&1
 stopped_at=''

@@ -29,6 +29,7 @@ require() {
   local failed_before_set_up=$failed
   check "$@"
   [ "$failed" = "$failed_before_set_up" ] && return
+  # shellcheck disable=SC2034 # run.sh reports it
   set_up_failed=yes
   exit 1
 }
@@ -57,7 +58,7 @@ print_callers() {
   local frame file
   for ((frame = 1; frame < ${#BASH_SOURCE[@]}; frame++)); do
     file=${BASH_SOURCE[frame]}
-    [[ $file == "${BASH_SOURCE[0]}" || $file == */lib/use.sh || $file == "${runner_script:-}" ]] ||
+    [[ $file == "$E2E"/lib/@(checks|use).sh || $file -ef $E2E/run.sh ]] ||
       echo "        at ${file#"${E2E%test/e2e}"}:${BASH_LINENO[frame - 1]}"
   done
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # For the scenarios network-*.
 use fleet probes
-API=h1
+export API=h1
 
 # gets HOST ADDRESS [CURL-OPTIONS...]
 gets() { on "$1" curl -gfsS --noproxy '*' -m 3 "http://$2/" "${@:3}"; }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # For the scenarios in which tasks publish the ports of Warren itself.
 use fleet probes
-API=h1
+export API=h1
 
 token() { api cluster join-token "$1" -o json | jq -r .token; }
 

@@ -5,7 +5,7 @@
 use fleet probes
 released=$(released_binary 0.2.0)
 fleet_up h1 h2
-API=h1
+export API=h1
 for host in h1 h2; do install -D -m 755 "$released" "$FLEET/bin/$host/warren"; done
 use_programs_per_host
 upgrade() {
@@ -16,7 +16,7 @@ upgrade() {
 }
 # deploy PASSWORD REPLICAS
 deploy() {
-  cat >"$log/compose.yaml" <<END
+  cat >"${log:?}/compose.yaml" <<END
 services:
   app: {image: "web:demo", stop_grace_period: 0s, restart: always, volumes: ["docs:/docs"], deploy: {replicas: $2}}
 volumes:

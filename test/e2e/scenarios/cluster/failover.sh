@@ -75,7 +75,7 @@ has_moved() {
     jq -e 'any(.servers[]; .id == "m3" and .healthy and .address == "10.250.0.33:7946")'
 }
 check "the others reach it there" eventually 60 has_moved
-remote() { on h4 env "XDG_CONFIG_HOME=$log/config" "$WARREN" "$@"; }
+remote() { on h4 env "XDG_CONFIG_HOME=${log:?}/config" "$WARREN" "$@"; }
 gets_context() {
   w h1 context export "$log/$1" && remote context import "$1" "$log/$1" && remote node list --context "$1"
 }

@@ -10,7 +10,7 @@ another_leads() {
   now=$(leader_id "$1")
   if [ -z "$now" ] || [ "$now" = "$2" ]; then echo "$now leads" && return 1; fi
 }
-sessions() { grep -c 'session.open ' "$log/$1.log"; }
+sessions() { grep -c 'session.open ' "${log:?}/$1.log"; }
 has_more() { [ "$(sessions "$1")" -gt "$2" ] || { tail -3 "$log/$1.log" && return 1; }; }
 
 require "a cluster begins" starts h1 cluster init --node-id m1 --node-down 6s --cni-subnet 10.99.0.0/24

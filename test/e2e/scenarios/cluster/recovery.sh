@@ -7,7 +7,7 @@ fleet_up h1 h2 h3 h4 h5 h6 h7
 fails_in_one_line() {
   local pattern=$1
   shift
-  if "$@" 2>"$log/refused"; then cat "$log/refused"; return 1; fi
+  if "$@" 2>"${log:?}/refused"; then cat "$log/refused"; return 1; fi
   { grep -q "$pattern" "$log/refused" && equal "$(wc -l <"$log/refused")" 1; } || { cat "$log/refused"; return 1; }
 }
 # unchanged COMMAND...: it leaves every file of h6's data directory as it is.

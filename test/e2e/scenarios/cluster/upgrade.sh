@@ -18,7 +18,7 @@ c h4 images import "$MACHINE/web.tar" >/dev/null
 check "three vote" eventually 20 whole h1
 check "a service" w h1 service create web --image web:demo --replicas 2 --stop-timeout 1s --timeout 120s
 before=$(runs h4)
-check "a backup" w h1 cluster backup "$log/before-upgrade"
+check "a backup" w h1 cluster backup "${log:?}/before-upgrade"
 
 # Asked is whichever manager answers: those that are not being restarted.
 (

@@ -50,7 +50,7 @@ check "it has no log" eventually 20 on h3 test ! -e /var/lib/warren/raft
 check "its containers did not notice" eventually 20 still_run h3 "$before3"
 
 echo "  -- leaving"
-(on h4 timeout 30 "$WARREN" leave >"$log/leave" 2>&1 || true) &
+(on h4 timeout 30 "$WARREN" leave >"${log:?}/leave" 2>&1 || true) &
 check "a worker that leaves is killed" killed h4
 wait $!
 leaves() {

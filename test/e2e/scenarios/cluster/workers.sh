@@ -10,7 +10,7 @@ works() { starts "$@" --cni-subnet 10.99.0.0/24; }
 refused() {
   local host=$1 pattern=$2
   shift 2
-  if on "$host" timeout 20 "$WARREN" "$@" >"$log/refused" 2>&1; then echo "it was not refused" && return 1; fi
+  if on "$host" timeout 20 "$WARREN" "$@" >"${log:?}/refused" 2>&1; then echo "it was not refused" && return 1; fi
   grep -q "^error: .*$pattern" "$log/refused" || { cat "$log/refused"; return 1; }
 }
 

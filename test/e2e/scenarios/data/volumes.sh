@@ -2,7 +2,7 @@
 # Volumes on three hosts: what they start with, what pins a task, export and import, and removal.
 use fleet probes
 fleet_up h1 h2 h3
-API=h1
+export API=h1
 require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only --node-down 4s
 token=$(api cluster join-token worker -q)
 VOLUME=/www "$E2E/../../scripts/web-image.sh" "$MACHINE/volume.tar" web:volume
@@ -100,7 +100,7 @@ check "are mounted" prints mounts 'busybox stat -fc %T /memory' tmpfs
 check "and filled" on h2 test -e /var/lib/warren/bound/index.html
 create remote --mount share:/share --detach >/dev/null
 check "a mount that fails says so" eventually 60 says 'volume share' api service ps remote
-shown() { api volume list -o json && api task list -o json && api volume inspect share && cat "$log"/*.log; }
+shown() { api volume list -o json && api task list -o json && api volume inspect share && cat "${log:?}"/*.log; }
 check "no password is shown" lacks s3cret shown
 
 echo "  -- removal"

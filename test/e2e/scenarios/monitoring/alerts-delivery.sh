@@ -7,7 +7,7 @@ fleet_up h1 h2
 require "a receiver listens" start_receiver h2
 for port in 8443 8444; do
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$port" \
-    -addext subjectAltName=DNS:h2 -keyout "$log/$port.pem" -out "$log/$port.crt" 2>/dev/null
+    -addext subjectAltName=DNS:h2 -keyout "${log:?}/$port.pem" -out "$log/$port.crt" 2>/dev/null
   cat "$log/$port.crt" >>"$log/$port.pem"
   require "and one with TLS" start_receiver h2 $port "$log/$port.pem"
 done

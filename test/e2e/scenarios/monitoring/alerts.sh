@@ -44,6 +44,6 @@ check "the leader is killed" ends KILL "h${leader#m}"
 on h4 rm /run/flags/crash
 check "the next leader sends only the recovery" eventually 120 told "CRITICAL RESOLVED"
 check "and warns of the quorum" eventually 30 received json 'any(.body | contains("quorum-at-risk"))'
-check "no log line or environment value was sent" finds_nothing grep PRIVATE "$log/requests"
+check "no log line or environment value was sent" finds_nothing grep PRIVATE "${log:?}/requests"
 check "no daemon logged a URL" finds_nothing grep HOOKSECRET "$log"/h?.log
 fleet_down

@@ -14,7 +14,7 @@ create() { w h1 service create "$1" --image web:demo --stop-timeout 1s "${@:2}";
 check "a service runs on each node" create web --mode global
 check "and one with data" create db --mount data:/data --constraint node.id==m2
 check "the cluster is healthy" eventually 60 shows h3 ""
-w h1 status --watch >"$log/watch" 2>&1 &
+w h1 status --watch >"${log:?}/watch" 2>&1 &
 disown
 
 echo "  -- at rest"

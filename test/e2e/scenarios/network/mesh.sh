@@ -3,7 +3,7 @@
 
 use fleet probes
 fleet_up h1 h2 h3 h4 h5
-API=h2
+export API=h2
 
 require "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
 token() { w h1 cluster join-token "$1" -o json | jq -r .token; }

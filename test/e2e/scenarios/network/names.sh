@@ -4,7 +4,7 @@
 
 use fleet probes
 fleet_up h1 h2 h3
-API=h1
+export API=h1
 
 # The hosts' own DNS server is on their loopback, as systemd-resolved's is.
 printf 'nameserver 127.0.0.1\nsearch lan\n' >"$FLEET/resolv.conf"
@@ -105,7 +105,7 @@ s = socket.socket(type=socket.SOCK_DGRAM); s.settimeout(0.1); target = (socket.g
 while answer != b"second":
     s.sendto(b"?", target); time.sleep(0.05)
     try: print(answer := s.recv(9))
-    except OSError: pass' >"$log/udp.out" &
+    except OSError: pass' >"${log:?}/udp.out" &
 disown
 serve_udp first
 check "it answers through the virtual IP" eventually 20 grep -q first "$log/udp.out"

@@ -3,7 +3,7 @@
 
 use fleet probes
 fleet_up h1 h2 h3 h4
-API=h1
+export API=h1
 fleet_site 1 h2 h3
 fleet_site 2 h4
 masquerade 1 fully-random
@@ -24,7 +24,7 @@ remote=$(running web '.[] | select(.nodeId == "h4").status.address')
 on h4 sh -c "yes PLAINTEXT | head -c 1000000 >/proc/$(running web '.[] | select(.nodeId == "h4").status.pid')/root/www/large"
 downloads() { equal "$(inside h2 web curl -fsS -m "${1:-20}" "http://$remote/large" | wc -c)" 1000000; }
 # The buffer holds the whole transfer, so a busy machine drops none of it.
-on h1 timeout 120 tcpdump -B 32768 -Z root -Uni any -w "$log/relay.pcap" 2>"$log/tcpdump.out" &
+on h1 timeout 120 tcpdump -B 32768 -Z root -Uni any -w "$log/relay.pcap" 2>"${log:?}/tcpdump.out" &
 capture=$!
 eventually 10 grep -q listening "$log/tcpdump.out"
 check "a large file passes" downloads

@@ -21,7 +21,7 @@ load_image h2 h4 >/dev/null
 check "the mesh is up" eventually 60 has_path h1 h4 DIRECT
 
 echo "  -- closed second ports, asked through a follower"
-API=h2
+export API=h2
 block h1 'ip saddr 10.250.0.14 tcp dport 24781'
 check "the API's" refuses 1 'from h4; open 24781/tcp on h1' deploy h4 "$ports"
 check "a host port still goes to a worker" service plain --publish 8080:80

@@ -73,7 +73,7 @@ fleet_cut h4
 check "the worker resumes" starts h4 start
 check "the container is back with the new value" eventually 60 holds h4 web /run/secrets/db clear-two
 check "and with its config" holds h4 web /etc/site.sh $'#!/bin/sh\necho clear-script'
-check "the task of a --no-offline secret says why it waits" eventually 30 grep -q 'task.waiting .*secret key; it is --no-offline' "$log/h4.log"
+check "the task of a --no-offline secret says why it waits" eventually 30 grep -q 'task.waiting .*secret key; it is --no-offline' "${log:?}/h4.log"
 check "and does not run" equal "$(pid_of h4 vault)" ""
 fleet_heal h4
 check "it starts once a manager is back" eventually 60 holds h4 vault /run/secrets/key clear-key

@@ -7,7 +7,7 @@ use fleet
 fleet_up h1 h2 h3 h4 h5
 REPLICAS=4
 # The host of the manager that leads; on a busy machine there may be none for a moment.
-leading() { eventually 30 leads "$1" && cat "$log/leading"; }
+leading() { eventually 30 leads "$1" && cat "${log:?}/leading"; }
 leads() { w "$1" cluster info | awk '/Leader ID:/ { sub("m", "h", $3); print $3 }' >"$log/leading" && grep -q '^h[123]$' "$log/leading"; }
 rollout() { w "$1" service inspect web -o json | jq -r '.rollout | "\(.kind) \(.state)" | ascii_downcase | gsub("rollout_(kind|state)_"; "")'; }
 is_rollout() { equal "$(rollout "$1")" "$2"; }
