@@ -74,6 +74,12 @@ lint_scenarios() {
     echo "error: $durations needs one line 'NAME SECONDS' for each scenario; add those with <, remove those with >" >&2
     status=1
   fi
+  if basename -s .sh "${scenarios[@]}" | sort | uniq -d | grep . ||
+    files test/e2e/scenarios | grep -vE '^test/e2e/scenarios/[^/]+/[^/]+\.sh$'; then
+    echo "error: a scenario must be test/e2e/scenarios/AREA/NAME.sh, with a name that no other area has" >&2
+    status=1
+  fi
+  files '*.sh' 'test/e2e/random-operator/*.py' | xargs -d '\n' test/e2e/lint.py || status=1
   # A scenario in an unknown suite would never run.
   if grep '^# suite:' "${scenarios[@]}" | grep -vE ':# suite: (test-all|soak)$'; then
     echo "error: a scenario's suite must be test-all or soak" >&2
