@@ -3,7 +3,7 @@
 override program_on
 use fleet
 fleet_up h1 h2 h3 h4 h5
-check "a clock that can be set wrong" clang -shared -fPIC -O2 -o "${log:?}/clock-shift.so" "$E2E/clock-shift.c"
+require "a clock that can be set wrong" clang -shared -fPIC -O2 -o "${log:?}/clock-shift.so" "$E2E/clock-shift.c"
 seconds=0
 program_on() { [ "$1" = h1 ] && echo "$WARREN" || echo env "LD_PRELOAD=$log/clock-shift.so" "CLOCK_SHIFT_SECONDS=$seconds" "$WARREN"; }
 # refused HOST CODE PATTERN ARGUMENTS...: within 20 s, in one line, and nobody is known who was not before.

@@ -3,7 +3,7 @@
 override program_on
 use fleet
 fleet_up h1 h2 h3 h4 h5
-check "a clock that can be set ahead" clang -shared -fPIC -O2 -o "${log:?}/clock-shift.so" "$E2E/clock-shift.c"
+require "a clock that can be set ahead" clang -shared -fPIC -O2 -o "${log:?}/clock-shift.so" "$E2E/clock-shift.c"
 days=0
 # So many days later.
 program_on() { echo env "LD_PRELOAD=$log/clock-shift.so" "CLOCK_SHIFT_SECONDS=$((days * 86400))" "$WARREN"; }

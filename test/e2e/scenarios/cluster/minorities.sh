@@ -4,7 +4,7 @@
 override program_on
 use fleet
 fleet_up h1 h2 h3 h4
-check "a clock that can be set wrong" clang -shared -fPIC -O2 -o "${log:?}/clock-shift.so" "$E2E/clock-shift.c"
+require "a clock that can be set wrong" clang -shared -fPIC -O2 -o "${log:?}/clock-shift.so" "$E2E/clock-shift.c"
 for n in 1 2 3 4; do echo 0 >"$log/clock-h$n"; done
 program_on() { echo env "LD_PRELOAD=$log/clock-shift.so" "CLOCK_SHIFT_SECONDS=$log/clock-$1" "$WARREN"; }
 
