@@ -9,15 +9,12 @@ fi
 ROOT=$(cd "$COMPATIBILITY/../.." && pwd)
 E2E=$ROOT/test/e2e
 MACHINE=$(mktemp -d /tmp/warren-compatibility.XXXXXX)
-# The caller's own contexts and settings must not redirect a command.
-unset WARREN_SOCKET WARREN_MANAGER WARREN_CONTEXT
-export E2E WARREN MACHINE XDG_CONFIG_HOME=$MACHINE/config
-# shellcheck source=test/e2e/machine.sh
-source "$E2E/machine.sh"
-# shellcheck source=test/e2e/lib.sh
-source "$E2E/lib.sh"
-# shellcheck source=test/e2e/fleet.sh
-source "$E2E/fleet.sh"
+export E2E WARREN MACHINE
+# shellcheck source=test/e2e/lib/use.sh
+source "$E2E/lib/use.sh"
+override c program_on
+use single-machine fleet
+export XDG_CONFIG_HOME=$MACHINE/config
 
 # The pid of a background job that must end with the script.
 background_job=''
@@ -33,14 +30,11 @@ finish() {
     failed=1
   fi
   if [ "$failed" = 0 ]; then rm -rf "$MACHINE"; else echo "kept for inspection: $MACHINE"; fi
-  printf '%s passed, %s failed\n' "$passed" "$failed"
+  printf '%s passed, %s failed\n' "${passed:?}" "$failed"
   [ "$failed" = 0 ] || exit 1
 }
 trap finish EXIT
 trap 'exit 130' INT TERM
-
-# Replaces the function of lib.sh. `check` calls it after the first failure.
-evidence() { tail -n 12 "$log"/*.log 2>/dev/null | cut -c 1-300 | sed 's/^/        | /' || true; }
 
 # section TITLE: each section ends with the seconds that it took.
 section() {
@@ -49,13 +43,6 @@ section() {
   section_began=$SECONDS
 }
 end_section() { [ -z "$section_began" ] || echo "  took  $((SECONDS - section_began)) s"; }
-
-# require WHAT COMMAND...: like `check`, but ends the script on failure, because later checks depend on it.
-require() {
-  local before=$failed
-  check "$@"
-  [ "$failed" = "$before" ] || exit 1
-}
 
 # holds FILTER COMMAND...: the jq filter is true for the command's `-o json` output.
 holds() {
@@ -70,7 +57,7 @@ holds() {
 
 # call_api HOST PROTO_DIRECTORY METHOD <REQUEST: calls the host's daemon. The request is in protobuf's text format.
 call_api() {
-  protoc --proto_path "$2" --encode "warren.v1.$3Request" warren.proto >"$log/request" || return 1
+  protoc --proto_path "$2" --encode "warren.v1.$3Request" warren.proto >"${log:?}/request" || return 1
   # A gRPC frame: the compression flag, then the length.
   python3 -c 'import sys; data = sys.stdin.buffer.read(); sys.stdout.buffer.write(len(data).to_bytes(5) + data)' \
     <"$log/request" >"$log/frame"

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # record.sh and run.sh set release and out, and fleet.sh sets log
 # The dashboard in the first cluster of 0.6.0 and later. A browser is logged in as `ann`, the deployer of the stack
 # `notes`. The viewer `bob` has an invitation that he has not used.
-# shellcheck source=test/e2e/dashboard.sh
-source "$E2E/dashboard.sh"
+use dashboard
 
 has_logins() { [ -f "$release/fixtures/login" ]; }
 

@@ -5,12 +5,7 @@
 #
 # The fixtures have the real images, because the store names their digests. To stay small, an image has only the file
 # /version and the variable VERSION, and its container mounts busybox from /srv/bin.
-# shellcheck source=test/e2e/registry.sh
-source "$E2E/registry.sh"
-# shellcheck source=test/e2e/cdi.sh
-source "$E2E/cdi.sh"
-# shellcheck source=test/e2e/backup-servers.sh
-source "$E2E/backup-servers.sh"
+use registry cdi backup-servers
 
 has_server() { [ -d "$release/files/server" ]; }
 
@@ -35,7 +30,7 @@ publish() {
     '{Env: ["PATH=/bin", "VERSION=\($version)"], Cmd: ["sh", "-c", $script], Labels: {$name}}')
   install -D -m 644 /dev/stdin "$MACHINE/image/version" <<<"$2" &&
     "$E2E/../../scripts/oci-image.sh" "$MACHINE/image" "$MACHINE/image.tar" "$1" "$settings" &&
-    on h2 "$E2E/push-image.sh" "$MACHINE/image.tar" "${1%:*}" "${1#*:}"
+    on h2 "$E2E/helpers/push-image.sh" "$MACHINE/image.tar" "${1%:*}" "${1#*:}"
 }
 
 # has_image SERVICE VERSION: its container has both the files and the variables of that image.

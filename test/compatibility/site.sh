@@ -2,10 +2,7 @@
 # The site: the second cluster in the fixtures of 0.3.0 and later, for record-site.sh and check-site.sh.
 # h1 is manager m1, which runs no tasks. h2 is worker w2, which has the volumes `ledger` and `orders`. h3 is worker w3,
 # which has their standbys, the volume `pages`, a superseded volume, the trash and the proxy.
-# shellcheck source=test/e2e/programs.sh
-source "$E2E/programs.sh"
-# shellcheck source=test/e2e/ingress.sh
-source "$E2E/ingress.sh"
+use programs ingress
 
 has_site() { [ -d "$release/files/site" ]; }
 
@@ -27,13 +24,13 @@ site_up() {
 mount_repository() { on "$1" mount --bind "$repository" /srv; }
 
 start_receiver() {
-  on h1 setsid python3 "$E2E/alert-receiver.py" 8000 "$log/requests" </dev/null >>"$log/receiver.out" 2>&1 &
+  on h1 setsid python3 "$E2E/helpers/alert-receiver.py" 8000 "$log/requests" </dev/null >>"$log/receiver.out" 2>&1 &
   disown
   eventually 30 on h1 bash -c ': </dev/tcp/127.0.0.1/8000'
 }
 
 start_mail_receiver() {
-  on h1 setsid python3 "$E2E/mail-receiver.py" 2525 "$log/mail" </dev/null >>"$log/receiver.out" 2>&1 &
+  on h1 setsid python3 "$E2E/helpers/mail-receiver.py" 2525 "$log/mail" </dev/null >>"$log/receiver.out" 2>&1 &
   disown
   eventually 30 on h1 bash -c ': </dev/tcp/127.0.0.1/2525'
 }

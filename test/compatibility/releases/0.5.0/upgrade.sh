@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # upgrade.sh and standbys.sh share the variables
 # The checks of ../../upgrade.sh for 0.5.0. Nothing needs a later feature level, so nothing is refused because of its
 # managers. Rehearsed updates, which it introduced, have to work at each stage.
-# shellcheck source=test/e2e/registry.sh
-source "$E2E/registry.sh"
+use registry
 
 has_standbys=true
 limits_features=false

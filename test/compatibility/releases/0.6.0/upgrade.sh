@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # upgrade.sh and standbys.sh share the variables
 # The checks of ../../upgrade.sh for 0.6.0. Nothing needs a later feature level, so nothing is refused because of its
 # managers. Its log driver, its logins, its usage history and its updates' copies have to work at each stage.
-# shellcheck source=test/e2e/registry.sh
-source "$E2E/registry.sh"
-# shellcheck source=test/e2e/dashboard.sh
-source "$E2E/dashboard.sh"
+use registry dashboard
 
 has_standbys=true
 limits_features=false
