@@ -29,7 +29,16 @@ containers=$(runs h1)
 written=$(run shop_app 'cat /b/log' | wc -l)
 
 back_up() { api backup run -o json >"$log/run.json"; }
+mv "$FLEET/repository" "$FLEET/unplugged"
+check "a backup without its disk fails" refuses 1 'backups failed' api backup run
+mv "$FLEET/unplugged" "$FLEET/repository"
 check "backup run" back_up
+check "status remembers the failure" says 'the backup of shop_rows to nightly failed' api status
+check "and so does the audit log" equal "$(api audit -o json | jq -c 'map(select(.action == "backup run").result)')" \
+  '["AUDIT_RESULT_FAILED","AUDIT_RESULT_OK"]'
+check "the backup names the path that it leaves out, and nothing else" \
+  jq -e 'map(.leftOut // []) | add | map(split(": ")[0]) == ["h1:/srv/outside"]' "$log/run.json"
+check "and so does its event" says 'leaves out h1:/srv/outside' api events
 check "saves both and the state" jq -e 'length == 3 and all(.result.snapshotId)' "$log/run.json"
 check "without a restart" still_run h1 "$containers"
 check "volume list shows it" listed '.name == "shop_rows" and .lastBackupAt'

@@ -25,7 +25,7 @@ in_git init -q && in_git add . && in_git commit -qm first
 check "a stack" shop up -d
 file green
 check "a dry run" tell shop up -d --dry-run
-check "shows what differs" told 'environment.COLOUR: blue → green$' 'environment.DB_PASSWORD: changed$'
+check "shows what differs" told 'environment.COLOUR: changed$' 'environment.DB_PASSWORD: changed$'
 check "and nothing else" finds_nothing grep -e hunter2 -e TZ "$log/told"
 check "the deploy" shop up -d
 

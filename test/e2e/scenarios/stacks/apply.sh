@@ -62,7 +62,7 @@ cat >"$files/services/20-db.json" <<'Y'
 {"name": "db", "image": "web:demo", "stop-timeout": "1s"}
 Y
 check "a dry run tells of both" prints '^web is new:$' apply -f "$files/services" --dry-run
-told() { grep -q '^  environment.COLOUR: blue$' "$MACHINE/stdout" && grep -q '^db is new:$' "$MACHINE/stdout"; }
+told() { grep -q '^  environment.COLOUR: \*\*\*$' "$MACHINE/stdout" && grep -q '^db is new:$' "$MACHINE/stdout"; }
 check "with all that is not the default" told
 check "and makes nothing" has_no_services
 check "a directory" prints '^✓ Service created: web$' apply -f "$files/services" --timeout 120s
@@ -91,7 +91,8 @@ check "ids for scripts" prints "^$(warren service inspect one -q)$" apply -f "$f
 
 echo "  -- changes"
 sed -i 's/blue/green/; s/replicas: 2/replicas: 3/' "$files/services/10-web.yaml"
-check "a dry run says what would change" prints '^  environment.COLOUR: blue → green$' apply -f "$files/services" --dry-run
+check "a dry run says what would change" prints '^  environment.COLOUR: blue → green$' \
+  apply -f "$files/services" --dry-run --show-values
 dry() { grep -q '^  2 tasks would be replaced, 1 at a time, start-first:$' "$MACHINE/stdout" && grep -q '^db stays as it is.$' "$MACHINE/stdout"; }
 check "and how many tasks" dry
 check "and does nothing" equal "$(pids web; pids db)" "$before"

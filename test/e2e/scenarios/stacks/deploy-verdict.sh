@@ -85,3 +85,8 @@ networks: {default: {name: private, $2}}" >"$MACHINE/$1.yaml"
 }
 check "holds in its own stack" joins_network owner 'driver_opts: {com.docker.network.bridge.host_binding_ipv4: 127.0.0.1}'
 check "and in one that joins it" joins_network guest 'external: true'
+echo "services: {app: {image: 'web:demo', ports: ['80'], scale: 0, networks: {back: , private: {gw_priority: 1}}}}
+networks: {back: , private: {external: true}}" >"$MACHINE/preferring.yaml"
+check "a stack prefers it to a network of its own" api stack deploy -c "$MACHINE/preferring.yaml" preferring
+check "and gets its address" \
+  equal "$(api service inspect preferring_app -o json | jq -r '.spec.task.ports[0].hostIp')" 127.0.0.1
