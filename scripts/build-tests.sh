@@ -20,6 +20,10 @@ struct AllTests {
   }
 }
 SWIFT
+# With a new time, the file would be compiled and the tests linked again.
+touch --reference scripts/build-tests.sh Tests/XCTMain.swift
 # A build plan that was cached without that file would still generate the entry point.
-scripts/debug-build.sh --product warrenPackageTests --disable-build-manifest-caching
+options=()
+grep -qsF Tests/XCTMain.swift .build/debug.yaml || options=(--disable-build-manifest-caching)
+scripts/debug-build.sh --product warrenPackageTests "${options[@]}"
 for product in warren warren-bench; do scripts/debug-build.sh --product "$product"; done

@@ -6,6 +6,8 @@ set -euo pipefail
 # Warnings are errors in debug builds (Package.swift). A later compiler may have new warnings, which must not stop a
 # build. The crash reporter can hang on a closed pipe.
 environment=(SWIFT_BACKTRACE=enable=no)
+# SwiftPM passes a package's traits in the order of a Set, and recompiles the package whenever that order changes.
+environment+=(SWIFT_DETERMINISTIC_HASHING=1)
 if [[ $(swiftc -version 2>&1) == *'Swift version 6.3'* ]]; then environment+=(WARREN_STRICT="${WARREN_STRICT:-1}"); fi
 
 # What SwiftPM needs to find its tools and to fetch packages.
