@@ -31,6 +31,9 @@ import Testing
       disk.daysUntilFull = state == .filling ? 2 : 0
       if hasRunOut, [.low, .full].contains(state) { disk.ranOutAt = site.cluster.now }
       faults.disks = [disk]
+      var trash = DiskItem(.trash, name: "old", id: "v1")
+      trash.path = "/var/lib/warren/volumes/v1.trash"
+      faults.largestItems = isOwn ? [trash] : []
       faults.isDiskLow = isOwn
       faults.isDiskFull = isOwn && state == .full
     }
@@ -157,6 +160,8 @@ import Testing
     try report(.full, isOwn: isOwn, fileSystem: fileSystem)
     let advice = try #require(site.conditions.first?.nextStep)
     #expect(advice.contains("snapshot has it ('\(fileSystem) ") == (fileSystem != "ext4"))
-    #expect(advice.contains("truncate") == (isOwn && fileSystem != "ext4"))
+    #expect(
+      advice.contains("FILE' ('du -ah /var/lib/warren/volumes/v1.trash' lists some); then to delete")
+        == (isOwn && fileSystem != "ext4"))
   }
 }

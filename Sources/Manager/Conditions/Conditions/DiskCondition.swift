@@ -17,21 +17,24 @@ enum DiskCondition {
     var predicate = lack(isFull: isFull, ofInodes: faults.lacksInodes)
     let largest = faults.largestItems.map { "\($0.title) (\(size(of: $0, inFiles: faults.lacksInodes)))" }
     if !largest.isEmpty { predicate += "; largest: \(largest.joined(separator: ", "))" }
-    let remedy = faults.largestItems.lazy.compactMap { self.remedy(for: $0, on: node.id, in: inputs.view) }.first
-    var next = remedy ?? "free space on \(node.id)"
-    if let disk = faults.disks.first(where: { $0.isOwn && $0.state == (isFull ? .full : .low) })
-      ?? faults.disks.first(where: \.isOwn),
-      let note = snapshotNote(for: disk)
-    {
-      let first =
-        "\(disk.fileSystem) needs room to remove anything, "
-        + "so first empty a large file on \(node.id) with 'truncate -s 0 FILE'; then "
-      next = (isFull ? first : "") + next + note
-    }
-    var condition = node.warning(
-      lowKind, predicate, next: "\(next); see 'warren df \(node.id)'", detail: node.diskPressure)
+    let next = "\(advice(for: node, isFull: isFull, in: inputs.view)); see 'warren df \(node.id)'"
+    var condition = node.warning(lowKind, predicate, next: next, detail: node.diskPressure)
     if isFull { condition.severity = .critical }
     return condition
+  }
+
+  private static func advice(for node: ClusterNode, isFull: Bool, in view: StoreView) -> String {
+    let faults = node.reportedFaults
+    let item = faults.largestItems.first { remedy(for: $0, on: node.id, in: view) != nil }
+    let advice = item.flatMap { remedy(for: $0, on: node.id, in: view) } ?? "free space on \(node.id)"
+    let own = faults.disks.filter(\.isOwn)
+    guard let disk = own.first(where: { $0.directory == item?.disk }) ?? own.first, let note = snapshotNote(for: disk)
+    else { return advice }
+    guard isFull, let item, [.container, .log, .trash, .image].contains(item.kind) else { return advice + note }
+    // Preallocation reserves nothing on this file system, so Warren's commands cannot store their changes.
+    return "Warren cannot remove anything from a full \(disk.fileSystem) disk, so first empty a large file on "
+      + "\(node.id) with 'truncate -s 0 FILE'" + (item.path.isEmpty ? "" : " ('du -ah \(item.path)' lists some)")
+      + "; then \(advice)\(note)"
   }
 
   private static func forecast(for node: ClusterNode) -> Condition? {
