@@ -68,6 +68,7 @@ for purpose in "$@"; do
       need_file '/usr/lib/*/libwrap.so.0' libwrap0
       need musl-gcc musl-tools
       need mkfs.xfs xfsprogs
+      need mkfs.btrfs btrfs-progs
       # For the dockerd that the takeover's scenario unpacks.
       need_file '/usr/lib/*/libdevmapper.so.1.02.1' libdevmapper1.02.1
       need_file /lib/systemd/systemd-journald systemd

@@ -51,7 +51,8 @@ blames() { status_holds "[$disk_condition | .summary | contains(\"largest: $1\")
 # follow_advice: runs the commands that the disk's condition prints, in their order.
 follow_advice() {
   local commands command
-  commands=$({ api status -o json || true; } | jq -r "[$disk_condition][0].nextStep" | tee /dev/stderr |
+  commands=$({ api status -o json || true; } |
+    jq -r "[$disk_condition | select(.summary | contains(\"largest\"))][0].nextStep" | tee /dev/stderr |
     grep -o "'warren [^']*'" | tr -d "'")
   [ -n "$commands" ] || return 1
   while read -r command; do

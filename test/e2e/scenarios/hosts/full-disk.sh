@@ -1,8 +1,10 @@
 # shellcheck shell=bash disable=SC2016,SC2154
-# A container fills the only disk and keeps writing. Looking, stopping and deleting work, and Warren's advice ends it.
+# A container fills the node's disk and keeps writing. Looking, stopping and deleting work, and Warren's advice ends it.
+# A second disk with a path of a service is full too, and has its own condition.
 use full-disk
 fleet_up h1
 require "a small disk" make_disk h1 150M mkfs.ext4
+require "a second disk" on h1 sh -c 'mount -t tmpfs -o size=2m media /mnt && head -c 2M /dev/zero >/mnt/film'
 require "a receiver listens" start_receiver h1
 require "a cluster begins" starts h1 cluster init --node-id h1
 require "with an image" load_image h1
@@ -15,7 +17,7 @@ services:
     image: web:demo
     stop_grace_period: 0s
     ports: ["8081:80"]
-    volumes: [data:/data]
+    volumes: [data:/data, /mnt:/media]
     healthcheck: {test: wget -qO- 127.0.0.1, interval: 2s, retries: 1}
 volumes: {data: {}}
 END
@@ -35,6 +37,10 @@ check "the container starts to write" start_filling
 check "the disk fills" eventually 60 is_full h1
 check "status names the container" eventually 60 blames "the files of container app_leak.1"
 check "so does the alert" eventually 60 received json 'any(tostring | test("full disk; largest: [a-z ]* app_leak.1"))'
+check "status names the second disk" status_holds \
+  "[$disk_condition | .summary] | index(\"node h1 has a full disk: /mnt, written by site_web\")"
+check "so does df" holds '.[0].disks | any(.directory == "/mnt" and .services == ["site_web"])' < <(api df -o json)
+require "that disk gets room" on h1 rm /mnt/film
 measured() { api df -o json | jq -r ".[0].items | map(select(.kind == \"DISK_ITEM_KIND_$1\"))[0] | $2"; }
 check "df has it first" equal "$(measured CONTAINER '[.name, (.bytes | tonumber) > 50e6] | join(" ")')" 'app_leak.1 true'
 check "and the volume" equal "$(measured VOLUME '[.name, ((.bytes | tonumber) / 1048576 | floor)] | join(" ")')" 'site_data 3'
