@@ -44,7 +44,7 @@ import Testing
       try await eventually("nft hangs") { child() != nil && clock.sleepers == 1 }
       clock.advance(by: .seconds(60))
       let error = await #expect(throws: WarrenError.self) { try await call.value }
-      #expect(error?.code == .deadlineExceeded && error?.message.contains("'nft -f -' did not finish") == true)
+      #expect(error?.code == .deadlineExceeded && error?.message.contains("nft did not finish") == true)
       let pid = try #require(child())
       #expect(kill(pid, 0) != 0)
       #expect(try await Tool.check("nft", ["-f", "-"], input: "rules") == "rules")
