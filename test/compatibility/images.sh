@@ -9,7 +9,7 @@ pinned_images=$MACHINE/pinned-images
 pins_images() { is_at_least 0.6.0; }
 
 # The pinned images are for amd64.
-can_run_images() { ! pins_images || [ "$(uname -m)" = x86_64 ]; }
+can_run_images() { [ "$(uname -m)" = x86_64 ] || ! pins_images; }
 
 make_pinned_images() {
   mkdir "$pinned_images" && install -D /dev/null "$MACHINE/proxy/traefik" &&
