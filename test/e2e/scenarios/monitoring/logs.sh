@@ -57,6 +57,9 @@ drivers_are_small() {
 check "uses less than 1 MiB of its own, also after a burst" eventually 10 drivers_are_small
 pid=$(running shop_rotating '.[0].status.pid')
 files=$FLEET/$FABRIC-h1/disk/warren/logs/$(task_of rotating)
+on h1 sh -c 'kill -KILL $(pgrep -f "[w]arren-log-driver.*/$0")' "${files##*/}"
+check "may be killed without breaking the container's output" on h1 sh -c "echo survived >/proc/$pid/fd/1"
+check "and its successor has that line" eventually 10 grep -q ' F survived$' "$files/container.log"
 ends KILL h1
 on h1 sh -c "seq 200000 >/proc/$pid/fd/1"
 check "writes while the daemon is away" eventually 10 grep -q ' stdout F 200000$' "$files/container.log"
@@ -97,6 +100,8 @@ fleet_power_off h1
 # What was not on the disk at the power cut.
 truncate -s -1000 "$FLEET/$FABRIC-h1/disk/warren/events/container.log"
 fleet_boot h1
+# With cgroup v2 a test machine cannot lose a controller.
+cgroup_is_v2 || on h1 umount /sys/fs/cgroup/memory
 check "the machine boots" starts h1 start
 actions() { api events --since 12h -o json | jq -r "select(.name == \"$1\") | .action" | xargs; }
 check "its events are kept, each once" equal "$(actions shop_tagged)" "created deleting removed"
@@ -105,4 +110,9 @@ check "and the last one" says 'stack shop removed' api events --since 12h --kind
 check "a later time leaves them out" equal "$(api events --since 0s --kind stack)" ""
 check "a node without journald says so" eventually 30 says 'had no journald' api service ps flood
 check "and so does status" eventually 10 refuses 1 journal-missing api status -o json
-check "and a deploy" says 'had no journald' api service create late --image web:demo --stop-timeout 0s -- sleep 600
+check "and a deploy" says 'had no journald' \
+  api service create late --image web:demo --stop-timeout 0s --memory 64M -- sleep 600
+if ! cgroup_is_v2; then
+  check "a service runs without a limit that the kernel lacks, and status has the cure" status_holds \
+    'any(.conditions[]; .kind == "limit-not-enforced" and (.nextStep | contains("cgroup_enable=memory")))'
+fi
