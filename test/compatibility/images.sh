@@ -42,15 +42,16 @@ import_web_image() {
   fi
 }
 
-# import_proxy_image HOST: traefik_image also puts the dynamic loader beside the program.
+# import_proxy_image HOST: conda-forge's Traefik needs the dynamic loader.
 import_proxy_image() {
   local archive traefik file
-  archive=$(traefik_image) || return 1
   if pins_images; then
     c "$1" images import "$pinned_images/proxy.tar" && traefik=$(program traefik3) &&
-      file=$(unpacked_file "$1" traefik) && cp -a --remove-destination "${traefik%/*}/." "${file%/*}"
+      file=$(unpacked_file "$1" traefik) && install "$traefik" "$file" &&
+      ldd /bin/sh | grep -o '/[^ ]*' | xargs cp --parents -t "${file%/*}"
   else
-    c "$1" images import "$archive" && c "$1" images tag "$(c "$1" images list -q | grep traefik)" "$proxy_image"
+    archive=$(traefik_image) && c "$1" images import "$archive" &&
+      c "$1" images tag "$(c "$1" images list -q | grep traefik)" "$proxy_image"
   fi
 }
 
