@@ -16,10 +16,12 @@ import WarrenProto
     return spec
   }
 
-  private func planText(to wanted: ServiceSpec, from spec: ServiceSpec?, tasks: [ClusterTask] = []) throws -> String {
+  private func planText(
+    to wanted: ServiceSpec, from spec: ServiceSpec?, tasks: [ClusterTask] = [], showingValues: Bool = false
+  ) throws -> String {
     let old = spec.map { ClusterService(id: "s1", spec: $0) }
     let new = old.map { RolloutPlan(of: $0, to: wanted, force: false).new } ?? ClusterService(id: "s1", spec: wanted)
-    return try ApplyResult(old: old?.wire, new: new.wire).planText(old: old, tasks: tasks)
+    return try ApplyResult(old: old?.wire, new: new.wire).planText(old: old, tasks: tasks, showingValues: showingValues)
   }
 
   private var tasks: [ClusterTask] {
@@ -44,7 +46,7 @@ import WarrenProto
   }
 
   @Test func aPlanReplacesControlCharactersInValues() throws {
-    let text = try planText(to: spec { $0.task.container.env = ["A=\u{1B}[2Jx\ny"] }, from: spec())
+    let text = try planText(to: spec { $0.task.container.env = ["A=\u{1B}[2Jx\ny"] }, from: spec(), showingValues: true)
     #expect(text.contains("A:  [2Jx y\n") && !text.contains("\u{1B}"))
   }
 
