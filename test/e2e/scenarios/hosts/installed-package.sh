@@ -31,6 +31,7 @@ check "a cluster starts" typed 'warren cluster init --detach'
 check "the images load" typed 'warren image load web.tar; warren image load redis.tar'
 check "the stack deploys" typed 'warren stack deploy -c counter/compose.yaml'
 check "its page counts a visit in Redis" says 'visit 1' visit
+check "its logs are shown" eventually 20 says 'Ready to accept connections' typed 'warren stack logs counter'
 check "the stack is deleted" typed 'warren stack delete counter'
 check "and deployed again" typed 'warren stack deploy -c counter/compose.yaml'
 check "the volume has kept the count" says 'visit 2' visit
