@@ -4,7 +4,9 @@
 #
 #   unit         those that need no privileges; root runs them as the user nobody, so that this stays true
 #   root         those that mount file systems, change owners or make namespaces
-#   integration  those with a real containerd; an option --filter replaces this choice
+#   integration  those with a real containerd
+#
+# For root and integration, an option --filter replaces the set's choice.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/cgroups.sh
@@ -27,6 +29,9 @@ export SWIFT_BACKTRACE=enable=yes,interactive=no,threads=crashed,registers=none,
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=8
 tests=("$PWD/.build/debug/warrenPackageTests.xctest" --testing-library swift-testing "${@:2}")
 
+# choose PATTERN OPTION...: Swift Testing runs what matches any filter, so the set's own would undo the caller's.
+choose() { [[ " ${*:2} " == *" --filter "* ]] || tests+=(--filter "$1"); }
+
 case ${1:-} in
   unit)
     tests+=(--skip "$root_tests|IntegrationTests")
@@ -36,13 +41,12 @@ case ${1:-} in
       --inh-caps +dac_read_search --ambient-caps +dac_read_search "${tests[@]}"
     )
     ;;
-  root) tests+=(--filter "$root_tests") ;;
+  root) choose "$root_tests" "${@:2}" ;;
   integration)
     cgroup_claim_until_exit
     # One at a time, because each starts its own containerd.
     tests+=(--no-parallel)
-    # Swift Testing runs what matches any filter, so this one would undo the caller's.
-    [[ " ${*:2} " == *" --filter "* ]] || tests+=(--filter IntegrationTests)
+    choose IntegrationTests "${@:2}"
     ;;
   *)
     echo "error: there is no set of tests '${1:-}'; choose from: unit root integration" >&2
