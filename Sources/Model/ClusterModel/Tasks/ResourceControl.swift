@@ -25,10 +25,8 @@ package enum ResourceControl: String, CaseIterable, Sendable {
   /// Whether the task asks for this control. The default limits on swap and processes do not count.
   package func isRequested(by task: TaskSpec) -> Bool {
     let options = task.container.options
-    // The copy in a drill or a rehearsal always counts, because the check for spare memory needs the memory cgroup.
-    let isCopy = task.container.labels[ServiceSpec.stackLabel]?.hasPrefix(Drill.stackPrefix) == true
     return switch self {
-    case .memory: task.limits.memoryBytes > 0 || task.reservations.memoryBytes > 0 || isCopy
+    case .memory: task.limits.memoryBytes > 0 || task.reservations.memoryBytes > 0
     case .swap: task.limits.memoryBytes > 0 && options.memorySwapBytes > 0
     case .cpuQuota: task.limits.nanoCPUs > 0
     case .cpuWeight: options.cpuShares > 0 || task.reservations.nanoCPUs > 0

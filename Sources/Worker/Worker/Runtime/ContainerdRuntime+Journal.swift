@@ -11,7 +11,9 @@ extension ContainerdRuntime {
   /// Returns a warning for each thing that the task asks for, and that this node lacks.
   func warnings(about task: ClusterTask) -> [String] {
     let lacksJournal = !journalFields(of: task).isEmpty && access(LogDriver.journalSocketPath, F_OK) != 0
-    let unenforced = ResourceControl.missing().filter { $0.isRequested(by: task.spec) }
+    // The copy in a drill or a rehearsal always counts, because the check for spare memory needs the memory cgroup.
+    let isCopy = task.spec.container.labels[Drill.label] != nil
+    let unenforced = ResourceControl.missing().filter { $0.isRequested(by: task.spec) || $0 == .memory && isCopy }
     return (lacksJournal ? [TaskStatus.noJournalWarning] : []) + unenforced.map(\.warning)
   }
 }

@@ -62,13 +62,10 @@ import Testing
     #expect((resources.pids == nil) == (control == .pids))
   }
 
-  @Test func aTaskRequestsOnlyTheLimitsThatItNamesAndADrillCopyRequestsMemory() {
+  @Test func aTaskRequestsOnlyTheLimitsThatItNames() {
     var task = TaskSpec(container: ContainerSpec(image: "web"))
     func requested() -> [ResourceControl] { ResourceControl.allCases.filter { $0.isRequested(by: task) } }
     #expect(requested().isEmpty)
-    task.container.labels[ServiceSpec.stackLabel] = Drill.stackPrefix + "1"
-    #expect(requested() == [.memory])
-    task.container.labels = [:]
     task.limits.memoryBytes = 1 << 20
     #expect(requested() == [.memory])
     task.container.options.memorySwapBytes = 2 << 20
