@@ -62,6 +62,9 @@ extension ManagerAPI {
       answer.freedBytes = result.freedBytes
       try await store.update { try ImageRecords.forgetImages(removed, on: node, in: &$0) }
     }
+    if !request.dryRun, request.references.isEmpty, store.view.featureLevel(of: node) >= .independence {
+      answer.freedBytes += try await operations.pruneDownloads()
+    }
     answer.references = removed.sorted()
     answer.images = chosen.filter { removed.contains($0.reference) }.map { $0.wire(on: node) }
     return answer

@@ -52,13 +52,24 @@ extension ManagerAPI {
       var query = TagQuery(reference: image)
       query.skipsTags = true
       query.askOrigin(of: record, digest: record.digests.min() ?? "")
-      guard record.origin == .unknown, try await node.lookUpTag(query, login: login).isOrigin else {
+      guard record.origin == .unknown, try await isOrigin(query, asking: node, login: login) else {
         throw WarrenError(
           .failedPrecondition,
           "\(image) was built or loaded here, and the registry's image of that name may be a stranger's; "
-            + "it was not pulled; if it did come from that registry, run: warren image follow \(image)")
+            + "it was not pulled; if it did come from that registry, run: warren image follow \(image)",
+          reason: .imageNotFromRegistry)
       }
       try await store.update { try ImageRecords.confirmOrigin(of: record, in: &$0) }
+    }
+  }
+
+  private func isOrigin(_ query: TagQuery, asking node: any NodeOperations, login: RegistryLogin?) async throws -> Bool
+  {
+    do {
+      return try await node.lookUpTag(query, login: login).isOrigin
+    } catch let error as WarrenError where [.notFound, .unauthenticated, .permissionDenied].contains(error.code) {
+      // Docker Hub asks for a login when it has no such repository.
+      return false
     }
   }
 

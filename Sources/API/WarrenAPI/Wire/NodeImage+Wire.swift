@@ -26,6 +26,7 @@ extension PullProgress {
     self.init(
       message: wire.message, doneBytes: wire.doneBytes, totalBytes: wire.totalBytes,
       image: wire.hasImage ? NodeImage(wire: wire.image) : nil)
+    isRetry = wire.isRetry
   }
 
   package func wire(on node: NodeID) -> Warren_V1_PullImageProgress {
@@ -33,6 +34,7 @@ extension PullProgress {
       $0.message = message
       $0.doneBytes = doneBytes
       $0.totalBytes = totalBytes
+      $0.isRetry = isRetry
       if let image { $0.image = image.wire(on: node) }
     }
   }

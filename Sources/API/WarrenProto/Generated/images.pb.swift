@@ -339,6 +339,9 @@ package nonisolated struct Warren_V1_PullImageProgress: Sendable {
   /// Clears the value of `image`. Subsequent reads from it will return its default value.
   package mutating func clearImage() {self._image = nil}
 
+  /// the pull waits, and asks the registry again; message says why
+  package var isRetry: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -915,7 +918,7 @@ nonisolated extension Warren_V1_PullImageRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_PullImageProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PullImageProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}message\0\u{3}done_bytes\0\u{3}total_bytes\0\u{1}image\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}message\0\u{3}done_bytes\0\u{3}total_bytes\0\u{1}image\0\u{3}is_retry\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -927,6 +930,7 @@ nonisolated extension Warren_V1_PullImageProgress: SwiftProtobuf.Message, SwiftP
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.doneBytes) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.totalBytes) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._image) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isRetry) }()
       default: break
       }
     }
@@ -949,6 +953,9 @@ nonisolated extension Warren_V1_PullImageProgress: SwiftProtobuf.Message, SwiftP
     try { if let v = self._image {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if self.isRetry != false {
+      try visitor.visitSingularBoolField(value: self.isRetry, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -957,6 +964,7 @@ nonisolated extension Warren_V1_PullImageProgress: SwiftProtobuf.Message, SwiftP
     if lhs.doneBytes != rhs.doneBytes {return false}
     if lhs.totalBytes != rhs.totalBytes {return false}
     if lhs._image != rhs._image {return false}
+    if lhs.isRetry != rhs.isRetry {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

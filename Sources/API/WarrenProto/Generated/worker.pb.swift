@@ -1478,6 +1478,15 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     set {_uniqueStorage()._request = .guardReserve(newValue)}
   }
 
+  /// needs feature level 14; answered with pruned
+  package var pruneDownloads: Bool {
+    get {
+      if case .pruneDownloads(let v)? = _storage._request {return v}
+      return false
+    }
+    set {_uniqueStorage()._request = .pruneDownloads(newValue)}
+  }
+
   /// for calls about an image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_storage._login ?? Warren_V1_RegistryLogin()}
@@ -1556,6 +1565,8 @@ package nonisolated struct Warren_V1_OperationStart: @unchecked Sendable {
     case listListeners(String)
     /// from the containers of this drill's stack
     case guardReserve(String)
+    /// needs feature level 14; answered with pruned
+    case pruneDownloads(Bool)
 
   }
 
@@ -4413,7 +4424,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0\u{3}list_usage_history\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{3}look_up_tag\0\u{3}move_tag\0\u{3}clone_data\0\u{3}check_platform\0\u{4}\u{4}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0\u{4}\u{a}measure_disks\0\u{4}\u{5}list_listeners\0\u{3}guard_reserve\0\u{3}list_usage_history\0\u{4}\u{3}prune_downloads\0")
 
   fileprivate class _StorageClass {
     var _number: UInt64 = 0
@@ -5002,6 +5013,14 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
             _storage._request = .listUsageHistory(v)
           }
         }()
+        case 180: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._request != nil {try decoder.handleConflictingOneOf()}
+            _storage._request = .pruneDownloads(v)
+          }
+        }()
         default: break
         }
       }
@@ -5203,6 +5222,10 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
       case .listUsageHistory?: try {
         guard case .listUsageHistory(let v)? = _storage._request else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 177)
+      }()
+      case .pruneDownloads?: try {
+        guard case .pruneDownloads(let v)? = _storage._request else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 180)
       }()
       default: break
       }

@@ -5,9 +5,21 @@ package import WarrenAPI
 package import WarrenProto
 
 extension WarrenClient {
+  /// Pulls the image, or warns if the managers keep a built or loaded image of that name.
   /// - Parameter services: the services whose next deploy should use the pulled image.
   package func pull(
     _ image: String, on nodes: [NodeID], for services: [String], isQuiet: Bool, _ options: ClientSettings
+  ) async throws {
+    do {
+      try await pullOnEach(of: nodes, image, for: services, isQuiet: isQuiet, options)
+      if !isQuiet { Terminal.note("✓ Image pulled: \(image)") }
+    } catch let error as WarrenError where error.reason == .imageNotFromRegistry {
+      Terminal.warnings([error.message])
+    }
+  }
+
+  private func pullOnEach(
+    of nodes: [NodeID], _ image: String, for services: [String], isQuiet: Bool, _ options: ClientSettings
   ) async throws {
     for node in nodes {
       let request = Warren_V1_PullImageRequest.with {
@@ -25,7 +37,6 @@ extension WarrenClient {
         }
       }
     }
-    if !isQuiet { Terminal.note("✓ Image pulled: \(image)") }
   }
 
   /// Shows the progress of a pull, and returns the image.
@@ -36,8 +47,11 @@ extension WarrenClient {
     var printer = ProgressPrinter.standardError()
     defer { printer.finish() }
     var image: Warren_V1_Image?
+    var isWaiting = false
     for try await progress in response.messages {
       if progress.hasImage { image = progress.image }
+      if progress.isRetry, !isWaiting { printer.change("\(name): \(progress.message)", matters: true) }
+      isWaiting = progress.isRetry
       guard progress.totalBytes > 0 else { continue }
       let percent = Int(100 * progress.doneBytes / progress.totalBytes)
       printer.show(name: name, done: percent, of: 100, count: "\(percent)%", reason: progress.message)

@@ -100,6 +100,9 @@ package struct OneOffRun {
     if declared == nil, !task.volumeNote.isEmpty {
       Terminal.safeNote("note: \(task.displayName) \(task.volumeNote)")
     }
+    for warning in task.status.warnings where warning.hasPrefix(TaskStatus.keptImagePrefix) {
+      Terminal.warn("\(task.displayName) \(warning)")
+    }
     let isElsewhere = task.nodeID != request.localNodeID
     for mount in request.overrides.mounts where mount.kind == .bind && isElsewhere {
       Terminal.warn("\(mount.source) is that of node \(task.nodeID), where the run is")

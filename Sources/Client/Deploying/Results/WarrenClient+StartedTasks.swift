@@ -35,9 +35,9 @@ extension WarrenClient {
 extension [Warren_V1_Task] {
   fileprivate var containerWarnings: [String] {
     flatMap { task in
-      task.status.warnings.filter(TaskStatus.containerWarnings.contains).map {
-        "\(task.displayName) on \(task.nodeID): \($0)"
-      }
+      task.status.warnings
+        .filter { TaskStatus.containerWarnings.contains($0) || $0.hasPrefix(TaskStatus.keptImagePrefix) }
+        .map { "\(task.displayName) on \(task.nodeID): \($0)" }
     }
   }
 }

@@ -27,6 +27,8 @@ struct PruneFilter {
     }
   }
 
+  var isEmpty: Bool { deadlines.isEmpty && requiredLabels.isEmpty && protectingLabels.isEmpty }
+
   func passes(createdAt: Google_Protobuf_Timestamp, labels: [String: String] = [:]) -> Bool {
     let attributes = Set(labels.labelAttributes)
     return deadlines.allSatisfy { Timestamp(wire: createdAt) < $0 } && attributes.isSuperset(of: requiredLabels)

@@ -114,24 +114,24 @@ struct Pruning {
     }
     // Refuse an older manager, which would remove images that a rollback needs, and would do so even in a dry run.
     try await index.client.require(.verification, index.options.callOptions)
-    let unused = try await prune(
-      .with {
-        $0.allNodes = true
-        $0.dryRun = true
-      })
+    // Without a filter, the nodes also remove what failed pulls have left.
+    var all = Warren_V1_PruneImagesRequest()
+    all.allNodes = true
+    all.dryRun = !filter.isEmpty
+    let unused = try await prune(all)
     Terminal.warnings(unused.notes)
-    var names: Set<String> = []
-    let chosen = unused.images.filter { filter.passes(createdAt: $0.createdAt) }
+    var answers = all.dryRun ? [] : [unused]
+    let chosen = unused.images.filter { all.dryRun && filter.passes(createdAt: $0.createdAt) }
     for (node, images) in Dictionary(grouping: chosen, by: \.nodeID) {
-      let answer = try await prune(
-        .with {
-          $0.nodeID = node
-          $0.references = images.map(\.reference)
-        })
-      names.formUnion(answer.images.map { "untagged: \($0.shortName)" })
-      freedBytes += answer.freedBytes
+      answers.append(
+        try await prune(
+          .with {
+            $0.nodeID = node
+            $0.references = images.map(\.reference)
+          }))
     }
-    return names.sorted()
+    freedBytes += answers.map(\.freedBytes).reduce(0, +)
+    return Set(answers.flatMap(\.images).map { "untagged: \($0.shortName)" }).sorted()
   }
 
   /// Deletes the objects, and returns the deleted ones. Prints a note for an object that is already gone or in use.

@@ -213,7 +213,7 @@ enum FieldAccess {
     ProjectFiles.File: path data mode
     ProtectionGap: kind subject summary next_step
     PublishedPort: host_ip host_port container_port protocol mesh assigned ipv6
-    PullImageProgress: message done_bytes total_bytes image
+    PullImageProgress: message done_bytes total_bytes image is_retry
     PullImageRequest: reference node_id for_services
     RaftServer: id address suffrage healthy last_contact lag reported_leader_id
     RelativeMount: target origin file has_content use_local

@@ -134,6 +134,10 @@ struct RemoteNode: NodeOperations {
     }
   }
 
+  func pruneDownloads() async throws -> Int64 {
+    try await answer(to: .pruneDownloads(true)) { if case .pruned(let pruned) = $0 { pruned.freedBytes } else { nil } }
+  }
+
   func begin(_ request: Request) async throws -> OperationOutputs { try await workers.begin(request, on: node) }
 
   /// Passes each output to `read`, until the operation has ended.

@@ -26,6 +26,8 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     case certificateRevoked
     /// The cluster was restored from a backup and a node has not reported since, so data locations may be outdated.
     case restoreIncomplete
+    /// A pull was skipped, because it would have replaced an image that was built or loaded.
+    case imageNotFromRegistry
   }
 
   package var code: Code

@@ -31,6 +31,8 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations, UpdateOp
   /// - Parameter references: the images to consider; empty for all.
   /// - Returns: the references removed, and the bytes freed in content and in unpacked layers.
   func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64)
+  /// Removes the layers that failed pulls have left, and returns the bytes freed. Needs `FeatureLevel.independence`.
+  func pruneDownloads() async throws -> Int64
 
   /// How the node reaches the other nodes of the mesh.
   func listPeers() async throws -> [MeshPeerStatus]
@@ -117,7 +119,7 @@ package struct PullProgress: Sendable, Equatable {
   package var totalBytes: Int64
   /// The pulled image. Set only in the last progress message.
   package var image: NodeImage?
-  /// Whether a request to the registry is being retried; `message` says why. This field never leaves the pulling node.
+  /// Whether a request to the registry is being retried; `message` says why.
   package var isRetry = false
 
   package init(message: String, doneBytes: Int64 = 0, totalBytes: Int64 = 0, image: NodeImage? = nil) {

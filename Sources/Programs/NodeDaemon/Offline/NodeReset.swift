@@ -80,7 +80,10 @@ package struct NodeReset {
       configuration, credentials, bridge: try BridgeClaim(configuration.bridge), journal: journal, logger: logger)
     let running = Task { try await worker.run() }
     let isEmpty = await worker.agent.dismiss(within: timeout)
-    if isEmpty, !keepsImages { _ = try? await worker.operations.pruneImages(only: []) }
+    if isEmpty, !keepsImages {
+      _ = try? await worker.operations.pruneImages(only: [])
+      _ = try? await worker.operations.pruneDownloads()
+    }
     running.cancel()
     _ = await running.result
     if !isEmpty {

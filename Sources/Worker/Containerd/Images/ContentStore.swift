@@ -94,6 +94,25 @@ struct ContentStore: Sendable {
     _ = try? await client.unary("drop the unfinished content \(ref)", client.content.abort) { $0.ref = ref }
   }
 
+  /// Discards a partial download, unless a pull is writing it now.
+  /// - Returns: whether it was discarded.
+  @discardableResult
+  func abort(_ ref: String, of blob: Digest, unlessWrittenIn turns: DownloadTurns) async -> Bool {
+    guard turns.enterIfFree(blob) else { return false }
+    defer { turns.leave(blob) }
+    await abort(ref)
+    return true
+  }
+
+  /// The layers and configurations that have arrived in part, with the bytes that containerd has of each.
+  func partialDownloads() async throws -> [(ref: String, blob: Digest, bytes: Int64)] {
+    try await client.unary("list unfinished content", client.content.listStatuses).statuses.compactMap { status in
+      guard let match = status.ref.wholeMatch(of: /(?:layer|config)-(.*)/), let blob = try? Digest(String(match.1))
+      else { return nil }
+      return (status.ref, blob, status.offset)
+    }
+  }
+
   /// Every blob of this namespace with its size.
   func sizes() async throws -> [String: Int64] {
     try await client.call("list content") { metadata, options in

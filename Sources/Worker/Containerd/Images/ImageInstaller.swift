@@ -82,8 +82,22 @@ struct ImageInstaller: Sendable {
 
   /// Unpacks and names an image. All content of `parts` must already be in containerd.
   func install(
-    _ parts: Parts, as name: String, target: Descriptor, from source: ImageNames.Source?, lease: String,
-    meter: PullMeter
+    _ parts: Parts, as name: String, target: Descriptor, from source: ImageNames.Source?, lease: String
+  ) async throws -> PreparedImage {
+    try await unpack(parts, lease: lease) { _ in }
+    return try await self.name(parts, name, target: target, from: source, lease: lease)
+  }
+
+  /// - Parameter before: called with a layer's number before that layer is unpacked. It may wait for the layer's blob.
+  func unpack(_ parts: Parts, lease: String, before: (_ layer: Int) async throws -> Void) async throws {
+    let top = try await Unpacker(client: client, snapshotter: snapshotter)
+      .unpack(parts.manifest, parts.config, lease: lease, before: before)
+    try await content.label(parts.manifest.config.digest, ["containerd.io/gc.ref.snapshot.\(snapshotter)": "\(top)"])
+  }
+
+  /// Names an unpacked image, which protects its content from garbage collection.
+  func name(
+    _ parts: Parts, _ name: String, target: Descriptor, from source: ImageNames.Source?, lease: String
   ) async throws -> PreparedImage {
     var below = parts.manifestDescriptor.digest
     for index in parts.indexes.reversed() {
@@ -95,13 +109,8 @@ struct ImageInstaller: Sendable {
       edges["containerd.io/gc.ref.content.l.\(number)"] = "\(layer.digest)"
     }
     try await content.label(parts.manifestDescriptor.digest, edges)
-
-    let count = parts.manifest.layers.count
-    let top = try await Unpacker(client: client, snapshotter: snapshotter)
-      .unpack(parts.manifest, parts.config, lease: lease) { meter.say("unpacking layer \($0 + 1) of \(count)") }
-    try await content.label(parts.manifest.config.digest, ["containerd.io/gc.ref.snapshot.\(snapshotter)": "\(top)"])
     try await ImageNames(client: client).set(name, to: target, from: source, lease: lease)
-    return prepared(parts, name: name, target: target, top: top)
+    return prepared(parts, name: name, target: target)
   }
 
   /// The entry's image if it is complete and unpacked; otherwise nil.
@@ -109,10 +118,9 @@ struct ImageInstaller: Sendable {
     guard let parts = try await unlessMissing({ try await parts(of: entry.target, name: entry.name) }) else {
       return nil
     }
-    guard let top = Digest.chainIDs(of: parts.config.diffIDs).last,
-      try await Unpacker(client: client, snapshotter: snapshotter).exists("\(top)")
-    else { return nil }
-    return prepared(parts, name: entry.name, target: entry.target, top: top)
+    let image = prepared(parts, name: entry.name, target: entry.target)
+    guard !image.chainID.isEmpty, try await isUnpacked(image) else { return nil }
+    return image
   }
 
   /// Whether the snapshots of a previously prepared image still exist.
@@ -120,8 +128,9 @@ struct ImageInstaller: Sendable {
     try await Unpacker(client: client, snapshotter: image.snapshotter).exists(image.chainID)
   }
 
-  private func prepared(_ parts: Parts, name: String, target: Descriptor, top: Digest) -> PreparedImage {
-    PreparedImage(
-      reference: name, digest: "\(target.digest)", config: parts.config, chainID: "\(top)", snapshotter: snapshotter)
+  private func prepared(_ parts: Parts, name: String, target: Descriptor) -> PreparedImage {
+    let top = Digest.chainIDs(of: parts.config.diffIDs).last?.description ?? ""
+    return PreparedImage(
+      reference: name, digest: "\(target.digest)", config: parts.config, chainID: top, snapshotter: snapshotter)
   }
 }

@@ -28,7 +28,7 @@ struct ImageLoader: Sendable {
       for image in ready {
         try await names.keepPrevious(image.name, unless: image.target.digest, lease: lease)
         _ = try await installer.install(
-          image.parts, as: image.name, target: image.target, from: .archive, lease: lease, meter: PullMeter { _ in })
+          image.parts, as: image.name, target: image.target, from: .archive, lease: lease)
       }
       return ready.map(\.name).sorted()
     }

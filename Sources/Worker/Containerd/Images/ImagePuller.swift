@@ -1,108 +1,156 @@
 import ClusterModel
 import FoundationEssentials
-import NIOConcurrencyHelpers
 import NIOCore
 import OCI
 
-/// Pulls one image into containerd: first its content under a lease, then its snapshots, and last its name.
+/// Pulls one image into containerd: its content and its snapshots under a lease, and last its name.
 struct ImagePuller: Sendable {
   let installer: ImageInstaller
   let registry: RegistryConfiguration
   let turns: DownloadTurns
+  let cache: ManifestSource.Cache
+
+  /// With pauses of 5 to 10 s, a pull outlasts an outage of five minutes.
+  private static let attemptsInOutage = 64
 
   private var content: ContentStore { installer.content }
 
+  /// An image's indexes, and the manifest for this node's platform.
+  private struct Documents {
+    var indexes: [FetchedManifest]
+    var chosen: FetchedManifest
+    var manifest: Manifest
+
+    var all: [FetchedManifest] { indexes + [chosen] }
+    var root: Descriptor { (indexes.first ?? chosen).descriptor }
+    var blobs: [Descriptor] { ([manifest.config] + manifest.layers).distinct(by: \.digest) }
+  }
+
   func pull(_ reference: ImageReference, as name: String, meter: PullMeter) async throws -> PreparedImage {
     var registry = registry
+    registry.retry.attemptsInOutage = Self.attemptsInOutage
     registry.onRetry = { meter.say("retrying: \($0.message)", isRetry: true) }
     meter.say("resolving \(reference)")
     return try await RegistryClient.withClient(for: reference.registry, registry) { client in
-      try await installer.leases.with(collect: false) { lease in
-        let root = try await client.resolve(reference)
-        let parts = try await fetchDocuments(root, reference, from: client, lease: lease)
-        let layers = parts.manifest.layers
-        meter.expect(layers.reduce(0) { $0 + $1.size })
-        try await fetchLayers(layers, reference, from: client, lease: lease, meter: meter)
-        try await ImageNames(client: installer.client).keepPrevious(name, unless: root.descriptor.digest, lease: lease)
-        var prepared = try await installer.install(
-          parts, as: name, target: root.descriptor, from: .registry, lease: lease, meter: meter)
+      let documents = try await documents(of: reference, ManifestSource(client: client, content: content, cache: cache))
+      do {
+        let kept = documents.all.map(\.descriptor.digest) + documents.blobs.map(\.digest)
+        var prepared = try await installer.leases.withDownload(of: documents.root.digest, blobs: kept) { lease in
+          try await store(documents, of: reference, as: name, from: client, lease: lease, meter: meter)
+        }
         prepared.isPulled = true
         meter.say("pulled \(reference)")
         return prepared
+      } catch let error as WarrenError where error.cause is ContentRefused {
+        // Discard what has arrived, or it would keep the disk full for as long as the pull is retried.
+        try? await installer.leases.removeDownloads(of: documents.root.digest)
+        for blob in documents.blobs {
+          await content.abort(Ingest.reference(for: blob), of: blob.digest, unlessWrittenIn: turns)
+        }
+        throw error
       }
     }
   }
 
-  /// Fetches and stores the image's indexes, manifest and configuration.
-  private func fetchDocuments(
-    _ root: FetchedManifest, _ reference: ImageReference, from client: RegistryClient, lease: String
-  ) async throws -> ImageInstaller.Parts {
-    var current = root
-    var indexes: [Digest] = []
+  private func documents(of reference: ImageReference, _ source: ManifestSource) async throws -> Documents {
+    var current = try await source.resolve(reference)
+    var indexes: [FetchedManifest] = []
     while MediaType.isIndex(current.descriptor.mediaType) {
       guard indexes.count < 4 else {
         throw WarrenError(
           .invalidArgument, "the index of image \(reference) is nested too deeply: build the image again.")
       }
-      try await content.store(current.bytes, as: current.descriptor, labels: source(reference), lease: lease)
-      indexes.append(current.descriptor.digest)
+      indexes.append(current)
       let chosen = try installer.choose(from: try decode(Index.self, current, reference), name: "\(reference)")
-      current = try await client.manifest(chosen, of: reference)
+      current = try await source.document(chosen.digest, of: reference)
     }
     let manifest = try decode(Manifest.self, current, reference)
     try installer.check(manifest, name: "\(reference)")
-    try await content.store(current.bytes, as: current.descriptor, labels: source(reference), lease: lease)
     guard manifest.config.size <= ContentStore.maximumDocument else {
       throw WarrenError(
         .resourceExhausted,
         "the configuration of image \(reference) is larger than 8 MiB, which is refused: build the image again.")
     }
-    try await fetch(manifest.config, reference, from: client, lease: lease) { _ in }
-    let config = try await content.decode(ImageConfig.self, manifest.config.digest)
-    try installer.check(config, name: "\(reference)")
-    return .init(indexes: indexes, manifestDescriptor: current.descriptor, manifest: manifest, config: config)
+    return Documents(indexes: indexes, chosen: current, manifest: manifest)
   }
 
+  private func store(
+    _ documents: Documents, of reference: ImageReference, as name: String, from client: RegistryClient, lease: String,
+    meter: PullMeter
+  ) async throws -> PreparedImage {
+    for document in documents.all {
+      try await content.store(document.bytes, as: document.descriptor, labels: source(reference), lease: lease)
+    }
+    let manifest = documents.manifest
+    try await fetch(manifest.config, reference, from: client) { _ in }
+    let config = try await content.decode(ImageConfig.self, manifest.config.digest)
+    try installer.check(config, name: "\(reference)")
+    let parts = ImageInstaller.Parts(
+      indexes: documents.indexes.map(\.descriptor.digest), manifestDescriptor: documents.chosen.descriptor,
+      manifest: manifest, config: config)
+
+    let (arrivals, arrive) = AsyncStream<Digest>.makeStream()
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      group.addTask {
+        try await fetchLayers(manifest.layers, reference, from: client, meter: meter) { arrive.yield($0) }
+        arrive.finish()
+      }
+      group.addTask { try await unpack(parts, as: arrivals, lease: lease, meter: meter) }
+      // `waitForAll` would not cancel the other task after a failure.
+      for try await _ in group {}
+    }
+    try await ImageNames(client: installer.client).keepPrevious(name, unless: documents.root.digest, lease: lease)
+    return try await installer.name(parts, name, target: documents.root, from: .registry, lease: lease)
+  }
+
+  /// Downloads the layers from the lowest up, a few at a time.
   private func fetchLayers(
-    _ layers: [Descriptor], _ reference: ImageReference, from client: RegistryClient, lease: String, meter: PullMeter
-  )
-    async throws
-  {
+    _ layers: [Descriptor], _ reference: ImageReference, from client: RegistryClient, meter: PullMeter,
+    arrived: (Digest) -> Void
+  ) async throws {
     var waiting = layers.distinct(by: \.digest)[...]
-    let begun = NIOLockedValueBox<Set<Digest>>([])
-    do {
-      try await withThrowingTaskGroup(of: Void.self) { group in
-        func next() {
-          guard let layer = waiting.popFirst() else { return }
-          group.addTask {
-            try await fetch(layer, reference, from: client, lease: lease) { done in
-              begun.withLockedValue { _ = $0.insert(layer.digest) }
-              meter.reached("\(layer.digest)", done)
-            }
-          }
+    meter.expect(waiting.reduce(0) { $0 + $1.size })
+    try await withThrowingTaskGroup(of: Digest.self) { group in
+      func next() {
+        guard let layer = waiting.popFirst() else { return }
+        group.addTask {
+          try await fetch(layer, reference, from: client) { meter.reached("\(layer.digest)", $0) }
+          return layer.digest
         }
-        for _ in 0..<max(1, registry.downloadsAtOnce) { next() }
-        while try await group.next() != nil { next() }
       }
-    } catch let error as WarrenError where error.cause is ContentRefused {
-      // Discard the partial layers, or they would keep the disk full for as long as the pull is retried. Leave alone
-      // any layer that another pull started or is writing now.
-      let ours = begun.withLockedValue { $0 }
-      for layer in layers where ours.contains(layer.digest) && turns.enterIfFree(layer.digest) {
-        await content.abort(Ingest.reference(for: layer))
-        turns.leave(layer.digest)
+      for _ in 0..<max(1, registry.downloadsAtOnce) { next() }
+      while let digest = try await group.next() {
+        arrived(digest)
+        next()
       }
-      throw error
+    }
+  }
+
+  /// Unpacks each layer as soon as it and those below it have arrived.
+  private func unpack(
+    _ parts: ImageInstaller.Parts, as arrivals: AsyncStream<Digest>, lease: String, meter: PullMeter
+  ) async throws {
+    var arrivals = arrivals.makeAsyncIterator()
+    var arrived: Set<Digest> = []
+    let layers = parts.manifest.layers
+    do {
+      try await installer.unpack(parts, lease: lease) { number in
+        while !arrived.contains(layers[number].digest) {
+          guard let digest = await arrivals.next() else { throw CancellationError() }
+          arrived.insert(digest)
+        }
+        meter.say("unpacking layer \(number + 1) of \(layers.count)")
+      }
+    } catch let error as WarrenError where error.message.lowercased().contains("no space left") {
+      throw WarrenError(error.code, error.message, cause: ContentRefused())
     }
   }
 
   /// Downloads a blob, skipping whatever part of it containerd already has.
   private func fetch(
-    _ blob: Descriptor, _ reference: ImageReference, from client: RegistryClient, lease: String,
+    _ blob: Descriptor, _ reference: ImageReference, from client: RegistryClient,
     progress: @escaping @Sendable (Int64) -> Void
   ) async throws {
-    // Lease the digest first, so that the blob cannot be collected at any point.
-    try await content.keep(blob.digest, in: lease)
     let sink = ContentSink(content: content, descriptor: blob, labels: source(reference), turns: turns)
     try await client.download(blob, of: reference, into: sink, progress: progress)
   }

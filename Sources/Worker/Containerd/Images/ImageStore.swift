@@ -8,7 +8,8 @@ package actor ImageStore {
   private let registry: RegistryConfiguration
   let logger: Logger
   let pulls = SharedPulls()
-  private let turns = DownloadTurns()
+  let turns = DownloadTurns()
+  private let manifests = ManifestSource.Cache()
   let leases: Leases
   /// The snapshotter, once chosen: overlayfs, or native where overlayfs does not work.
   private var snapshotter: String?
@@ -35,8 +36,8 @@ package actor ImageStore {
   /// continues if one caller is cancelled.
   /// - Parameters:
   ///   - digest: the digest that the tag is pinned to; empty if it is not pinned.
-  ///   - refresh: whether to ask the registry for an unpinned tag's current digest. If the registry does not answer,
-  ///     the local image is used.
+  ///   - refresh: whether to ask the registry for an unpinned tag's current digest. If that fails, the local image is
+  ///     used, and its `refreshProblem` says why.
   ///   - fromPeer: copies the image from another node that loaded it from an archive, and returns whether the local
   ///     copy is now usable. It is tried before the registry, which may have a different image under the same name.
   package func ensure(
@@ -78,10 +79,8 @@ package actor ImageStore {
     }
     guard let copy else { return try await pull(reference, login: login, progress: progress) }
     guard refresh else { return copy }
-    // Concurrent callers share one refresh, because manifest requests count against a registry's rate limit.
     return try await pulls.run("refresh \(reference)", progress: progress) { progress in
-      guard let current = await self.resolve(reference, login: login), current != copy.digest else { return copy }
-      return try await self.pull(reference, login: login, progress: progress)
+      try await self.refresh(copy, of: reference, login: login, progress: progress)
     }
   }
 
@@ -126,21 +125,23 @@ package actor ImageStore {
     return AsyncThrowingStream { try await export.next() }
   }
 
-  /// Asks the registry for the tag's digest in one short attempt, so that an offline site is not held up.
-  private func resolve(_ reference: ImageReference, login: RegistryLogin?) async -> String? {
-    var registry = configuration(with: login)
-    registry.retry.attempts = 1
+  /// Pulls the tag if the registry has another image than `copy`. The registry is asked only once, so that an offline
+  /// site is not held up.
+  private func refresh(
+    _ copy: PreparedImage, of reference: ImageReference, login: RegistryLogin?,
+    progress: @escaping @Sendable (PullProgress) -> Void
+  ) async throws -> PreparedImage {
+    let current: Digest
     do {
-      return try await withDeadline(.seconds(3)) { [registry] in
-        try await RegistryClient.withClient(for: reference.registry, registry) {
-          "\(try await $0.digest(of: reference))"
-        }
-      }
-    } catch {
+      current = try await lookUp(reference, login: login, attempts: 1) { try await $0.manifests.digest(of: reference) }
+    } catch let error as WarrenError {
       logger.warning(
         "image.not-resolved", metadata: ["image": "\(reference)", "reason": "\(error)", "using": "this node's copy"])
-      return nil
+      var kept = copy
+      kept.refreshProblem = error.message
+      return kept
     }
+    return "\(current)" == copy.digest ? copy : try await pull(reference, login: login, progress: progress)
   }
 
   /// Looks up a tag in the registry, without pulling the image.
@@ -163,16 +164,18 @@ package actor ImageStore {
     }
   }
 
+  /// - Parameter attempts: few by default, because a user may be waiting while many images are looked up.
   private func lookUp<Answer: Sendable>(
-    _ reference: ImageReference, login: RegistryLogin?, _ ask: @Sendable (TagLookup) async throws -> Answer
+    _ reference: ImageReference, login: RegistryLogin?, attempts: Int = 3,
+    _ ask: @Sendable (TagLookup) async throws -> Answer
   ) async throws -> Answer {
     let installer = try await installer()
     var registry = configuration(with: login)
-    // Retry only a few times, because a user may be waiting while many images are looked up.
-    registry.retry.attempts = 3
+    registry.retry.attempts = attempts
     registry.retry.longestRetryAfter = .seconds(10)
-    return try await RegistryClient.withClient(for: reference.registry, registry) { @Sendable client in
-      try await ask(TagLookup(reference: reference, client: client, installer: installer))
+    return try await RegistryClient.withClient(for: reference.registry, registry) { @Sendable [manifests] client in
+      let source = ManifestSource(client: client, content: installer.content, cache: manifests)
+      return try await ask(TagLookup(reference: reference, manifests: source, installer: installer))
     }
   }
 
@@ -266,7 +269,7 @@ package actor ImageStore {
   }
 
   /// The bytes that all images take on the disk.
-  private func footprint() async throws -> Int64 {
+  func footprint() async throws -> Int64 {
     try await ContentStore(client: client).sizes().values.reduce(0, +) + UnpackedLayers(client: client).size()
   }
 
@@ -274,7 +277,8 @@ package actor ImageStore {
     _ reference: ImageReference, as name: ImageReference? = nil, login: RegistryLogin?,
     progress: @escaping @Sendable (PullProgress) -> Void
   ) async throws -> PreparedImage {
-    let puller = ImagePuller(installer: try await installer(), registry: configuration(with: login), turns: turns)
+    let puller = ImagePuller(
+      installer: try await installer(), registry: configuration(with: login), turns: turns, cache: manifests)
     let logger = logger
     return try await pulls.run("\(reference)", progress: progress) { report in
       let start = ContinuousClock.now
@@ -324,7 +328,7 @@ package actor ImageStore {
     let parts = try await installer.parts(of: entry.target, name: entry.name)
     return try await leases.with(collect: false) { lease in
       try await installer.install(
-        parts, as: entry.name, target: entry.target, from: entry.source, lease: lease, meter: PullMeter { _ in })
+        parts, as: entry.name, target: entry.target, from: entry.source, lease: lease)
     }
   }
 

@@ -20,7 +20,8 @@ struct PullMeter: Sendable {
   /// Records that `done` bytes of a blob have arrived.
   func reached(_ blob: String, _ done: Int64) {
     let update: PullProgress? = state.withLockedValue { state in
-      state.done[blob] = done
+      // A retry begins by repeating its offset, which must not replace the message that the pull waits.
+      guard state.done.updateValue(done, forKey: blob) != done else { return nil }
       let now = ContinuousClock.now
       if let last = state.lastReport, now - last < Self.interval { return nil }
       state.lastReport = now

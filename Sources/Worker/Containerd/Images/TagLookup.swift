@@ -24,11 +24,13 @@ struct TagLookup: Sendable {
   private static let toleratedMonths = 3
 
   let reference: ImageReference
-  let client: RegistryClient
+  let manifests: ManifestSource
   let installer: ImageInstaller
 
+  private var client: RegistryClient { manifests.client }
+
   func answer(_ query: TagQuery) async throws -> TagAnswer {
-    let digest = if let pinned = reference.digest { pinned } else { try await client.digest(of: reference) }
+    let digest = if let pinned = reference.digest { pinned } else { try await manifests.digest(of: reference) }
     var answer = TagAnswer()
     answer.digest = digest.description
     if answer.digest != query.comparedDigest {
@@ -73,7 +75,9 @@ struct TagLookup: Sendable {
 
   private func hasAny(of digests: [String]) async throws -> Bool {
     for digest in digests.compactMap({ try? Digest($0) }) {
-      if try await unlessMissing({ try await client.resolve(reference.pinned(to: digest)) }) != nil { return true }
+      if try await unlessMissing({ try await manifests.digest(of: reference.pinned(to: digest)) }) != nil {
+        return true
+      }
     }
     return false
   }
@@ -88,7 +92,7 @@ struct TagLookup: Sendable {
     func first(of candidates: some Sequence<VersionTag>) async -> String {
       for tag in candidates.map(\.text) {
         guard let running, !query.comparedTags.contains(tag),
-          let built = try? await monthBuilt(client.digest(of: ImageReference("\(reference.name):\(tag)"))),
+          let built = try? await monthBuilt(manifests.digest(of: ImageReference("\(reference.name):\(tag)"))),
           built < running - Self.toleratedMonths
         else { return tag }
       }
@@ -117,7 +121,7 @@ struct TagLookup: Sendable {
 
   /// - Throws: with the cause `PlatformMismatch` if the image does not exist for this node's platform.
   func checkPlatform() async throws {
-    let document = try await client.resolve(reference)
+    let document = try await manifests.resolve(reference)
     if MediaType.isIndex(document.descriptor.mediaType) {
       _ = try installer.choose(from: JSONDecoder().decode(Index.self, from: Data(document.bytes)), name: "\(reference)")
       return
@@ -139,12 +143,8 @@ struct TagLookup: Sendable {
     throw WarrenError(.notFound, "manifest \(image.manifest) of \(reference) names no configuration; push it again")
   }
 
-  /// Reads an index or a manifest from this node's content store, or from the registry if the node lacks it.
   private func document(_ digest: Digest) async throws -> Document {
-    if try await installer.content.size(of: digest) != nil {
-      return try await installer.content.decode(Document.self, digest)
-    }
-    let bytes = try await client.resolve(reference.pinned(to: digest)).bytes
+    let bytes = try await manifests.document(digest, of: reference).bytes
     return (try? JSONDecoder().decode(Document.self, from: Data(bytes))) ?? Document()
   }
 }

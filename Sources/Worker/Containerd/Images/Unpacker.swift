@@ -69,9 +69,9 @@ struct Unpacker: Sendable {
 
   /// Unpacks the missing layers, under `lease`.
   /// - Returns: the chain ID of the top layer.
-  func unpack(_ manifest: Manifest, _ config: ImageConfig, lease: String, progress: (_ layer: Int) -> Void) async throws
-    -> Digest
-  {
+  func unpack(
+    _ manifest: Manifest, _ config: ImageConfig, lease: String, before: (_ layer: Int) async throws -> Void
+  ) async throws -> Digest {
     let chain = Digest.chainIDs(of: config.diffIDs)
     guard chain.count == manifest.layers.count, let top = chain.last else {
       throw WarrenError(
@@ -82,7 +82,7 @@ struct Unpacker: Sendable {
     if try await keepExisting(top, lease) { return top }
     for (number, layer) in manifest.layers.enumerated() {
       if chain[number] != top, try await keepExisting(chain[number], lease) { continue }
-      progress(number)
+      try await before(number)
       try await apply(
         layer, diffID: config.diffIDs[number], name: chain[number], parent: number == 0 ? nil : chain[number - 1],
         lease: lease)

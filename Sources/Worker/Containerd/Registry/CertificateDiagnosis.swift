@@ -10,19 +10,19 @@ enum CertificateDiagnosis {
   private static let limit = TimeAmount.seconds(5)
 
   /// Connects to the server at `url` again, without sending a request, and checks its certificate's dates.
-  /// - Parameter name: the server's name in the message.
+  /// - Parameter server: the words that name the server in the message.
   /// - Returns: the message; nil when the dates are valid, or the certificate cannot be fetched.
-  static func words(for url: String, name: String) async -> String? {
+  static func words(for url: String, server: String) async -> String? {
     guard let certificate = try? await certificate(of: url) else { return nil }
     let now = Date.now.timeIntervalSince1970
     let (first, last) = (TimeInterval(certificate.notValidBefore), TimeInterval(certificate.notValidAfter))
     if now > last {
       return
-        "the certificate of the registry \(name) expired at \(text(last)): renew it there, or set this machine's clock (it is \(text(now)))."
+        "the certificate of \(server) expired at \(text(last)): renew it there, or set this machine's clock (it is \(text(now)))."
     }
     if now < first {
       return
-        "the certificate of the registry \(name) is only valid from \(text(first)) on: set this machine's clock (it is \(text(now)))."
+        "the certificate of \(server) is only valid from \(text(first)) on: set this machine's clock (it is \(text(now)))."
     }
     return nil
   }

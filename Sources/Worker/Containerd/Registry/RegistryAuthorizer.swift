@@ -110,12 +110,13 @@ actor RegistryAuthorizer {
       }
     }
     let host = RegistryTransport.authority(of: realm)
-    let (response, _) = try await transport.send(request, endpoint: endpoint, name: host) { @Sendable [login] origin in
+    let (response, _) = try await transport.send(request, endpoint: endpoint) { @Sendable [login] origin in
       origin == RegistryTransport.origin(of: realm) ? login : [:]
     }
     let body: ByteBuffer
     do { body = try await response.body.collect(upTo: 1 << 20) } catch {
-      throw RegistryTransport.failure(error, name: host)
+      try Task.checkCancellation()
+      throw RegistryFailure.truncated("a token", from: RegistryFailure.server(host, of: asker), error)
     }
     guard response.status == .ok else {
       throw RegistryFailure.answered(

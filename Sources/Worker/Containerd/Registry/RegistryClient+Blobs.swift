@@ -76,7 +76,7 @@ extension RegistryClient {
   ) async throws -> ByteBuffer? {
     do { return try await chunks.next() } catch {
       try Task.checkCancellation()
-      var failure = RegistryFailure.truncated(subject, endpoint: endpoint.authority, error)
+      var failure = RegistryFailure.truncated(subject, from: "the registry \(endpoint.authority)", error)
       failure.isPartial = isPartial
       throw failure
     }

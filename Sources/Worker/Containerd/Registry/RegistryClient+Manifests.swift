@@ -1,16 +1,9 @@
 import AsyncHTTPClient
 import ClusterModel
-import FoundationEssentials
 import ImageArchives
 import NIOCore
 import NIOHTTP1
 package import OCI
-
-/// A manifest or an index, exactly as the registry sent it. Its digest has been verified.
-package struct FetchedManifest: Sendable {
-  package var descriptor: Descriptor
-  package var bytes: [UInt8]
-}
 
 extension RegistryClient {
   /// The size limit of a manifest, which is the same limit that registries apply.
@@ -21,19 +14,19 @@ extension RegistryClient {
     return ["Accept": types.joined(separator: ", ")]
   }
 
-  /// Gets a reference's digest with HEAD, which Docker Hub does not count as a pull. A registry that refuses HEAD, or
-  /// names no digest, is asked with GET.
-  package func digest(of reference: ImageReference) async throws -> Digest {
-    let digest: Digest? = try await retrying {
+  /// Gets a reference's digest with HEAD, which Docker Hub does not count as a pull.
+  /// - Returns: nil if the registry refuses HEAD or names no digest. Only a response to GET can say why it refuses.
+  package func digest(of reference: ImageReference) async throws -> Digest? {
+    try await retrying {
       do {
         return try await get(
           "manifests/\(reference.identifier)", of: reference.repository, subject: "image \(reference)",
-          capability: .resolve, headers: Self.manifestHeaders, method: .HEAD
-        ) { response, _ in try? Digest(response.headers.first(name: "Docker-Content-Digest") ?? "") }
+          capability: reference.digest == nil ? .resolve : .pull, headers: Self.manifestHeaders, method: .HEAD
+        ) { response, _ in
+          reference.digest ?? (try? Digest(response.headers.first(name: "Docker-Content-Digest") ?? ""))
+        }
       } catch let failure as RegistryFailure where !failure.isTransient && !failure.isUnanswered { return nil }
     }
-    if let digest { return digest }
-    return try await resolve(reference).descriptor.digest
   }
 
   /// Fetches the manifest or index that a reference currently points to.
@@ -42,11 +35,10 @@ extension RegistryClient {
       reference.identifier, of: reference.repository, expected: reference.digest, subject: "image \(reference)")
   }
 
-  /// The manifest an index points to.
-  package func manifest(_ descriptor: Descriptor, of reference: ImageReference) async throws -> FetchedManifest {
+  /// Fetches a manifest or an index of the reference's repository by its digest.
+  package func manifest(_ digest: Digest, of reference: ImageReference) async throws -> FetchedManifest {
     try await manifest(
-      descriptor.digest.description, of: reference.repository, expected: descriptor.digest,
-      subject: "manifest \(descriptor.digest) of \(reference)")
+      digest.description, of: reference.repository, expected: digest, subject: "manifest \(digest) of \(reference)")
   }
 
   /// Fetches an image's configuration for inspection only. Unlike a pull, this neither verifies nor stores it.
@@ -70,6 +62,13 @@ extension RegistryClient {
       ) {
         response, endpoint in
         let bytes = try await Self.collect(response, limit: Self.maximumManifest, endpoint: endpoint, subject: subject)
+        let contentType = response.headers.first(name: "Content-Type")
+        if contentType?.hasPrefix("text/html") == true, bytes.first != UInt8(ascii: "{") {
+          throw RegistryFailure(
+            .unavailable,
+            "\(endpoint.authority) sent a web page in place of \(subject): "
+              + "check the registry's name, and whether the network has a login page or a filter.")
+        }
         let digest = Digest(of: bytes)
         let claimed = try? response.headers.first(name: "Docker-Content-Digest").map { text in try Digest(text) }
         if let wanted = expected ?? claimed, wanted != digest {
@@ -80,9 +79,7 @@ extension RegistryClient {
             ),
             isTransient: true)
         }
-        let type = try Self.mediaType(of: bytes, header: response.headers.first(name: "Content-Type"), subject: subject)
-        return FetchedManifest(
-          descriptor: Descriptor(mediaType: type, digest: digest, size: Int64(bytes.count)), bytes: bytes)
+        return try FetchedManifest(bytes, contentType: contentType, subject: subject)
       }
     }
   }
@@ -100,29 +97,7 @@ extension RegistryClient {
       throw tooLarge
     } catch {
       try Task.checkCancellation()
-      throw RegistryFailure.truncated(subject, endpoint: endpoint.authority, error)
+      throw RegistryFailure.truncated(subject, from: "the registry \(endpoint.authority)", error)
     }
-  }
-
-  /// Returns the media type from the HTTP header, or else from the document, as some registries state it only there.
-  private static func mediaType(of bytes: [UInt8], header: String?, subject: String) throws -> String {
-    struct Peek: Decodable {
-      var schemaVersion: Int?
-      var mediaType: String?
-      var manifests: [Descriptor]?
-      var layers: [Descriptor]?
-    }
-    func isKnown(_ type: String) -> Bool { MediaType.isIndex(type) || MediaType.isManifest(type) }
-    let named = header.map { String($0.prefix { $0 != ";" }) }
-    if let named, isKnown(named) { return named }
-    if let peek = try? JSONDecoder().decode(Peek.self, from: Data(bytes)), peek.schemaVersion == 2 {
-      if let type = peek.mediaType, isKnown(type) { return type }
-      if peek.manifests != nil { return MediaType.ociIndex }
-      if peek.layers != nil { return MediaType.ociManifest }
-    }
-    throw WarrenError(
-      .failedPrecondition,
-      "\(subject) is not an image that can be run here (it is \"\(named ?? "of unknown type")\"): push it again with a current tool."
-    )
   }
 }

@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import ClusterModel
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import OCI
@@ -18,6 +19,8 @@ package struct RegistryClient: Sendable {
   private let authorizer: RegistryAuthorizer
   private let pause: Pause
   private let onRetry: @Sendable (WarrenError) -> Void
+  /// Whether a request has succeeded. From then on, the name and the login are known to be right.
+  private let hasAnswered = NIOLockedValueBox(false)
 
   private init(
     registry: String, configuration: RegistryConfiguration, connections: RegistryConnections, pause: @escaping Pause
@@ -61,8 +64,10 @@ package struct RegistryClient: Sendable {
         try Task.checkCancellation()
         if progress() > reached { (failures, reached) = (0, progress()) }
         failures += 1
-        guard failure.isTransient,
-          let delay = retry.delay(afterFailures: failures, retryAfter: failure.retryAfter, random: .random(in: 0..<1))
+        let isOutage = failure.mayBeOutage && hasAnswered.withLockedValue { $0 }
+        guard failure.isTransient || isOutage,
+          let delay = retry.delay(
+            afterFailures: failures, isOutage: isOutage, retryAfter: failure.retryAfter, random: .random(in: 0..<1))
         else { throw failure.error }
         onRetry(failure.error)
         try await pause(delay)
@@ -80,15 +85,18 @@ package struct RegistryClient: Sendable {
     var failures: [RegistryFailure] = []
     for endpoint in able {
       do {
-        let response = try await authorized(endpoint, method, resource, repository: repository, headers: headers)
+        let (response, url) = try await authorized(endpoint, method, resource, repository: repository, headers: headers)
         guard (200...299).contains(response.status.code) else {
           let text = try? await response.body.collect(upTo: 1 << 16)
+          let isRedirected = RegistryTransport.origin(of: url) != endpoint.origin
           throw RegistryFailure.answered(
             response.status, headers: response.headers, body: text.map { Array($0.readableBytesView) } ?? [],
-            endpoint: endpoint.authority,
-            subject: subject)
+            endpoint: endpoint.authority, subject: subject,
+            redirectedTo: isRedirected ? RegistryTransport.authority(of: url) : nil)
         }
-        return try await body(response, endpoint)
+        let result = try await body(response, endpoint)
+        hasAnswered.withLockedValue { $0 = true }
+        return result
       } catch let error as RegistryFailure {
         guard !error.isPartial else { throw error }
         failures.append(error)
@@ -102,13 +110,16 @@ package struct RegistryClient: Sendable {
           + "correct certs.d/\(registry)/hosts.toml.")
     }
     // The last server is the registry itself. If it was unreachable, retry if any server's failure was transient.
-    if failures.last?.isUnanswered == true { failure.isTransient = failures.contains { $0.isTransient } }
+    if failures.last?.isUnanswered == true {
+      failure.isTransient = failures.contains { $0.isTransient }
+      failure.mayBeOutage = failures.contains { $0.mayBeOutage }
+    }
     throw failure
   }
 
   private func authorized(
     _ endpoint: RegistryEndpoint, _ method: HTTPMethod, _ resource: String, repository: String, headers: HTTPHeaders
-  ) async throws -> HTTPClientResponse {
+  ) async throws -> (response: HTTPClientResponse, url: String) {
     var request = HTTPClientRequest(url: endpoint.url(repository: repository, resource))
     request.headers = headers
     request.method = method
@@ -117,7 +128,7 @@ package struct RegistryClient: Sendable {
     while true {
       attempt += 1
       var sent: String?
-      let (response, url) = try await transport.send(request, endpoint: endpoint, name: endpoint.authority) { origin in
+      let (response, url) = try await transport.send(request, endpoint: endpoint) { origin in
         var sensitive = HTTPHeaders(origin == endpoint.origin ? endpoint.headers.map { ($0.name, $0.value) } : [])
         sent = await authorizer.authorization(for: origin, repository: repository)
         if let sent { sensitive.replaceOrAdd(name: "Authorization", value: sent) }
@@ -129,7 +140,7 @@ package struct RegistryClient: Sendable {
           response.headers["WWW-Authenticate"].flatMap(AuthChallenge.parse), from: origin, via: endpoint,
           registry: registry,
           repository: repository, rejected: sent)
-      else { return response }
+      else { return (response, url) }
     }
   }
 }

@@ -1,3 +1,4 @@
+import AsyncHTTPClient
 import ClusterModel
 import FoundationEssentials
 import NIOCore
@@ -11,40 +12,49 @@ struct RegistryFailure: Error {
   /// Whether part of the response body was already consumed. If so, the client does not move on to the next server, and
   /// the next retry resumes the download.
   var isPartial = false
-  /// Whether the server's TLS certificate was rejected.
-  var isDistrust = false
   /// Whether the connection failed or broke, so that the server said nothing about the image.
   var isUnanswered = false
-
-  /// The server could not be reached or the connection broke.
-  static func unreachable(_ endpoint: String, _ cause: any Error) -> RegistryFailure {
-    RegistryFailure(
-      error: WarrenError(
-        .unavailable, "cannot reach the registry \(endpoint): check the name, the network and any proxy or mirror.",
-        cause: cause),
-      isTransient: true, isUnanswered: true)
-  }
+  /// Whether an outage of the line or of the registry causes such a failure. If the registry has answered before, the
+  /// failure is retried even if it is not transient: while the line is down, a router may deny that a name exists.
+  var mayBeOutage = false
 
   /// The connection broke partway through the response.
-  static func truncated(_ subject: String, endpoint: String, _ cause: any Error) -> RegistryFailure {
-    let message =
-      "the connection to the registry \(endpoint) broke before the end of \(subject): check the registry and any proxy."
+  static func truncated(_ subject: String, from server: String, _ cause: any Error) -> RegistryFailure {
+    let what = cause as? HTTPClientError == .readTimeout ? "went silent" : "broke"
+    let message = "the connection to \(server) \(what) before the end of \(subject): check the network and any proxy."
     return RegistryFailure(
-      error: WarrenError(.unavailable, message, cause: cause), isTransient: true, isUnanswered: true)
+      error: WarrenError(.unavailable, message, cause: cause), isTransient: true, isUnanswered: true, mayBeOutage: true)
   }
 
   /// Makes the failure for a response with an error status.
-  /// - Parameter subject: the requested object, such as `image docker.io/library/nginx:latest`.
+  /// - Parameters:
+  ///   - subject: the requested object, such as `image docker.io/library/nginx:latest`.
+  ///   - redirectedTo: the host that answered, if the registry redirected the request to another one.
   static func answered(
-    _ status: HTTPResponseStatus, headers: HTTPHeaders, body: [UInt8], endpoint: String, subject: String
+    _ status: HTTPResponseStatus, headers: HTTPHeaders, body: [UInt8], endpoint: String, subject: String,
+    redirectedTo other: String? = nil
   ) -> RegistryFailure {
     let words = Self.words(in: body) ?? status.reasonPhrase
-    let said = "the registry \(endpoint) answered \(status.code) for \(subject): \(words)"
+    let said = "\(Self.server(other ?? endpoint, of: endpoint)) answered \(status.code) for \(subject): \(words)"
     let retryAfter = headers.first(name: "Retry-After").flatMap { Int64($0) }.map {
       Duration.seconds(max(0, min($0, 86400)))
     }
     let (code, advice): (WarrenError.Code, String) =
       switch status.code {
+      // The registry has accepted the name and the login before it redirected.
+      case 403 where other != nil:
+        (
+          .permissionDenied,
+          "A firewall or a filter may block that host, or this machine's address may be refused there."
+        )
+      // This is how Go's HTTP server and nginx answer plain HTTP on a TLS port.
+      case 400 where String(decoding: body, as: UTF8.self).contains("HTTPS"):
+        (.failedPrecondition, "It expects HTTPS: name its https address in certs.d/\(endpoint)/hosts.toml.")
+      case 407:
+        (
+          .permissionDenied,
+          "The proxy wants a login: give it as http://user:password@host:port, and start warren again."
+        )
       // Docker Hub and other registries return the same status for a missing image as for a private one.
       case 401:
         (.unauthenticated, "Check the image's name. If it is private, log in with warren registry login \(endpoint).")
@@ -56,7 +66,14 @@ struct RegistryFailure: Error {
       }
     let transient = status.code == 429 || status.code == 408 || (status.code >= 500 && status.code != 501)
     return RegistryFailure(
-      error: WarrenError(code, "\(said). \(advice)"), isTransient: transient, retryAfter: retryAfter)
+      error: WarrenError(code, "\(said). \(advice)"), isTransient: transient, retryAfter: retryAfter,
+      mayBeOutage: (502...504).contains(status.code))
+  }
+
+  /// Names `host` in a message. A registry's token server and its storage are often other hosts, which a firewall may
+  /// treat differently.
+  static func server(_ host: String, of registry: String) -> String {
+    host == registry ? "the registry \(registry)" : "\(host) (used by the registry \(registry))"
   }
 
   /// Returns the message in an error response. Token servers put it in `details` or `message`, and registries in

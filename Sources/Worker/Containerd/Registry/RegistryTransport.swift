@@ -12,13 +12,12 @@ struct RegistryTransport: Sendable {
 
   /// - Parameters:
   ///   - first: the request. Redirects keep its headers (Accept, Range), but its body never goes to another server.
-  ///   - name: the server's name, for messages.
   ///   - sensitive: returns the private headers for an origin: Authorization, and any from hosts.toml.
   /// - Returns: the last response, and the URL that gave it.
   func send(
-    _ first: HTTPClientRequest, endpoint: RegistryEndpoint, name: String,
-    sensitive: (_ origin: String) async -> HTTPHeaders
+    _ first: HTTPClientRequest, endpoint: RegistryEndpoint, sensitive: (_ origin: String) async -> HTTPHeaders
   ) async throws -> (response: HTTPClientResponse, url: String) {
+    let name = Self.authority(of: endpoint.origin)
     var url = first.url
     var keepsBody = true
     for _ in 0...5 {
@@ -60,7 +59,7 @@ struct RegistryTransport: Sendable {
   }
 
   /// One request without redirects. Failures to connect and broken connections become `RegistryFailure`.
-  func execute(_ request: HTTPClientRequest, name: String) async throws -> HTTPClientResponse {
+  private func execute(_ request: HTTPClientRequest, name: String) async throws -> HTTPClientResponse {
     // NIO crashes on a port that is out of range, and a registry can send any redirect or token URL. Parse with `URL`
     // to agree with the HTTP client: both treat a slash followed by a combining accent as a slash.
     guard URL(string: request.url)?.port ?? 0 <= UInt16.max else {
@@ -72,41 +71,16 @@ struct RegistryTransport: Sendable {
     let proxy = try configuration.proxies.proxy(for: request.url)
     do { return try await connections.client(through: proxy).execute(request, deadline: .distantFuture) } catch {
       try Task.checkCancellation()
-      var failure = Self.failure(error, name: name, proxy: proxy)
-      if failure.isDistrust, proxy == nil, let why = await CertificateDiagnosis.words(for: request.url, name: name) {
+      let host = Self.authority(of: request.url)
+      let problem = ConnectionProblem(error)
+      var failure = problem.failure(host: host, registry: name, proxy: proxy, cause: error)
+      if problem == .untrusted, proxy == nil,
+        let why = await CertificateDiagnosis.words(for: request.url, server: RegistryFailure.server(host, of: name))
+      {
         failure.error.message = why
       }
       throw failure
     }
-  }
-
-  static func failure(_ error: any Error, name: String, proxy: ProxySettings.Proxy? = nil) -> RegistryFailure {
-    var failure = RegistryFailure.unreachable(name, error)
-    if let proxy {
-      let address = "\(proxy.host):\(proxy.port)"
-      failure.error.message =
-        "cannot reach the registry \(name) through the proxy \(address): check both, or name the registry in NO_PROXY."
-      if error as? HTTPClientError == .proxyAuthenticationRequired {
-        failure.isTransient = false
-        failure.error.message =
-          "the proxy \(address) wants a login: give it as http://user:password@\(address), and start warren again."
-      } else if error as? HTTPClientError == .invalidProxyResponse {
-        failure.isTransient = false
-        failure.error.message =
-          "the proxy \(address) does not let this machine reach the registry \(name): allow it there, or name the registry in NO_PROXY."
-      }
-    }
-    if error as? NIOSSLExtraError == .failedToValidateHostname {
-      failure.isTransient = false
-      failure.error.message =
-        "the certificate of the registry \(name) is for another name: use the name in it, or give the registry a certificate for \(name)."
-    } else if error is NIOSSLError || error is BoringSSLError || error is NIOSSLExtraError {
-      failure.isTransient = false
-      failure.isDistrust = "\(error)".contains("CERTIFICATE_VERIFY_FAILED")
-      failure.error.message =
-        "cannot make a TLS connection to the registry \(name): add its CA to certs.d/\(name)/hosts.toml, or serve plain http from a loopback address or as hosts.toml says."
-    }
-    return failure
   }
 
   /// `host` or `host:port`, in lower case and with the default port left out.

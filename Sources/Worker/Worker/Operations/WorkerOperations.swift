@@ -116,6 +116,10 @@ package struct WorkerOperations: NodeOperations {
     }
   }
 
+  package func pruneDownloads() async throws -> Int64 {
+    try await runtime.client.whileAnswering { try await runtime.images.pruneDownloads() }
+  }
+
   package func listPeers() async throws -> [MeshPeerStatus] { try await cluster?.peers() ?? [] }
 
   package func probePorts(_ probes: [PortProbe]) async -> [PortProbe] { await prober?.unreached(of: probes) ?? probes }

@@ -18,7 +18,7 @@ package protocol ContainerRuntime: Sendable {
     for container: TaskContainer, login: RegistryLogin?, progress: @escaping @Sendable (String) -> Void
   ) async throws -> ContainerImage
   /// Fetches an image that no container needs yet.
-  func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws
+  func fetch(_ request: ImageRequest, for service: ServiceID, login: RegistryLogin?) async throws
   /// The digest of the image with this name, if that image was loaded from an archive on this node.
   func loadedDigest(of image: String) async throws -> String?
   /// Creates the container without starting its process.

@@ -38,6 +38,8 @@ package struct ContainerdRuntime: ContainerRuntime {
   let network: NodeNetwork
   let logs: DirectoryEntries
   let attachments = Attachments()
+  /// Each service's last image that was fetched ahead of an update, until the task that it is for asks for it.
+  let prefetched = NIOLockedValueBox<[ServiceID: (revision: UInt64, image: PreparedImage)]>([:])
   /// Limits how many health check commands start at once. Each start runs runc, and hundreds of them would starve
   /// containerd.
   let checkStarts = Gate(limit: 4)
@@ -69,22 +71,6 @@ package struct ContainerdRuntime: ContainerRuntime {
 
   package func logDirectory(_ task: TaskID) -> String { logs.path(task.rawValue) }
 
-  package func image(
-    for container: TaskContainer, login: RegistryLogin?, progress: @escaping @Sendable (String) -> Void
-  ) async throws -> ContainerImage {
-    let image = try await fetchImage(for: container, login: login, progress: progress)
-    let recipe = baseRecipe(container, image)
-    return ContainerImage(image) { try await containerStore.withImageDirectory($0, of: recipe, $1) }
-  }
-
-  package func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws {
-    _ = try await images.ensure(
-      request.reference, digest: request.digest, refresh: request.pullPolicy == .always,
-      mayPull: request.pullPolicy != .never, login: login, fromPeer: configuration.shareImage)
-  }
-
-  package func loadedDigest(of image: String) async throws -> String? { try await images.loadedDigest(of: image) }
-
   package func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer {
     let image = try inputs.image.prepared("image").prepared
     var created = CreatedContainer(address: "", imageCheck: image.healthCheck, imageDigest: image.digest)
@@ -114,33 +100,8 @@ package struct ContainerdRuntime: ContainerRuntime {
     return try await containerStore.stop(container.id, signal: signal, grace: container.task.spec.container.stopGrace)
   }
 
-  /// Fetches the task's image. Only the first attempt asks the registry to resolve the tag, because a restart must not
-  /// change the image.
-  private func fetchImage(
-    for container: TaskContainer, login: RegistryLogin?, progress: @escaping @Sendable (String) -> Void
-  ) async throws -> PreparedImage {
-    let task = container.task
-    let name = task.spec.container.image
-    let policy = task.spec.container.options.pullPolicy
-    let lastRetry = NIOLockedValueBox("")
-    return try await images.ensure(
-      name, digest: task.status.imageDigest.isEmpty ? task.imageDigest : task.status.imageDigest,
-      refresh: container.attempt == 0 && policy == .always,
-      mayPull: policy != .never, login: login
-    ) { update in
-      // Append the reason for the last retry to every later update too, so that the progress message stays stable.
-      let reason = lastRetry.withLockedValue { reason in
-        if update.isRetry { reason = "; \(update.message)" }
-        return reason
-      }
-      progress("pulling \(name)\(reason)")
-    } fromPeer: {
-      try await configuration.shareImage($0)
-    }
-  }
-
   /// Returns a recipe without the reconcilers' inputs. It has enough to name and label the container's snapshot.
-  private func baseRecipe(_ container: TaskContainer, _ image: PreparedImage) -> ContainerRecipe {
+  func baseRecipe(_ container: TaskContainer, _ image: PreparedImage) -> ContainerRecipe {
     let task = container.task
     var recipe = ContainerRecipe(
       id: container.id, image: image, spec: task.spec.container, hostname: task.hostname(on: configuration.node),

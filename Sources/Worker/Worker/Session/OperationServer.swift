@@ -156,6 +156,9 @@ struct OperationServer: Sendable {
           $0.pruned.references = references
           $0.pruned.freedBytes = freed
         })
+    case .pruneDownloads:
+      let freed = try await operations.pruneDownloads()
+      try await writer.write(.with { $0.pruned.freedBytes = freed })
     case .listPeers:
       for peer in try await operations.listPeers() { try await writer.write(.with { $0.peer = peer.wire(on: node) }) }
     case .probePorts(let probes):

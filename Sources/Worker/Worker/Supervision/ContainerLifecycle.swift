@@ -13,8 +13,8 @@ struct ContainerLifecycle: Sendable {
     try await reconcilers.prepare(request) { try await runtime.create(request.container, with: $0) }
   }
 
-  func fetch(_ request: ImageRequest) async throws {
-    try await runtime.fetch(request, login: await reconcilers.login(for: request.reference))
+  func fetch(_ request: ImageRequest, for service: ServiceID) async throws {
+    try await runtime.fetch(request, for: service, login: await reconcilers.login(for: request.reference))
   }
 
   func start(_ container: TaskContainer, isPublished: Bool) async throws -> Int {

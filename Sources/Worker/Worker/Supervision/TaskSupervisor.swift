@@ -215,7 +215,7 @@ package final class TaskSupervisor: Sendable {
   private func fetch(_ request: ImageRequest) async {
     await persistently("image.fetch-interrupted") { [self] in
       do {
-        try await around.lifecycle.fetch(request)
+        try await around.lifecycle.fetch(request, for: record.task.serviceID)
         send(.fetched(ImageFetch(request)))
       } catch  where !around.runtime.isAbsence(error) && !Task.isCancelled {
         send(.fetched(ImageFetch(request, failure: WarrenError.message(of: error))))

@@ -258,6 +258,7 @@ private final class EndlessNode: NodeOperations, WithoutVolumes, WithoutContaine
     PullProgress, any Error
   > { endless() }
   func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) { ([], 0) }
+  func pruneDownloads() async throws -> Int64 { 0 }
   func probePorts(_ probes: [PortProbe]) -> [PortProbe] { [] }
   func probeAddress(_ ip: IPv4Address) -> AddressProbe { AddressProbe() }
   func listPeers() -> [MeshPeerStatus] { [] }

@@ -94,6 +94,8 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
     }
   }
 
+  func pruneDownloads() async throws -> Int64 { 0 }
+
   func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) {
     state.withLockedValue { state in
       let removed = state.images.filter { !$0.inUse && (references.isEmpty || references.contains($0.reference)) }

@@ -25,7 +25,7 @@ package struct FakeRuntime: ContainerRuntime {
     return .fake()
   }
 
-  package func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws {
+  package func fetch(_ request: ImageRequest, for service: ServiceID, login: RegistryLogin?) async throws {
     try await engine.fetchImage(request.reference, life)
   }
 

@@ -44,20 +44,19 @@ import Testing
     try await body(directory)
   }
 
-  @Test(arguments: [("answers", "HEAD"), ("redirects", "HEAD HEAD"), ("refuses", "HEAD GET"), ("omits", "HEAD GET")])
-  func resolvingATagToADigestUsesHEADAndFallsBackToGET(registry: String, methods: String) async throws {
+  @Test(arguments: [("answers", "HEAD", true), ("redirects", "HEAD HEAD", true), ("refuses", "HEAD", false)])
+  func aTagsDigestIsAskedForWithHEAD(registry: String, methods: String, isFound: Bool) async throws {
     let handler: FakeRegistry.Handler = { request, _ in
       guard request.method == .HEAD else { return Self.served }
       switch registry {
       case "redirects" where request.path != "/moved": return .init(status: .found, headers: ["Location": "/moved"])
       case "refuses": return .init(status: .methodNotAllowed)
-      case "omits": return .init()
       default: return .init(headers: Self.served.headers)
       }
     }
     try await FakeRegistry.with(handler) { server in
       let digest = try await Self.client(for: server) { client, reference, _ in try await client.digest(of: reference) }
-      #expect(digest == Digest(of: Self.manifest))
+      #expect(digest == (isFound ? Digest(of: Self.manifest) : nil))
       #expect(server.requests.map(\.method.rawValue).joined(separator: " ") == methods)
     }
   }

@@ -87,7 +87,7 @@ import Testing
               _ = try await client.resolve(reference)
             }
           }
-          #expect(refused.contains("cannot make a TLS connection to the registry \(realm)"), "\(refused)")
+          #expect(refused.contains("cannot make a TLS connection to \(realm) (used by the registry"), "\(refused)")
         }
       }
     }

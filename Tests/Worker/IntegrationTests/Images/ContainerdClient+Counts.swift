@@ -28,6 +28,10 @@ extension ContainerdClient {
     }
   }
 
+  func hasSnapshot(_ name: String) async throws -> Bool {
+    try await Unpacker(client: self, snapshotter: "overlayfs").exists(name)
+  }
+
   func snapshotCount() async throws -> Int {
     try await call("list snapshots") { metadata, options in
       var request = Containerd_Services_Snapshots_V1_ListSnapshotsRequest()

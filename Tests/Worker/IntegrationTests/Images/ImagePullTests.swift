@@ -144,6 +144,29 @@ import Testing
     }
   }
 
+  @Test func aLayerIsUnpackedWhileTheOneAboveItIsStillMissing() async throws {
+    let image = try ImageStoreFixture.image()
+    try await TemporaryRegistry.with { registry in
+      try registry.storage.put(image, repository: "slow", tag: "v1")
+      let upper = URL(filePath: registry.storage.blobPath(image.manifest.layers[1].digest))
+      let whole = try Data(contentsOf: upper)
+      try whole.prefix(1).write(to: upper)
+      var configuration = RegistryConfiguration(hostDirectories: [])
+      configuration.retry.attempts = 100
+      configuration.retry.limit = .milliseconds(500)
+      try await ImageStoreFixture.with(configuration) { store, client async throws in
+        async let pulled = store.pull("\(registry.address)/slow:v1")
+        try await withDeadline(.seconds(20)) {
+          while try await client.hasSnapshot("\(image.config.diffIDs[0])") == false {
+            try await Task.sleep(for: .milliseconds(50))
+          }
+        }
+        try whole.write(to: upper, options: .atomic)
+        #expect(try await pulled.digest == "\(image.descriptor.digest)")
+      }
+    }
+  }
+
   /// The calls that containerd gets while `body` runs.
   private static func calls(_ body: @escaping @Sendable (ImageStore) async throws -> Void) async throws -> [String] {
     let calls = NIOLockedValueBox<[String]>([])
@@ -217,7 +240,13 @@ import Testing
         #expect(error?.code == .dataLoss, "\(error?.message ?? "")")
         #expect(try await client.unfinished().isEmpty)
         #expect(try await store.list().isEmpty)
+        // However often it is retried, one lease keeps the sound blobs. A node that is short of space drops it.
+        await #expect(throws: WarrenError.self) { try await store.ensure("\(registry.address)/bad:v1") }
+        try await store.removeLeftovers()
+        #expect(try await client.leaseCount() == 1)
+        try await store.collect(while: { true }, inUse: { [] })
         #expect(try await client.leaseCount() == 0)
+        #expect(try await client.contentCount() == 0)
       }
     }
   }

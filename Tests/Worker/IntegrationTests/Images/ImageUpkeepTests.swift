@@ -19,7 +19,8 @@ import Testing
         #expect(try await store.ensure(tag, refresh: true).digest == "\(new.descriptor.digest)")
         try FileManager.default.removeItem(atPath: registry.storage.root)
         #expect(try await store.ensure(tag, digest: first.digest).digest == first.digest)
-        #expect(try await store.ensure(tag, refresh: true).digest == "\(new.descriptor.digest)")
+        let kept = try await store.ensure(tag, refresh: true)
+        #expect(kept.digest == "\(new.descriptor.digest)" && kept.refreshProblem?.contains("404") == true)
       }
     }
   }
