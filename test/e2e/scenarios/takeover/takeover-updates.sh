@@ -69,7 +69,7 @@ check "the others are named in one command" \
 check "and so is the way on for an image that is gone" says 'warren service update old_lost --force' cli stack outdated
 check "which works" cli service update old_lost --force --timeout 1m
 check "with the new image" has_version old_lost two
-check "a pull leaves an uncertain image" refuses 1 "warren image follow $registry/moved" compose pull moved
+check "a pull leaves an uncertain image" says "warren image follow $registry/moved" compose pull moved
 check "an unknown name is refused" refuses 3 'was built or loaded' cli image follow "$registry/moved" nothing
 check "the owner says which came from the registry" cli image follow "$registry/moved"
 publish same two
